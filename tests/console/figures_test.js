@@ -83,7 +83,14 @@ test("each numeric column is a line, for each combination of the texts", () => {
   ].map(rowOf));
   assert.deepEqual(times, [1767225600, 1767225601]);
   assert.deepEqual(lines.map(({label, values}) => [label, ...values]),
-    [["404 · b", 3, null], ["n · a", null, 1], ["n · b", -2, null]]);
+    [["404 · b", 3, undefined], ["n · a", undefined, 1], ["n · b", -2, undefined]]);
+});
+
+test("a line breaks where its rows are missing", () => {
+  const rows = [0, 2, 4, 10, 12].map(timeS => ({timeS, labels: [], numbers: [["n", 1]]}));
+  const {times, lines, stepS} = linesOf(rows);
+  assert.deepEqual([times, lines[0].values, stepS],
+    [[0, 2, 4, 6, 10, 12], [1, 1, 1, null, 1, 1], 2]);
 });
 
 test("an update reads the newest times again, or all rows if they are not sorted by time", () => {

@@ -124,6 +124,13 @@ class Analyze(FeedCase):
                      "SELECT key AS time FROM totals UNION SELECT unixepoch()")
         self.assertEqual(len(self.results("default", "old")), 1)
 
+    def test_equal_siblings_count_once(self):
+        self.bucket("twice")
+        for value in ("1", "1", "2"):
+            self.coterie("put", "-b", "twice", "k", value, "--blind")
+        rows = self.coterie("analyze", "-b", "twice", "--json", "SELECT count(*) AS n FROM twice")
+        self.assertEqual(json.loads(rows), {"n": 2})
+
     def test_errors_of_sqlite_are_escaped(self):
         self.bucket("escapes")
         self.refused(2, r"\x1b[2J\xc2\x9b", "analyze", "-b", "escapes",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
+#include <set>
 
 #include "base/base64.h"
 #include "client/tool/changes/durable_files.h"
@@ -200,7 +201,10 @@ Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t p
   const std::string fields = event.fields.empty() ? "" : fields_as_json(event);
   const std::int64_t now_ms = wall_clock_ms();
   std::int64_t siblings = 0;
+  std::set<BytesView> seen;
   for (const client::Sibling& one : event.values) {
+    // A write that was repeated after a node's death may have left an equal sibling.
+    if (!seen.insert(one.value).second) continue;
     const auto written_ms = static_cast<std::int64_t>(one.timestamp.wall_ms());
     const auto put = database_.run(
         put_sql_, {key, sort_key, siblings++, fields.empty() ? one.value : fields,

@@ -9,6 +9,8 @@ const ISO_TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/;
 // Each update reads the rows of the newest times again, because their numbers still change.
 const OPEN_TIMES = 3;
+// A line breaks where two rows lie this many usual steps apart. Rows that come a little late do not.
+const BREAK_STEPS = 1.9;
 
 /** Returns seconds since 1970, or NaN. A text without a zone is in UTC, as in SQLite. */
 export function secondsOf(value) {
@@ -42,7 +44,19 @@ export function rowOf(text = "") {
   return {timeS, numbers, labels: [...columns.values()].filter(each => typeof each === "string")};
 }
 
-/** Returns the sorted times, at most LINES_MOST lines with a value for each, and the total. */
+/** Returns the usual step of a line, and adds a null wherever rows are missing. */
+function markBreaks(points) {
+  const times = [...points.keys()].sort((a, b) => a - b);
+  const steps = times.slice(1).map((time, i) => time - times[i]);
+  const stepS = [...steps].sort((a, b) => a - b)[Math.floor((steps.length - 1) / 2)] ?? Infinity;
+  steps.forEach((step, i) => step > BREAK_STEPS * stepS && points.set(times[i] + stepS, null));
+  return stepS;
+}
+
+/**
+ * Returns the sorted times, at most LINES_MOST lines, their total, and their shortest step. A line
+ * has for each time a value, or null where it breaks, or undefined where it only passes through.
+ */
 export function linesOf(rows) {
   const all = new Map();
   for (const {timeS, labels, numbers = []} of rows) {
@@ -56,11 +70,12 @@ export function linesOf(rows) {
   }
   const shown = [...all.values()].sort((a, b) => b.peak - a.peak).slice(0, LINES_MOST)
     .sort((a, b) => a.id.localeCompare(b.id, "en", {numeric: true}));
+  const stepS = Math.min(...shown.map(line => markBreaks(line.points)));
   const times = [...new Set(shown.flatMap(line => [...line.points.keys()]))].sort((a, b) => a - b);
   const lines = shown.map(({id, column, labels, points}) => ({
-    id, label: [column, ...labels].join(" · "), values: times.map(time => points.get(time) ?? null),
+    id, label: [column, ...labels].join(" · "), values: times.map(time => points.get(time)),
   }));
-  return {times, lines, total: all.size};
+  return {times, lines, total: all.size, stepS};
 }
 
 /** Returns the index of the row from which an update must read, or 0 if it must read all rows. */

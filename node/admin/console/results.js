@@ -11,6 +11,9 @@ const READ_ALL_MS = 30000;
 // If an update must read more rows than this, the page waits longer between updates.
 const ROWS_CHEAP = 1000;
 const COSTLY_PAUSE_MS = 5000;
+// The page tells the time of the newest row after this many usual steps, but not before this time.
+const STALE_STEPS = 3;
+const STALE_LEAST_S = 10;
 const KEYS_SHOWN = 40;
 const COLORS = 8;
 const DAY_S = 86400;
@@ -40,11 +43,15 @@ function timeTicks(_, ticks, axis, space, stepS) {
 
 function seriesOf({id, label}, index) {
   const stroke = themed(`--color${index % COLORS}`);
-  const known = ({data}, i) => data?.[i]?.filter(value => value !== null) ?? [];
+  const known = ({data}, i) => data?.[i]?.filter(Number.isFinite) ?? [];
+  // A value without a neighbour has no line, so it gets a dot.
+  const loneIndexes = ({data}, i) => [...data[i].keys()].filter(at => data[i][at] !== undefined)
+    .filter((at, n, all) => data[i][at] !== null
+      && [all[n - 1], all[n + 1]].every(other => !Number.isFinite(data[i][other])));
   return {
-    id, label, stroke, width: 2, spanGaps: true, show: !hiddenLines.has(id),
+    id, label, stroke, width: 2, show: !hiddenLines.has(id),
     dash: index < COLORS ? [] : [6, 6],
-    points: {size: 6, fill: stroke, show: (self, i) => known(self, i).length === 1},
+    points: {size: 6, fill: stroke, show: false, filter: loneIndexes},
     // The legend shows the newest values while the pointer is outside the chart.
     value: (self, value, i, at) => fullNumber(at === null ? known(self, i).at(-1) : value),
   };
@@ -120,6 +127,8 @@ function showRows({rows, isCut}) {
       el("p", {class: "faint"}, "A result is a JSON object with a time and at least one number, "
         + "such as ", el("code", {}, '{"time": 1767225600, "host": "a", "load": 0.4}'))];
   }
+  const newestS = found.times.at(-1);
+  const isStale = Date.now() / 1000 - newestS > Math.max(STALE_LEAST_S, STALE_STEPS * found.stepS);
   return [
     found.total > LINES_MOST && el("p", {class: "warning"},
       `The results have ${count(found.total)} lines. The chart shows the ${LINES_MOST} with the `
@@ -129,6 +138,7 @@ function showRows({rows, isCut}) {
     el("small", {},
       isCut ? `The last ${count(rows.length)} records` : counted(rows.length, "record"),
       " · Click a name to hide its line · You can share the address of this page"),
+    isStale && el("p", {class: "faint"}, `The newest row is from ${momentOf(newestS)}.`),
   ];
 }
 
