@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "ring/birth.h"
+#include "ring/feeds.h"
 
 namespace coterie {
 namespace {
@@ -168,9 +169,12 @@ Result<void> Birth::admits(const Epoch& epoch) const {
     return refuse(
         "the node has no initial_members and waits until an operator joins it to a cluster");
   if (epoch.member(options_.self) == nullptr) return refuse("the epoch does not contain this node");
+  EpochContents wanted{
+      .number = epoch.number(), .replicas = config.cluster.replicas, .buckets = config.buckets};
+  carry_feeds({}, wanted);
   if (epoch.replicas() != config.cluster.replicas ||
       epoch.partitions() != config.cluster.partitions ||
-      !std::ranges::equal(epoch.buckets(), config.buckets)) {
+      !std::ranges::equal(epoch.buckets(), wanted.buckets)) {
     return refuse("the epoch was made with another configuration than that of this node");
   }
   return {};

@@ -124,6 +124,20 @@ TEST_CASE("an epoch without this node, or of another configuration, is not kept"
   CHECK_FALSE(member(1, odd).admits(*epoch));
 }
 
+TEST_CASE("the files of the founders may give a bucket a feed") {
+  const auto founder = [](std::size_t index) {
+    Config config = sample_config(index);
+    config.buckets.at(0).feed.keep = std::chrono::hours(1);
+    return member(index, config);
+  };
+  Birth first = founder(0);
+  for (std::size_t i = 0; i < 3; ++i) first.on_info(gossip_address(i), founder(i).info(true));
+  const auto epoch = first.take_proposal();
+  REQUIRE(epoch != nullptr);
+  CHECK(founder(1).admits(*epoch));
+  CHECK_FALSE(member(1).admits(*epoch));
+}
+
 TEST_CASE("members are asked again until all have answered: one may have been emptied since") {
   Birth first = member(0);
   first.on_info(gossip_address(0), first.info(true));
