@@ -46,6 +46,7 @@ struct Reader::Pass {
   /// record, and learns of that record's delete even after a crash.
   bool owes_page = false;
   bool is_caught_up = false;
+  Instant last_round = work.now();
 };
 
 Reader::Reader(ClientCore& core, FeedOptions options, Random random)
@@ -222,6 +223,12 @@ void Reader::follow_ring(const Bucket& bucket) {
     follow();
     cause = gap_in(pass_->cursor, epoch).value_or("");
   }
+  // Only a silent node could make up for the missing notes, and by now its own are too old.
+  if (cause.empty() && pass_->cursor.phase == Phase::following &&
+      now > pass_->last_round + bucket.feed.keep + limits::feed_patience_most &&
+      std::ranges::any_of(pass_->cursor.nodes, &FeedCursor::Node::is_missing) && trouble()) {
+    cause = "a node has lost changes, and another one has been silent for longer than the feed";
+  }
   if (!cause.empty()) {
     start_anew(bucket, cause);
     follow();
@@ -250,7 +257,10 @@ void Reader::run_phase() {
     pass.work.deliver({.kind = FeedEvent::Kind::complete, .ends_gap = cursor.follows_gap});
     cursor.phase = Phase::following;
   }
-  if (cursor.phase == Phase::following && pass.polls.take_stock()) {
+  if (cursor.phase != Phase::following) {
+    pass.last_round = pass.work.now();
+  } else if (pass.polls.take_stock()) {
+    pass.last_round = pass.work.now();
     pass.owes_page = !std::exchange(pass.is_caught_up, true);
   }
   if (pass.work.has_room()) pass.polls.poll();
