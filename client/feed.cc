@@ -115,8 +115,12 @@ Result<void> FeedReader::commit(const Bytes& cursor) {
   const auto step = Change::put(key.sort_key, cursor).when(Condition::revision(state.revision));
   const auto applied = state.client.apply({key.bucket, key.partition_key, {step}});
   if (!applied) {
-    if (in_doubt(applied.error())) state.in_doubt.push_back(cursor);
-    return about_cursors(applied.error());
+    Error error = applied.error();
+    if (in_doubt(error)) {
+      state.in_doubt.push_back(cursor);
+      error.message = "too few nodes have confirmed the cursor";
+    }
+    return about_cursors(std::move(error));
   }
   const Found& found = applied->records.front();
   if (!applied->is_applied && std::ranges::count(state.in_doubt, found.value) == 0) {
@@ -131,10 +135,15 @@ Result<void> FeedReader::commit(const Bytes& cursor) {
 }
 
 Result<void> FeedReader::forget(Client& client, const FeedOptions& options) {
+  const auto without_part = [](const std::string& name) { return name.substr(0, name.find('/')); };
+  const auto is_meant = [&](const std::string& name) {
+    return name == options.name || name + "/1of1" == options.name ||
+           without_part(name) == options.name;
+  };
   const Range range{.bucket = std::string(cursor_bucket_name),
                     .partition_key = options.bucket,
-                    .sort_key_from = options.name,
-                    .sort_key_to = options.name + '0'};  // '0' follows '/'
+                    .sort_key_from = without_part(options.name),
+                    .sort_key_to = without_part(options.name) + '0'};  // '0' follows '/'
   Result<void> out =
       fail(ErrorCode::not_found, "the bucket " + options.bucket + " has no reader " + options.name);
   for (ScanPage page; !page.is_last;) {
@@ -143,7 +152,7 @@ Result<void> FeedReader::forget(Client& client, const FeedOptions& options) {
     if (!read) return about_cursors(read.error());
     page = *std::move(read);
     for (const ScanRecord& record : page.records) {
-      if (record.sort_key.substr(0, record.sort_key.find('/')) != options.name) continue;
+      if (!is_meant(record.sort_key)) continue;
       const auto gone =
           client.apply({range.bucket, options.bucket, {Change::remove(record.sort_key)}});
       if (!gone) return about_cursors(gone.error());

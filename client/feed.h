@@ -34,8 +34,8 @@ class FeedReader final {
   /// Stores the cursor of a named reader in the cluster. Error `condition_failed` means that
   /// another reader has stored a cursor under this name.
   [[nodiscard]] Result<void> commit(const Bytes& cursor);
-  /// Removes the stored cursors with the name in `options`, for all parts. Error `not_found` means
-  /// that there was none.
+  /// Removes the stored cursors with the name in `options`, for all parts. A name such as
+  /// "indexer/1of2" means only that part. Error `not_found` means that there was none.
   [[nodiscard]] static Result<void> forget(Client& client, const FeedOptions& options);
 
   /// Returns the reader's first partition, and the one after its last.

@@ -75,7 +75,9 @@ CLI::App* add_changes_command(CLI::App& app, FeedChoice& out) {
                  ->default_str("5s"),
             {.unit = 1ms, .least = 100ms, .most = 24h});
   add_feed_patience(*command, out, "--follow");
-  command->add_flag("--forget", out.forgets, "remove the position of --reader, for all its parts")
+  command
+      ->add_flag("--forget", out.forgets,
+                 "remove the position of --reader, for all its parts; NAME/1of2 means one part")
       ->needs(reader)
       ->excludes(follow, from_now, part, to);
   return command;

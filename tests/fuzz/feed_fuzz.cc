@@ -18,7 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return bytes;
   };
   if (const auto cursor = wire::decode_feed_cursor(sealed(0))) {
-    check(wire::decode_feed_cursor(wire::encode(*cursor)) == cursor, "a cursor comes back");
+    const auto again = wire::decode_feed_cursor(wire::encode(*cursor));
+    check(again && *again == *cursor, "a cursor comes back");
   }
   const Bytes key = feed::note_key({.log = 1, .number = 2});
   const Bytes value = sealed(hash64(key));

@@ -59,13 +59,14 @@ class Analyze(FeedCase):
                 ('SELECT * FROM default', "also called records"), ("", "exactly one SELECT"),
                 ("SELECT 1; SELECT 2", "exactly one SELECT"), ("SELECT ?", "parameter"),
                 ('DELETE FROM main."default" RETURNING key', "exactly one SELECT"),
+                ('SELECT avg("laod") FROM records', "no such column"),
                 ("PRAGMA table_list", "exactly one SELECT"),
                 (f"ATTACH '{other}' AS o", "exactly one SELECT"),
                 ("SELECT 1 AS a, 2 AS a", 'rename "a"'), ("SELECT 1", "has no feed")):
             self.refused(2, message, "analyze", query)
         self.assertFalse(os.path.exists(other))
         self.refused(2, "another bucket", "analyze", "--into", "default", "SELECT 1")
-        self.refused(2, "missing", "analyze", "--into", "missing", "SELECT 1")
+        self.refused(2, "bucket create missing", "analyze", "--into", "missing", "SELECT 1")
 
     def test_results_follow_the_bucket_across_kills(self):
         for kind, state in (("eventual", ("--state", self.path("state"))), ("linearizable", ())):

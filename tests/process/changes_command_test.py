@@ -96,7 +96,7 @@ class Changes(FeedCase):
         os.close(writing)
 
         good = file.read_text()
-        for damaged in ("not Base64", good[8:]):
+        for damaged in ("not Base64", good[8:], ""):
             file.write_text(damaged)
             self.refused(1, f"damaged; nothing was read. To begin again with all present records, "
                             f"remove {file}", *words)
@@ -109,6 +109,7 @@ class Changes(FeedCase):
         for message, *words in (
                 ("has no feed",), ("1/N", "--part", "3/2"), ("--reader", "--forget"),
                 ('no target "kafak:"', "--to", "kafak://x"), ("empty", "--to", ""),
+                ("give --to sqlite:mirror.db", "--to", "mirror.db"),
                 ("leave out --cursor", "--to", "sqlite:x", "--cursor", "c"),
                 ("needs --to sqlite", "--table", "t"), ("not a regular file", "--cursor", ".")):
             self.refused(2, message, "changes", *words, cwd=self.cluster.directory)
@@ -136,6 +137,10 @@ class Changes(FeedCase):
                 self.assertEqual(part.wait(PATIENCE), 0, part.errors())
         self.assertEqual(mirrored(file, "named"), self.contents("named"))
 
+        self.events("named", "--reader", "r")
+        for name in ("r/1of1", "r/2of2"):
+            self.coterie("changes", "-b", "named", "--reader", name, "--forget")
+            self.refused(3, "no reader", "changes", "-b", "named", "--reader", name, "--forget")
         forget = ("changes", "-b", "named", "--reader", "r", "--forget")
         self.coterie(*forget)
         self.refused(3, "has no reader r", *forget)

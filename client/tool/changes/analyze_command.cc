@@ -33,7 +33,11 @@ class Analysis final : public Sink {
                             choice.result_key.empty() ? arguments_.bucket : choice.result_key,
                             std::chrono::milliseconds(choice.keep_ms)},
         query_.columns());
-    return keep_trying(choice, interruption_, [this] { return results_->load(); });
+    auto loaded = keep_trying(choice, interruption_, [this] { return results_->load(); });
+    if (!loaded && loaded.error().code == ErrorCode::unknown_bucket) {
+      loaded.error().message += "\nTo create it, run: cluster-admin bucket create " + choice.into;
+    }
+    return loaded;
   }
 
   Result<void> write(const client::FeedPage& page, OwnPartitions own) override {

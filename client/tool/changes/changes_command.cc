@@ -74,6 +74,11 @@ Result<void> open_target(const Arguments& arguments, const client::Client& clien
   if (!choice.kafka_config.empty() && scheme != "kafka:") {
     return fail(ErrorCode::invalid_argument, "--kafka-config needs --to kafka://BROKER/TOPIC");
   }
+  const auto& name = choice.target;
+  if (is_folder && (name.ends_with(".db") || name.ends_with(".sqlite"))) {
+    return fail(ErrorCode::invalid_argument,
+                "for a database, give --to sqlite:" + name + "; for a folder, end the name with /");
+  }
   target.how_to_reset = "run the command once with --forget";
   auto sink = scheme == "kafka:" ? open_kafka_sink(kafka_options(arguments, client, interruption))
                                  : open_sink(arguments, target);

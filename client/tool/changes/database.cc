@@ -90,6 +90,8 @@ Result<Database> Database::open(const std::string& path, std::chrono::seconds pa
                       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
   out.connection_.reset(connection);
   if (code != SQLITE_OK) return out.last_error();
+  // Otherwise, SQLite takes a mistyped "column" for a string, and the result is wrong.
+  sqlite3_db_config(connection, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
   sqlite3_busy_timeout(connection, static_cast<int>(std::chrono::milliseconds(patience).count()));
   return out;
 }

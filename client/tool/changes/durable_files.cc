@@ -61,7 +61,9 @@ Result<CursorFile> CursorFile::open(const std::string& path) {
   std::string text(size, '\0');
   if (::read(file.get(), text.data(), size) != status.st_size) return cannot("read " + path);
   auto cursor = from_base64(bare_line(text));
-  if (!cursor) return fail(ErrorCode::corrupt, "the cursor is damaged");
+  if (!cursor || cursor->empty()) {
+    return fail(ErrorCode::corrupt, "the file is no cursor of coterie changes, or it is damaged");
+  }
   out.cursor_ = *std::move(cursor);
   return out;
 }

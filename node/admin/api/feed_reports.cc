@@ -189,8 +189,11 @@ std::string advice_for(const FeedReport& feed, const ReaderReport& reader) {
 }
 
 std::string forget_command(const FeedReport& feed, const ReaderReport& reader) {
+  // A name without a part would remove all parts, also those that are in use.
+  const bool has_parts = std::ranges::any_of(
+      feed.readers, [&](const auto& other) { return other.name.starts_with(reader.name + '/'); });
   return "coterie changes --bucket " + shell_word(feed.bucket) + " --reader " +
-         shell_word(reader.name.substr(0, reader.name.find('/'))) + " --forget";
+         shell_word(reader.name + (has_parts ? "/1of1" : "")) + " --forget";
 }
 
 }  // namespace coterie::admin
