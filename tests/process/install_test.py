@@ -15,7 +15,7 @@ BUILD = os.environ["COTERIE_BUILD"]
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 COMMANDS = {
     "coterie": ["get", "put", "delete", "add", "watch", "lock", "elect", "import", "export",
-                "compare"],
+                "compare", "changes", "analyze"],
     "cluster-admin": ["status", "doctor", "bundle", "members", "ring", "explain", "handoff",
                       "repair", "verify", "scrub", "compact",
                       "join", "leave", "replace", "weight", "zone",

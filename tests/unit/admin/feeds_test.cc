@@ -125,7 +125,7 @@ TEST_CASE("status shows the highest lag of all nodes, and says what to do") {
   const std::string late = lines_of_two_nodes({noon - 29min}, {noon - 31min});
   CHECK(late.contains("31 min  following"));
   CHECK(late.contains("behind by more than half"));
-  CHECK(late.contains(R"(coterie changes --bucket events --reader 'it'\''s' --forget)"));
+  CHECK(late.contains(R"(coterie changes --bucket events --reader 'it'\''s/1of2' --forget)"));
 
   CHECK(lines_of_two_nodes({noon - 1min}, {.has_dropped = true}).contains("-  gap ahead"));
 }

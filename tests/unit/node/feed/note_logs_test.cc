@@ -13,7 +13,6 @@
 #include "storage/fakes/memory_store.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
-#include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::feed {
@@ -21,6 +20,13 @@ namespace {
 
 using namespace std::chrono_literals;
 using Keys = std::vector<std::string>;
+
+/// A wall clock that the test moves.
+struct NoteClock final : Clock {
+  [[nodiscard]] Instant now() const override { return {}; }
+  [[nodiscard]] WallTime wall_now() const override { return time; }
+  WallTime time{24h};
+};
 
 /// A shard whose two buckets keep their changes for an hour.
 struct NoteWorld {
@@ -82,8 +88,7 @@ struct NoteWorld {
   }
 
   std::shared_ptr<const Epoch> epoch = sample_epoch();
-  HandClock clock;
-  HandTimers timers{clock};
+  NoteClock clock;
   std::optional<MemoryStore> store{std::in_place, 16};
   std::optional<NoteLogs> logs;
   std::optional<RecordWriter> writer;
@@ -125,9 +130,9 @@ TEST_CASE_FIXTURE(NoteWorld, "old notes are dropped, and only a reader behind th
   const wire::NotePlace first = end();
   REQUIRE(put("old"));
   const wire::NotePlace after_old = end();
-  timers.advance(40min);
+  clock.time += 40min;
   REQUIRE(put("young"));
-  timers.advance(30min);
+  clock.time += 30min;
   trim();
   start();
   CHECK(read(after_old) == Keys{"young"});
