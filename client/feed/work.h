@@ -62,19 +62,19 @@ class Work {
   /// Sends a request. `then` gets a Result<Reply>, whose views are valid during the call.
   template <class Reply, class Then>
   void send(const Route& route, Bytes frame, Then then) {
-    auto done = [this, alive = std::weak_ptr(alive_),
+    FrameCall call{.bucket = bucket_.name,
+                   .partition = route.partition,
+                   .target = route.target,
+                   .frame = std::move(frame),
+                   .done = nullptr};
+    call.done = [this, alive = std::weak_ptr(alive_),
                  then = std::move(then)](Result<Bytes> body) mutable {
       if (alive.expired()) return;
       note_answer(body);
       then(body ? wire::decode<Reply>(*body) : std::unexpected(body.error()));
       wake_();
     };
-    core_.send(FrameCall{.bucket = bucket_.name,
-                         .partition = route.partition,
-                         .target = route.target,
-                         .frame = std::move(frame),
-                         .done = std::move(done)},
-               route.deadline);
+    core_.send(std::move(call), route.deadline);
   }
   /// Returns how many reads may be under way, judged by the sizes of recent answers.
   [[nodiscard]] std::size_t reads_most() const {

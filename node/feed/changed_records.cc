@@ -84,7 +84,8 @@ class Comparison {
   void compare(const RegisterEntry* old, const RegisterEntry* now) {
     if (old != nullptr && now != nullptr && *old == *now) return;
     // Heads sort before elements. One note for a deleted collection stands for all its elements.
-    const auto element = now == nullptr ? redis::element_in(old->sort_key) : std::nullopt;
+    const bool is_deleted = old != nullptr && now == nullptr;
+    const auto element = is_deleted ? redis::element_in(old->sort_key) : std::nullopt;
     if (element && voided_.contains(element->object)) return;
 
     const bool is_other = old == nullptr || now == nullptr || old->value != now->value;

@@ -104,7 +104,7 @@ class Completions(unittest.TestCase):
     def test_bash_and_fish_offer_commands_values_and_files(self):
         config = os.path.join(SOURCE, "configs/one.")
         wanted = {"coterie ": "get put delete add watch lock elect import export compare "
-                             "changes analyze",
+                              "changes analyze",
                   "coterie-bench p": "probe plot",
                   "coterie import --progress n": "none",
                   "coterie get --seed g": "",

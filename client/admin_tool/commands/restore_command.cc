@@ -303,9 +303,9 @@ class RestoreSteps {
       const std::string compression = buckets_[i].value("compression", "none");
       const int feed = buckets_[i].value("feed_s", 0);
       const auto warn = [&](const std::string& what, const std::string& option) {
-        complain(options_, exit_well,
-                 "not all members know " + what +
-                     ". After their upgrade, run: cluster-admin bucket set " + names_[i] + option);
+        std::string text = "not all members know " + what;
+        text.append(". After their upgrade, run: cluster-admin bucket set ").append(names_[i]);
+        complain(options_, exit_well, text + option);
       };
       for (const auto& bucket : ring.at("buckets")) {
         if (bucket.at("name") != staged) continue;

@@ -22,9 +22,10 @@ enum class SqlType : std::uint8_t { null, integer, real, text, blob };
 /// The value for a parameter of a statement. It does not own its bytes.
 struct SqlParameter {
   SqlParameter() = default;
+  // NOLINTNEXTLINE(google-explicit-constructor): parameters are given as a plain list
   SqlParameter(std::int64_t value) : type(SqlType::integer), number(value) {}
   /// The value is text if it is UTF-8 without a null byte. Otherwise it is a blob.
-  SqlParameter(const std::string& value);
+  SqlParameter(const std::string& value);  // NOLINT(google-explicit-constructor)
 
   SqlType type = SqlType::null;
   std::int64_t number = 0;

@@ -195,7 +195,8 @@ std::vector<Action> World::actions() const {
 
 void World::add_node_actions(std::uint8_t at, std::vector<Action>& out) const {
   const Node& node = nodes_[at];
-  for (auto state = static_cast<State>(node.copy + 1); state <= scope_.writes.size() + 1; ++state) {
+  const auto last = static_cast<State>(scope_.writes.size() + 1);
+  for (auto state = static_cast<State>(node.copy + 1); state <= last; ++state) {
     // A repair has the same effect as the write itself, as long as it is noted, too.
     const auto holds = [state](const Node& other) { return other.copy == state; };
     if (makes(Mistake::unnoted_repairs) && those(readable(), holds) != 0) {

@@ -36,7 +36,7 @@ struct RegisterCopy {
     root.revision = root.page_counter = 99;
     return store(key, encode_register(key, root));
   }
-  Changed store_large(std::vector<HeldPage> held) {
+  Changed store_large(const std::vector<HeldPage>& held) {
     return store_root({.height = 1, .links = {{.page = {1, 1}, .records = 1}}, .held = held});
   }
 
