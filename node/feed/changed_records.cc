@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/wire/messages_feed.h"
 #include "ring/redis/records.h"
@@ -82,6 +83,7 @@ class Comparison {
 
  private:
   void compare(const RegisterEntry* old, const RegisterEntry* now) {
+    check(old != nullptr || now != nullptr, "a record is on one side at least");
     if (old != nullptr && now != nullptr && *old == *now) return;
     // Heads sort before elements. One note for a deleted collection stands for all its elements.
     const bool is_deleted = old != nullptr && now == nullptr;
