@@ -119,9 +119,12 @@ sim_feed_lib = static_library('coterie_sim_feed',
   'feed/mirror.cc', 'feed/run.cc', 'feed/writers.cc', 'programs/feed_main.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
   dependencies: [client, node, redis_commands, sim_env])
-test('sim feed', executable('sim_feed', link_whole: sim_feed_lib, link_with: sim_cluster_lib,
-  dependencies: [client, node, redis_commands, sim_env]),
-  args: ['--seeds', '20', '--small', '1'], suite: 'sim', timeout: 300)
+sim_feed = executable('sim_feed', link_whole: sim_feed_lib, link_with: sim_cluster_lib,
+  dependencies: [client, node, redis_commands, sim_env])
+test('sim feed', sim_feed, args: ['--seeds', '20', '--small', '1'], suite: 'sim', timeout: 300)
+# In this seed, one node is gone for good, and another has dropped unread notes.
+test('sim feed without a node', sim_feed, args: ['--first', '45', '--seeds', '1', '--small', '1'],
+  suite: 'sim', timeout: 300)
 test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
   files('../../client/feed/coverage.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
   implicit_include_directories: false, override_options: unhurried,
