@@ -20,7 +20,7 @@ inline constexpr std::chrono::milliseconds feed_trim_pause{1000};
 inline constexpr std::chrono::milliseconds feed_trim_pause_on_full_disk{20};
 inline constexpr std::size_t feed_growth_on_full_disk_bytes = 512U << 10;
 
-/// The keys that a reader reads at the same time.
+/// A reader reads at most this many keys at the same time.
 inline constexpr std::size_t feed_reads = 256;
 /// It reads fewer keys if their answers would probably exceed this size together.
 inline constexpr std::size_t feed_answer_bytes = 64U << 20;

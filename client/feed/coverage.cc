@@ -28,7 +28,8 @@ std::uint64_t most_uncovered(const FeedCursor& cursor, const Epoch& epoch,
   for (const FeedCursor::Node& node : cursor.nodes) {
     if (!is_covered(node)) uncovered.push_back(node.id);
   }
-  // If owners have changed, any member may have been an owner meanwhile, and so may any that left.
+  // After a change of the ring, the reader does not know who the owners were in between. So it
+  // counts all uncovered members, and all nodes that have left.
   if (cursor.configurations != sum_of_configurations(cursor, epoch)) {
     return uncovered.size() + (epoch.contents().departures - cursor.departures);
   }

@@ -83,8 +83,8 @@ class Follower {
     cursor_ = std::move(page.cursor);
     has_news_ = has_news_ || !page.events.empty();
     if (std::exchange(pass_, page.pass) != page.pass) {
-      // The first cursor of a pass is kept before any record. Otherwise, a crash could hide the
-      // delete of a record that the sink already has.
+      // Save the cursor before the sink gets records. Without a cursor, a run after a crash would
+      // read only the present records, and miss those that were deleted in between.
       if (auto saved = save(); !saved) return saved;
       saved_at_ = SystemClock().now();
       return keep_trying(choice_, stop_, [this] { return publish(); });

@@ -13,7 +13,7 @@
 namespace coterie::tool {
 
 /// Keeps the rows of a query as records under one partition key. docs/guides/changes.md has their
-/// format, and the rules for rows that are old or have vanished.
+/// format. It also says what happens to a row that the query no longer returns.
 class ResultWriter {
  public:
   struct Place {

@@ -15,9 +15,8 @@ namespace coterie::tool {
 /// Returns a sink that prints each page at once.
 [[nodiscard]] std::unique_ptr<Sink> open_output_sink(bool is_json);
 
-/// Returns a sink that writes files of JSON lines into the folder `choice.target`, which it
-/// creates. A file gets its visible name when it is complete and durable. The names sort in that
-/// order.
+/// Creates the folder `choice.target`, and returns a sink that writes files of JSON lines there.
+/// A file becomes visible when it is complete and synced. Later files have names that sort later.
 [[nodiscard]] Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice);
 
 }  // namespace coterie::tool

@@ -44,7 +44,8 @@ LineItems::LineItems(FileChoice choice, Origin origin, LinePosition start)
     : choice_(std::move(choice)), origin_(std::move(origin)), position_(std::move(start)) {}
 
 void LineItems::add(std::string_view bytes, std::vector<Item>& out) {
-  // A program that goes on writing at its old offset after a truncation leaves zeros before it.
+  // Skip zeros at the start of the file. They appear if the file was truncated, and the program
+  // that writes the log has kept its old offset.
   if (position_.lines == 0 && begun_.empty() && passed_bytes_ == 0) {
     const std::size_t zeros = std::min(bytes.find_first_not_of('\0'), bytes.size());
     position_.offset += zeros;

@@ -38,7 +38,8 @@ class KafkaSink final : public Sink {
     }
     // A reader that is behind may not know yet that a value was renewed.
     if (!page.is_caught_up || page.trouble) return {};
-    // Values that an earlier run has sent may expire, so the sink reads them from the topic.
+    // An expired value needs a tombstone. The sink reads the topic to find the values of earlier
+    // runs, too.
     if (!index_ && (options_.follows || has_sent_expiry_)) {
       // No event depends on this read, so Ctrl-C may end it without an error.
       if (auto loaded = load_index(); !loaded) {

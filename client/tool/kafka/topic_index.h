@@ -26,7 +26,7 @@ class TopicIndex {
   [[nodiscard]] std::vector<Key> not_of_pass(std::uint64_t pass) const;
   /// Returns the records with this partition key.
   [[nodiscard]] std::vector<Key> under(const Bytes& key) const;
-  /// Returns the records whose values have all expired.
+  /// Returns the keys of the records that have only expired values.
   [[nodiscard]] std::vector<Key> expired(std::uint64_t now_ms) const;
 
  private:

@@ -11,8 +11,8 @@
 
 namespace coterie::tool {
 
-/// Reads all partitions of a topic. It does not join its group, which only keeps the offsets. So a
-/// new reader starts at once after a kill, and a long pause of the caller causes no rebalance.
+/// Reads all partitions of a topic. It uses the consumer group only to store offsets, and does not
+/// join it. So Kafka never makes a new reader wait, and never takes partitions from a slow one.
 class TopicReader {
  public:
   struct Options {

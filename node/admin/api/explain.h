@@ -45,8 +45,8 @@ struct Question {
 [[nodiscard]] Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,
                                               const Source& source, WallTime now);
 
-/// Returns the parameter `name`, or the decoded parameter `name`_base64. Returns no bytes if the
-/// request has neither.
+/// Returns a parameter that is given as text (`key=`) or in Base64 (`key_base64=`). The result is
+/// empty if the request has neither form.
 [[nodiscard]] Result<Bytes> bytes_parameter(const HttpRequest& request, const std::string& name);
 
 }  // namespace coterie::admin
