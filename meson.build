@@ -81,10 +81,14 @@ doctest = declare_dependency(compile_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'
 # Tools and the admin door are optimized less. They use many templates of libraries, which take long to
 # optimize, and their speed does not matter.
 unhurried = []
+# No record passes through code that reads a command line or gives an order, so it is optimized least.
+sparing = []
 if get_option('b_sanitize') != 'none'
   unhurried = ['optimization=0']
+  sparing = unhurried
 elif get_option('optimization') in ['2', '3']
   unhurried = ['optimization=1']
+  sparing = ['optimization=g']
 endif
 
 subdir('base/packing')
@@ -105,7 +109,7 @@ coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, cpp_arg
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool], install: true)
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', cpp_args: version_args,
-  implicit_include_directories: false, override_options: unhurried,
+  implicit_include_directories: false, override_options: sparing,
   dependencies: [admin_tool, command_line, cli11], install: true)
 coterie_bench = executable('coterie-bench', 'bench/cli/main.cc',
   implicit_include_directories: false, dependencies: [bench], install: true)

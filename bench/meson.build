@@ -1,7 +1,7 @@
 # coterie-bench measures a running cluster. bench/three_peers also starts the cluster.
 bench_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"',
-              '-DCOTERIE_COMPILER="' + cpp.get_id() + ' ' + cpp.version() + ', ' +
-              get_option('buildtype') + '"']
+              '-DCOTERIE_COMPILER="' + cpp.get_id() + ' ' + cpp.version() + ', -O' +
+              get_option('optimization') + '"']
 # The commit from which coterie-bench is built, or "unknown" outside a git checkout.
 built_commit = vcs_tag(input: 'machine/built_commit.cc.in', output: 'built_commit.cc', fallback: 'unknown',
   command: ['git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])

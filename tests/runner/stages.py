@@ -81,12 +81,13 @@ def build_ahead(options):
 def release_build(options):
     # g++ collects its garbage only above 768 MiB, which saves time and does not change the code.
     return Build("release", "g++",
-                 ["-Dbuildtype=release", "-Dcpp_args=--param=ggc-min-heapsize=786432"],
+                 [*COARSE, "-Dcpp_args=--param=ggc-min-heapsize=786432"],
                  slowness=3, together=not options.long)
 
 
-# Only as much debug information as a stack trace needs. More would take a sixth longer.
+# -O3 would take a fifth longer.
 COARSE = ["-Doptimization=2", "-Ddebug=false"]
+# Only as much debug information as a stack trace needs. More would take a sixth longer.
 LINES = "-gline-tables-only"
 # Without the check object-size, which takes a quarter more time. ASan finds the same errors.
 ASAN = ["-Db_sanitize=address,undefined", f"-Dcpp_args={LINES} -fno-sanitize=object-size"]
