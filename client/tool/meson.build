@@ -6,13 +6,13 @@ csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
 command_line_lib = static_library('coterie_command_line', '../cli/command_line.cc', '../cli/error_json.cc',
   '../cli/time_text.cc', '../cli/access.cc', '../cli/profile.cc',
-  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  include_directories: root, implicit_include_directories: false, override_options: sparing,
   dependencies: [client, cli11, json_library, dependency('tomlplusplus', include_type: 'system')])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
   'feed_options.cc',
   cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],
-  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  include_directories: root, implicit_include_directories: false, override_options: sparing,
   dependencies: [client, command_line, cli11])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
@@ -32,7 +32,7 @@ tool_lib = static_library('coterie_tool',
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
   'changes/text_sinks.cc', 'changes/database.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
-  'changes/query.cc', 'changes/result_writer.cc',
+  'changes/query.cc', 'changes/result_writer.cc', 'outage.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
 tool_collect_lib = static_library('coterie_tool_collect',

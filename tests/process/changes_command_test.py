@@ -324,7 +324,7 @@ class Changes(FeedCase):
             self.addCleanup(peers[1].start)
             self.refused(5, "gave up", "changes", "-b", "kills", "--retry-for", "1s",
                          "--deadline", "500ms")
-            self.becomes(lambda: mirror.errors().count("trying again"), 1)
+            self.becomes(lambda: mirror.errors().count("waiting for the cluster"), 1)
             self.stop(mirror)
 
     def test_the_example_of_the_sdk(self):

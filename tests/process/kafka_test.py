@@ -150,7 +150,7 @@ class Kafka(CollectingTest):
                      self.start("changes", "out", "--retry-for=0", "--to", url)]
             for each in hasty:
                 self.assertEqual(each.process.wait(PATIENCE), UNAVAILABLE)
-                self.assertRegex(each.errors(), "Kafka at .* unavailable: .*refused")
+                self.assertRegex(each.errors(), "gave up waiting for Kafka at .*refused\n")
             for each in (writer, reader):
                 each.wait_for("waiting for Kafka at")
         finally:

@@ -300,7 +300,7 @@ class Tools(unittest.TestCase):
                      for bucket in ("copy", "default")]
         self.assertLess(abs(now - then), 10000)
         _, err = self.ends(DONE, "export", "-b", "copy")
-        self.assertIn("1 values have an expiry time, which TSV cannot store", err)
+        self.assertIn("1 value has an expiry time, which TSV cannot store", err)
         old = b'{"key":"old","value":"x","expires_ms":1}\n'
         out, _ = self.ends(DONE, "import", "--format", "jsonl", stdin=old)
         self.assertIn(b"0 acknowledged, 0 failed, 1 skipped because expired", out)

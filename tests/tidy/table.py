@@ -124,7 +124,7 @@ ARROWS = {
                             "client/tool/kafka"),
     "client/tool/collect": (*SDK, "client/tool", "client/tool/bulk", "client/tool/changes",
                             "client/tool/files", "client/tool/kafka"),
-    "client/tool/kafka": (*SDK, "client/tool/changes", "client/tool/files"),
+    "client/tool/kafka": (*SDK, "client/tool", "client/tool/changes", "client/tool/files"),
     "client/tool/moving": (*SDK, "client/tool", "client/tool/files"),
     "client/tool/files": (*SDK, "client/cli"),
     "client/admin_tool": ADMIN_TOOL,

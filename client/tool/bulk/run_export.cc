@@ -97,14 +97,13 @@ void print_export_summary(const Printer& printer, Duration time) {
                printer.records() == 1 ? "record" : "records",
                std::chrono::duration<double>(time).count(),
                grouped(rate_of(printer.records(), time)).c_str());
-  if (printer.with_siblings() > 0) {
-    std::fprintf(stderr, "coterie: %s keys have several concurrent values, printed one per line\n",
-                 grouped(printer.with_siblings()).c_str());
+  if (const auto keys = printer.with_siblings(); keys > 0) {
+    std::fprintf(stderr, "coterie: %s %s several concurrent values, printed one per line\n",
+                 grouped(keys).c_str(), keys == 1 ? "key has" : "keys have");
   }
-  if (printer.expiries_lost() > 0) {
-    std::fprintf(
-        stderr, "coterie: %s values have an expiry time, which TSV cannot store; --json keeps it\n",
-        grouped(printer.expiries_lost()).c_str());
+  if (const auto values = printer.expiries_lost(); values > 0) {
+    std::fprintf(stderr, "coterie: %s %s an expiry time, which TSV cannot store; --json keeps it\n",
+                 grouped(values).c_str(), values == 1 ? "value has" : "values have");
   }
 }
 

@@ -33,7 +33,7 @@ class Analysis final : public Sink {
                             choice.result_key.empty() ? arguments_.bucket : choice.result_key,
                             std::chrono::milliseconds(choice.keep_ms)},
         query_.columns());
-    auto loaded = keep_trying(choice, interruption_, [this] { return results_->load(); });
+    auto loaded = outage_.insist([this] { return results_->load(); });
     if (!loaded && loaded.error().code == ErrorCode::unknown_bucket) {
       loaded.error().message += "\nTo create it, run: cluster-admin bucket create " + choice.into;
     }
@@ -51,9 +51,9 @@ class Analysis final : public Sink {
     due_ = std::max(due_ + every > began ? due_ + every : began + every, ended + (ended - began));
     const bool is_first = !std::exchange(has_run_, true);
     if (outcome) {
-      trouble_.end("the analysis works again");
+      outage_.end();
     } else if (may_go_on(outcome.error(), is_first)) {
-      trouble_.note(outcome.error());
+      (void)outage_.failed(outcome.error().message);  // the caller notices Ctrl-C by itself
       return {};
     }
     return outcome;
@@ -61,6 +61,11 @@ class Analysis final : public Sink {
   bool wants_flush() const override { return true; }
   Result<void> flush() override { return mirror_->flush(); }
 
+  Result<void> run_once() {
+    return outage_.insist([this] { return run_query(); });
+  }
+
+ private:
   Result<void> run_query() {
     if (auto pruned = mirror_->prune(); !pruned) return pruned;
     auto rows = query_.run();
@@ -78,7 +83,6 @@ class Analysis final : public Sink {
     return print_now(text);
   }
 
- private:
   /// If a query has worked before, new records have caused its error, and later ones may end it.
   static bool may_go_on(const Error& error, bool is_first_run) {
     return is_passing(error) || error.code == ErrorCode::too_large ||
@@ -93,7 +97,7 @@ class Analysis final : public Sink {
   std::optional<SqlRows> printed_;
   Instant due_;
   bool has_run_ = false;
-  Trouble trouble_;
+  Outage outage_{"the result", patience_of(arguments_.feed, interruption_)};
 };
 
 Result<void> analyze(const Arguments& arguments, client::Client& client,
@@ -117,7 +121,7 @@ Result<void> analyze(const Arguments& arguments, client::Client& client,
   Result<void> done = analysis.prepare(client);
   if (done) done = follow_feed(arguments, client, target, interruption);
   if (!done || choice.follows || interruption.signal() != 0) return done;
-  return keep_trying(choice, interruption, [&analysis] { return analysis.run_query(); });
+  return analysis.run_once();
 }
 
 }  // namespace

@@ -39,9 +39,9 @@ Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Targe
 KafkaSinkOptions kafka_options(const Arguments& arguments, const client::Client& client,
                                const Interruption& interruption) {
   const FeedChoice& choice = arguments.feed;
-  Patience patience{.is_interrupted = [&interruption] { return interruption.signal() != 0; }};
-  if (!choice.follows) patience.retry_for = std::chrono::seconds(choice.retry_for_s);
-  return {.kafka = {.url = choice.target, .config_file = choice.kafka_config, .patience = patience},
+  return {.kafka = {.url = choice.target,
+                    .config_file = choice.kafka_config,
+                    .patience = patience_of(choice, interruption)},
           .bucket = arguments.bucket,
           .partitions = client.partitions(),
           .follows = choice.follows};

@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 namespace {
@@ -81,7 +82,7 @@ void Database::Close::operator()(sqlite3_stmt* statement) const {
 Result<Database> Database::open(const std::string& path, std::chrono::seconds patience) {
   Database out;
   out.patience_ = patience;
-  out.name_ = path.empty() ? "the temporary mirror" : path;
+  out.name_ = path.empty() ? "the temporary database" : path;
   // With a folder in front, names such as :memory: and file:x are ordinary files.
   const std::string file = path.empty() || path.starts_with('/') ? path : "./" + path;
   sqlite3* connection = nullptr;
@@ -100,9 +101,10 @@ Result<void> Database::use_write_ahead_log() {
   // This statement does not wait for a lock by itself. Readers of parts may start at one moment.
   for (const auto until = SystemClock().now() + patience_;;) {
     auto done = run_script("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
-    if (sqlite3_errcode(connection_.get()) != SQLITE_BUSY || SystemClock().now() >= until)
+    if (sqlite3_errcode(connection_.get()) != SQLITE_BUSY || SystemClock().now() >= until) {
       return done;
-    std::this_thread::sleep_for(limits::changes_retry_pause);
+    }
+    std::this_thread::sleep_for(outage_retry_pause);
   }
 }
 

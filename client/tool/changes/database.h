@@ -42,6 +42,11 @@ struct SqlCell {
 using SqlRow = std::vector<SqlCell>;
 using SqlRows = std::vector<SqlRow>;
 
+[[nodiscard]] inline Result<void> without_rows(const Result<SqlRows>& rows) {
+  if (!rows) return std::unexpected(rows.error());
+  return {};
+}
+
 /// Returns a name in the quotation marks of SQL.
 [[nodiscard]] std::string sql_name(std::string_view name);
 

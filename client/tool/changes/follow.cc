@@ -2,7 +2,6 @@
 
 #include <csignal>
 #include <cstdio>
-#include <thread>
 
 #include "client/core/lock_rules.h"
 #include "client/feed.h"
@@ -12,14 +11,6 @@
 
 namespace coterie::tool {
 namespace {
-
-bool is_out_of_patience(const FeedChoice& choice, Duration waited) {
-  return !choice.follows && waited >= std::chrono::seconds(choice.retry_for_s);
-}
-
-std::unexpected<Error> gave_up(const Error& last) {
-  return fail(ErrorCode::unavailable, "gave up after --retry-for: " + last.message);
-}
 
 /// Moves the pages of one reader to one target.
 class Follower {
@@ -60,14 +51,14 @@ class Follower {
       if (auto taken = take(*page); !taken) return taken;
       is_done = page->is_caught_up && !choice_.follows;
       if (!page->trouble) {
-        reading_.end("the cluster answers again");
-      } else if (is_out_of_patience(choice_, reading_.note(*page->trouble)) && !is_done) {
-        outcome = gave_up(*page->trouble);
+        reading_.end();
+      } else if (!is_done && stop_.signal() == 0) {
+        outcome = reading_.failed(page->trouble->message);
       }
     }
     // The sink has all pages so far, also if the cluster has failed.
     if (auto saved = save(); !saved) return saved;
-    if (outcome) return keep_trying(choice_, stop_, [this] { return publish(); });
+    if (outcome) return publishing_.insist([this] { return publish(); });
     (void)publish();
     return outcome;
   }
@@ -87,7 +78,7 @@ class Follower {
       // read only the present records, and miss those that were deleted in between.
       if (auto saved = save(); !saved) return saved;
       saved_at_ = SystemClock().now();
-      return keep_trying(choice_, stop_, [this] { return publish(); });
+      return publishing_.insist([this] { return publish(); });
     }
     const auto pause = has_news_ ? limits::changes_save_pause : limits::changes_idle_save_pause;
     if (SystemClock().now() < saved_at_ + pause || !target_.sink->wants_flush()) return {};
@@ -95,9 +86,9 @@ class Follower {
     auto published = publish();
     saved_at_ = SystemClock().now();
     if (published) {
-      publishing_.end("the cursor is stored again");
+      publishing_.end();
     } else if (client::may_pass(published.error())) {
-      publishing_.note(published.error());
+      (void)publishing_.failed(published.error().message);  // the reading goes on meanwhile
       return {};
     }
     return published;
@@ -125,47 +116,17 @@ class Follower {
   bool has_news_ = false;                        // true if events came since the last save
   std::optional<std::uint64_t> pass_;
   Instant saved_at_;
-  Trouble reading_;
-  Trouble publishing_;
+  Outage reading_{"the cluster", patience_of(choice_, stop_)};
+  Outage publishing_{"the bucket of cursors", patience_of(choice_, stop_)};
 };
 
 }  // namespace
 
-bool is_passing(const Error& error) {
-  return client::may_pass(error) && error.code != ErrorCode::io && error.code != ErrorCode::closed;
-}
-
-Duration Trouble::note(const Error& error) {
-  const auto now = SystemClock().now();
-  if (!since_ || now >= shown_ + limits::changes_reminder_pause) {
-    std::fprintf(stderr, "coterie: %s; trying again\n", error.message.c_str());
-    shown_ = now;
-  }
-  if (!since_) since_ = now;
-  return now - *since_;
-}
-
-void Trouble::end(const char* message) {
-  if (since_) std::fprintf(stderr, "coterie: %s\n", message);
-  since_.reset();
-}
-
-Result<void> keep_trying(const FeedChoice& choice, const Interruption& interruption,
-                         const std::function<Result<void>()>& attempt) {
-  const auto began = SystemClock().now();
-  for (Trouble trouble;;) {
-    auto outcome = attempt();
-    if (outcome || !is_passing(outcome.error()) || interruption.signal() != 0) return outcome;
-    if (is_out_of_patience(choice, SystemClock().now() - began)) return gave_up(outcome.error());
-    trouble.note(outcome.error());
-    std::this_thread::sleep_for(limits::changes_retry_pause);
-  }
-}
-
 Result<void> follow_feed(const Arguments& arguments, client::Client& client, Target& target,
                          const Interruption& interruption) {
   Follower follower(arguments, target, interruption);
-  auto outcome = keep_trying(arguments.feed, interruption, [&] { return follower.open(client); });
+  Outage outage("the cluster", patience_of(arguments.feed, interruption));
+  auto outcome = outage.insist([&] { return follower.open(client); });
   if (outcome) outcome = follower.run();
   if (!outcome) return std::unexpected(with_advice(outcome.error(), arguments, target));
   return {};

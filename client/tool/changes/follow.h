@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,7 +10,7 @@
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/sink.h"
 #include "client/tool/exit_codes.h"
-#include "client/tool/interruption.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
@@ -26,27 +25,11 @@ struct Target {
   std::string how_to_reset{};
 };
 
-/// Returns true if waiting for the cluster may end the error. A full disk or a closed pipe on this
-/// machine ends the command instead.
-[[nodiscard]] bool is_passing(const Error& error);
-
-/// Shows a lasting problem on standard error once, and measures how long it lasts.
-class Trouble {
- public:
-  /// Notes that the problem is there now. Returns the time since it began.
-  Duration note(const Error& error);
-  /// Notes that the problem is gone. If there was one, shows `message`.
-  void end(const char* message);
-
- private:
-  std::optional<Instant> since_;
-  Instant shown_;
-};
-
-/// Repeats `attempt` while its error may pass: at most for --retry-for, or for ever if the command
-/// follows the feed. A signal ends the attempts.
-[[nodiscard]] Result<void> keep_trying(const FeedChoice& choice, const Interruption& interruption,
-                                       const std::function<Result<void>()>& attempt);
+/// Returns the patience that --follow and --retry-for ask for.
+[[nodiscard]] inline Patience patience_of(const FeedChoice& choice,
+                                          const Interruption& interruption) {
+  return {interruption, choice.follows, choice.retry_for_s};
+}
 
 /// Writes the feed of a bucket to `target` until the reader has caught up, or with --follow until a
 /// signal arrives. Saves the cursor each time that the sink has flushed.

@@ -11,10 +11,6 @@ inline constexpr std::chrono::milliseconds changes_page_wait{100};
 /// The shortest time between two saves of the cursor, if events came in between and if none came.
 inline constexpr std::chrono::milliseconds changes_save_pause{200};
 inline constexpr std::chrono::milliseconds changes_idle_save_pause{1000};
-/// The pause before a failed request to the cluster is repeated.
-inline constexpr std::chrono::milliseconds changes_retry_pause{250};
-/// A lasting problem is shown again after this time.
-inline constexpr std::chrono::minutes changes_reminder_pause{5};
 inline constexpr std::size_t cursor_file_bytes = 16U << 20;
 
 /// A file in a folder is finished when it is this old or this large.

@@ -40,11 +40,6 @@ SqlParameter null_if_zero(std::uint64_t number) {
   return number == 0 ? SqlParameter() : SqlParameter(static_cast<std::int64_t>(number));
 }
 
-Result<void> without_rows(const Result<SqlRows>& rows) {
-  if (!rows) return std::unexpected(rows.error());
-  return {};
-}
-
 }  // namespace
 
 Mirror::Mirror(Database database, const Place& place, const FeedChoice& choice)

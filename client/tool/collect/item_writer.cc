@@ -4,13 +4,12 @@
 #include <map>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "base/limits.h"
 #include "client/core/lock_rules.h"
 
 namespace coterie::tool {
 namespace {
-
-constexpr std::chrono::milliseconds round_pause{200};
 
 /// Each round reads the record again, so it can also repeat a write that is in doubt or has lost a
 /// race. A node may not have heard of a new bucket yet.
@@ -49,8 +48,8 @@ Result<void> ItemWriter::store(std::vector<Item>& items) {
     if (!is_worth_another_round(*failure_)) return std::unexpected(*failure_);
     if (!std::exchange(has_failed, true)) continue;
     if (auto waits = outage_.failed(failure_->message); !waits) return waits;
-    const Instant until = SystemClock().now() + round_pause;
-    while (SystemClock().now() < until) client_.poll(round_pause);
+    const Instant until = SystemClock().now() + outage_retry_pause;
+    while (SystemClock().now() < until) client_.poll(outage_retry_pause);
   }
   return {};
 }
@@ -59,7 +58,7 @@ Result<void> ItemWriter::store(std::vector<Item>& items) {
 void ItemWriter::run_round(std::vector<Job>& jobs) {
   failure_.reset();
   for (Job& job : jobs) {
-    while (client_.pending() >= arguments_.in_flight) client_.poll(round_pause);
+    while (client_.pending() >= arguments_.in_flight) client_.poll(outage_retry_pause);
     if (failure_) break;
     read(job);
   }

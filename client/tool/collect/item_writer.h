@@ -6,7 +6,7 @@
 #include "client/client.h"
 #include "client/tool/arguments.h"
 #include "client/tool/collect/source.h"
-#include "client/tool/kafka/outage.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/system.h"
 #include "base/hash.h"
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/collect/line_items.h"

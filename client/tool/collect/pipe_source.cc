@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/system.h"
 #include "client/tool/collect/line_items.h"
 #include "client/tool/collect/sources.h"
 #include "client/tool/files/system_calls.h"

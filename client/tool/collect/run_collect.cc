@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/env/posix/system.h"
 #include "client/tool/bulk/summary.h"
 #include "client/tool/collect/item_writer.h"
 #include "client/tool/collect/rejects.h"
@@ -17,7 +18,6 @@ namespace {
 
 /// The position is saved at most this often. After a kill, the items since then come again.
 constexpr std::chrono::milliseconds collect_commit_pause{200};
-constexpr std::chrono::milliseconds collect_connect_pause{500};
 constexpr const char* not_acknowledged = "the cluster has not acknowledged it";
 
 enum class Input : std::uint8_t { pipe, log, kafka };
@@ -93,7 +93,7 @@ Result<client::Client> connect_patiently(const Arguments& arguments, const Patie
     if (auto waits = outage.failed(client.error().message); !waits) {
       return std::unexpected(waits.error());
     }
-    std::this_thread::sleep_for(collect_connect_pause);
+    std::this_thread::sleep_for(outage_retry_pause);
   }
 }
 
@@ -172,8 +172,7 @@ Exit run_collect(Arguments arguments) {
   }
   const bool follows = arguments.collecting.follows;
   const Interruption interruption;
-  Patience patience{.is_interrupted = [&interruption] { return interruption.signal() != 0; }};
-  if (!follows) patience.retry_for = std::chrono::seconds(arguments.retry_for_s);
+  const Patience patience(interruption, follows, arguments.retry_for_s);
   auto rejects = Rejects::open(arguments.collecting.rejects);
   if (!rejects) return complain_of_file(arguments, rejects.error());
   const auto source = input == Input::kafka ? open_kafka_source(arguments, patience)

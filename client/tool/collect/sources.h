@@ -4,7 +4,7 @@
 
 #include "client/tool/arguments.h"
 #include "client/tool/collect/source.h"
-#include "client/tool/kafka/outage.h"
+#include "client/tool/outage.h"
 
 /// Each function opens the input that `arguments.file.path` names.
 namespace coterie::tool {

@@ -2,15 +2,15 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <sstream>
-#include <thread>
 
+#include "base/bytes.h"
 #include "base/env/posix/secret_file.h"
 
 namespace coterie::tool {
 namespace {
 
-constexpr std::chrono::milliseconds kafka_retry_pause{200};
 constexpr std::size_t topic_name_bytes_most = 249;
 using KafkaErrorText = std::array<char, 512>;
 
@@ -122,7 +122,8 @@ void KafkaConnection::on_log(const rd_kafka_t* handle, int level, const char* fa
   } else if (kind == "FAIL") {
     auto* self = static_cast<KafkaConnection*>(rd_kafka_opaque(handle));
     const std::lock_guard lock(self->mutex_);
-    self->last_failure_ = text;
+    // The end of the text has only the inner state of the library.
+    self->last_failure_.assign(text, std::min(std::strlen(text), BytesView(text).find(" (after ")));
   }
 }
 
@@ -154,16 +155,6 @@ Result<int> KafkaConnection::partitions() {
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error(code));
   if (count == 0) return std::unexpected(error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE));
   return count;
-}
-
-Result<void> KafkaConnection::insist(const std::function<Result<void>()>& attempt) {
-  for (;;) {
-    auto done = attempt();
-    if (done) outage_.end();
-    if (done || done.error().code != ErrorCode::unavailable) return done;
-    if (auto waits = outage_.failed(done.error().message); !waits) return waits;
-    std::this_thread::sleep_for(kafka_retry_pause);
-  }
 }
 
 }  // namespace coterie::tool

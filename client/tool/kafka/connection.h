@@ -39,8 +39,6 @@ class KafkaConnection {
 
   /// Asks once for the number of partitions. Errors: those of error().
   [[nodiscard]] Result<int> partitions();
-  /// Repeats `attempt` while it fails with `unavailable` and the patience lasts.
-  [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt);
   /// Returns `invalid_argument` for an unknown topic, `forbidden` for a missing right, and
   /// otherwise `unavailable` with the last reason that librdkafka has logged.
   [[nodiscard]] Error error(rd_kafka_resp_err_t code);

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/tool/kafka/outage.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
@@ -12,7 +12,7 @@ inline constexpr std::string_view kafka_scheme = "kafka://";
 struct KafkaOptions {
   std::string url;            ///< kafka://BROKER[,BROKER]/TOPIC
   std::string config_file{};  ///< lines of NAME=VALUE with properties of librdkafka; may be empty
-  Patience patience{};
+  Patience patience;
 };
 
 }  // namespace coterie::tool

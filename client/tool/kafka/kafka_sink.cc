@@ -47,8 +47,7 @@ class KafkaSink final : public Sink {
         return options_.kafka.patience.is_interrupted() ? Result<void>() : loaded;
       }
     }
-    if (!index_) return {};
-    return bury(index_->expired(static_cast<std::uint64_t>(wall_clock_ms())));
+    return index_ ? index_->bury_expired(wall_clock_ms(), bury_) : Result<void>();
   }
 
   [[nodiscard]] bool wants_flush() const override { return true; }
@@ -76,8 +75,8 @@ class KafkaSink final : public Sink {
       const MessageOrigin origin{options_.bucket, pass_, event.partition};
       KafkaMessage message = message_of(event, origin);
       if (!event.fields.empty()) message.value = fields_as_json(event);
-      if (index_) index_->put(message, origin);
-      return send(message);
+      const auto sent = send(message);
+      return sent && index_ ? index_->put(message, origin) : sent;
     }
     // A bucket that was restored has its keys in other partitions. So after a gap, other readers
     // may have written keys that the index has as ours.
@@ -85,17 +84,14 @@ class KafkaSink final : public Sink {
     if (!index_ || is_complete) {
       if (auto loaded = load_index(); !loaded) return loaded;
     }
-    return bury(is_complete ? index_->not_of_pass(pass_) : index_->under(event.key));
+    return is_complete ? index_->bury_other_passes(pass_, bury_)
+                       : index_->bury_under(event.key, bury_);
   }
 
-  Result<void> bury(const std::vector<TopicIndex::Key>& keys) {
-    for (const auto& [combined, partition] : keys) {
-      auto [key, sort_key] = split_message_key(combined);
-      const FeedEvent deletion{
-          .partition = partition, .key = std::move(key), .sort_key = std::move(sort_key)};
-      if (auto sent = apply(deletion); !sent) return sent;
-    }
-    return {};
+  Result<void> bury(const Bytes& combined, PartitionId partition) {
+    auto [key, sort_key] = split_message_key(combined);
+    return send(message_of({.key = std::move(key), .sort_key = std::move(sort_key)},
+                           {options_.bucket, pass_, partition}));
   }
 
   /// Reads the topic back, with all that this sink has sent.
@@ -105,7 +101,9 @@ class KafkaSink final : public Sink {
                  producer_->topic().c_str());
     auto reader = TopicReader::open(options_.kafka, {});
     if (!reader) return std::unexpected(reader.error());
-    index_.emplace();
+    auto opened = TopicIndex::open();
+    if (!opened) return std::unexpected(opened.error());
+    index_ = *std::move(opened);
     while (!reader->is_at_end()) {
       if (options_.kafka.patience.is_interrupted()) {
         return fail(ErrorCode::closed, "interrupted while the topic was read back");
@@ -114,11 +112,9 @@ class KafkaSink final : public Sink {
       if (!messages) return std::unexpected(messages.error());
       for (const KafkaMessage& message : *messages) {
         const auto origin = origin_of(message);
-        if (origin && is_own(*origin)) {
-          index_->put(message, *origin);
-        } else if (message.key) {
-          index_->erase(*message.key);
-        }
+        auto noted = origin && is_own(*origin) ? index_->put(message, *origin)
+                                               : index_->erase(message.key.value_or(""));
+        if (!noted) return noted;
       }
     }
     return {};
@@ -196,6 +192,7 @@ class KafkaSink final : public Sink {
   OwnPartitions own_;
   bool has_sent_expiry_ = false;
   std::optional<TopicIndex> index_;  // of the own partitions; loaded when it is first needed
+  TopicIndex::Bury bury_ = std::bind_front(&KafkaSink::bury, this);
 };
 
 }  // namespace
@@ -213,7 +210,7 @@ Result<std::unique_ptr<Sink>> open_kafka_sink(const KafkaSinkOptions& options) {
                  {"queue.buffering.max.messages", "100000"},
                  {"queue.buffering.max.kbytes", "1048576"}}});
   if (!producer) return std::unexpected(producer.error());
-  const auto found = (*producer)->insist([&producer]() -> Result<void> {
+  const auto found = (*producer)->outage().insist([&producer]() -> Result<void> {
     const auto partitions = (*producer)->partitions();
     if (!partitions) return std::unexpected(partitions.error());
     return {};

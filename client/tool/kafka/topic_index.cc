@@ -3,55 +3,84 @@
 #include <algorithm>
 
 namespace coterie::tool {
+namespace {
 
-void TopicIndex::put(const KafkaMessage& message, const MessageOrigin& origin) {
-  if (!message.key) return;
-  erase(*message.key);
-  if (!message.value) return;
-  std::uint64_t expires_ms = 0;
+// Nobody reads the database after a crash, so it has no journal, and its transaction never ends.
+constexpr const char* topic_index_tables = R"(PRAGMA journal_mode = OFF;
+  PRAGMA cache_size = -65536;
+  CREATE TABLE keys (key BLOB PRIMARY KEY, partition_id, pass, expires_ms) WITHOUT ROWID;
+  CREATE INDEX expiries ON keys (expires_ms) WHERE expires_ms > 0;
+  BEGIN)";
+
+/// Returns when the last value of a message expires, or 0 if one of them never does.
+std::int64_t last_expiry_of(const KafkaMessage& message) {
+  std::uint64_t out = 0;
   for (const auto& value : values_of(message)) {
-    expires_ms = value.expires_ms == 0 ? 0 : std::max(expires_ms, value.expires_ms);
-    if (expires_ms == 0) break;
+    if (value.expires_ms == 0) return 0;
+    out = std::max(out, value.expires_ms);
   }
-  entries_[*message.key] = {origin.pass, expires_ms, origin.partition};
-  if (expires_ms != 0) expiries_.emplace(expires_ms, *message.key);
+  return static_cast<std::int64_t>(out);
 }
 
-void TopicIndex::erase(const Bytes& combined) {
-  const auto found = entries_.find(combined);
-  if (found == entries_.end()) return;
-  expiries_.erase({found->second.expires_ms, combined});
-  entries_.erase(found);
-}
+}  // namespace
 
-std::vector<TopicIndex::Key> TopicIndex::not_of_pass(std::uint64_t pass) const {
-  std::vector<Key> out;
-  for (const auto& [combined, entry] : entries_) {
-    if (entry.pass != pass) out.push_back({combined, entry.partition});
+Result<TopicIndex> TopicIndex::open() {
+  auto database = Database::open("", {});
+  if (!database) return std::unexpected(database.error());
+  if (auto made = database->run_script(topic_index_tables); !made) {
+    return std::unexpected(made.error());
   }
-  return out;
+  return TopicIndex(*std::move(database));
 }
 
-std::vector<TopicIndex::Key> TopicIndex::under(const Bytes& key) const {
-  std::vector<Key> out;
-  if (const auto plain = entries_.find(key); plain != entries_.end() && !key.contains('\t')) {
-    out.push_back({key, plain->second.partition});
+Result<void> TopicIndex::put(const KafkaMessage& message, const MessageOrigin& origin) {
+  if (!message.key) return {};
+  if (!message.value) return erase(*message.key);
+  return without_rows(
+      database_.run("REPLACE INTO keys VALUES (CAST(? AS BLOB), ?, ?, ?)",
+                    {*message.key, origin.partition.value, static_cast<std::int64_t>(origin.pass),
+                     last_expiry_of(message)}));
+}
+
+Result<void> TopicIndex::erase(const Bytes& combined) {
+  return without_rows(database_.run("DELETE FROM keys WHERE key = CAST(? AS BLOB)", {combined}));
+}
+
+Result<void> TopicIndex::bury_other_passes(std::uint64_t pass, const Bury& bury) {
+  // With this index, no batch passes the keys that stay.
+  Result<void> done = database_.run_script("CREATE INDEX passes ON keys (pass)");
+  const SqlParameter own(static_cast<std::int64_t>(pass));
+  if (done) done = bury_where("pass < ?", {own}, bury);
+  if (done) done = bury_where("pass > ?", {own}, bury);
+  return done ? database_.run_script("DROP INDEX passes") : done;
+}
+
+Result<void> TopicIndex::bury_under(const Bytes& key, const Bury& bury) {
+  if (!key.contains('\t')) {
+    if (auto done = bury_where("key = CAST(? AS BLOB)", {key}, bury); !done) return done;
   }
   const Bytes prefix = message_key_prefix(key);
-  for (auto at = entries_.lower_bound(prefix);
-       at != entries_.end() && at->first.starts_with(prefix); ++at) {
-    out.push_back({at->first, at->second.partition});
-  }
-  return out;
+  const Bytes end = prefix.substr(0, prefix.size() - 1) + '\n';  // the prefix ends with a tab
+  return bury_where("key >= CAST(? AS BLOB) AND key < CAST(? AS BLOB)", {prefix, end}, bury);
 }
 
-std::vector<TopicIndex::Key> TopicIndex::expired(std::uint64_t now_ms) const {
-  std::vector<Key> out;
-  for (const auto& [expires_ms, combined] : expiries_) {
-    if (expires_ms > now_ms) break;
-    out.push_back({combined, entries_.at(combined).partition});
+Result<void> TopicIndex::bury_expired(std::int64_t now_ms, const Bury& bury) {
+  return bury_where("expires_ms > 0 AND expires_ms <= ?", {now_ms}, bury);
+}
+
+Result<void> TopicIndex::bury_where(const std::string& condition,
+                                    std::initializer_list<SqlParameter> parameters,
+                                    const Bury& bury) {
+  const std::string batch = "SELECT key, partition_id FROM keys WHERE " + condition + " LIMIT 1000";
+  for (;;) {
+    const auto rows = database_.run(batch, parameters);
+    if (!rows || rows->empty()) return without_rows(rows);
+    for (const SqlRow& row : *rows) {
+      const PartitionId partition{static_cast<std::uint32_t>(std::stoul(row[1].text))};
+      if (auto done = bury(row[0].text, partition); !done) return done;
+      if (auto done = erase(row[0].text); !done) return done;
+    }
   }
-  return out;
 }
 
 }  // namespace coterie::tool

@@ -1,43 +1,41 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <set>
+#include <functional>
+#include <initializer_list>
+#include <string>
 #include <utility>
-#include <vector>
 
+#include "client/tool/changes/database.h"
 #include "client/tool/kafka/message.h"
 
 namespace coterie::tool {
 
 /// The keys that have a value in a topic. It finds the keys that need a tombstone although no
-/// event names them.
+/// event names them. The keys lie in a temporary database, so they need not fit into memory.
 class TopicIndex {
  public:
-  struct Key {
-    Bytes combined;  ///< see message_key()
-    PartitionId partition{};
-  };
+  /// Sends the tombstone for a key as message_key() makes it. The index then erases the key.
+  using Bury = std::function<Result<void>(const Bytes& combined, PartitionId partition)>;
 
-  /// Notes the latest message of a key.
-  void put(const KafkaMessage& message, const MessageOrigin& origin);
-  void erase(const Bytes& combined);
+  [[nodiscard]] static Result<TopicIndex> open();
 
-  [[nodiscard]] std::vector<Key> not_of_pass(std::uint64_t pass) const;
-  /// Returns the records with this partition key.
-  [[nodiscard]] std::vector<Key> under(const Bytes& key) const;
-  /// Returns the keys of the records that have only expired values.
-  [[nodiscard]] std::vector<Key> expired(std::uint64_t now_ms) const;
+  /// Notes the latest message of a key. A tombstone erases the key.
+  [[nodiscard]] Result<void> put(const KafkaMessage& message, const MessageOrigin& origin);
+  [[nodiscard]] Result<void> erase(const Bytes& combined);
+
+  [[nodiscard]] Result<void> bury_other_passes(std::uint64_t pass, const Bury& bury);
+  /// Buries the records with this partition key.
+  [[nodiscard]] Result<void> bury_under(const Bytes& key, const Bury& bury);
+  /// Buries the records that have only expired values.
+  [[nodiscard]] Result<void> bury_expired(std::int64_t now_ms, const Bury& bury);
 
  private:
-  struct Entry {
-    std::uint64_t pass = 0;
-    std::uint64_t expires_ms = 0;  // 0 means never
-    PartitionId partition{};
-  };
+  explicit TopicIndex(Database database) : database_(std::move(database)) {}
+  Result<void> bury_where(const std::string& condition,
+                          std::initializer_list<SqlParameter> parameters, const Bury& bury);
 
-  std::map<Bytes, Entry> entries_;
-  std::set<std::pair<std::uint64_t, Bytes>> expiries_;
+  Database database_;
 };
 
 }  // namespace coterie::tool

@@ -4,6 +4,8 @@
 #include <array>
 #include <span>
 
+#include "base/env/posix/system.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -74,7 +76,7 @@ Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& 
   if (!connection) return std::unexpected(connection.error());
   rd_kafka_poll_set_consumer((*connection)->handle());
   TopicReader out(*std::move(connection), options);
-  const auto added = out.connection_->insist([&out] { return out.add_partitions(); });
+  const auto added = out.connection_->outage().insist([&out] { return out.add_partitions(); });
   if (!added) return std::unexpected(added.error());
   out.heard_ = out.checked_ = SystemClock().now();
   return out;
@@ -183,7 +185,7 @@ Result<void> TopicReader::check_brokers() {
 
 Result<void> TopicReader::commit() {
   if (options_.group.empty() || uncommitted_.empty()) return {};
-  return connection_->insist([this] { return try_commit(); });
+  return connection_->outage().insist([this] { return try_commit(); });
 }
 
 Result<void> TopicReader::try_commit() {
