@@ -165,7 +165,7 @@ class Guard {
     }
     request.user = user.name;
     request.account = &user;
-    request.is_redis_bucket = [&](std::string_view name) { return visitor.is_redis_bucket(name); };
+    request.visitor = &visitor;
     request.may_read = [&](std::string_view bucket, BytesView key) {
       return user.may({Role::read, accounts::Scope::bucket, bucket,
                        visitor.is_redis_bucket(bucket) ? "" : key});

@@ -9,6 +9,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "node/accounts/record_access.h"
 #include "ring/redis/partition_key.h"
 
 namespace coterie {
@@ -95,20 +96,14 @@ std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch&
   if (bucket == nullptr) {
     return Error{.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"};
   }
-  if (bucket->is_staging() || bucket->holds_files()) return lacks(*user, {});
-  accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
-  const bool is_redis = bucket->has_redis_settings() || visitor.is_redis_bucket(bucket->name);
-  const bool is_by_key = !bucket->is_linearizable() || !is_redis;
   // The catalog holds the functions of all Redis databases, not only those of this bucket.
-  if (!is_by_key && writes_redis_catalog(*use)) return lacks(*user, {});
-  if (!is_by_key) need.key = {};
-  if (!user->may(need)) return lacks(*user, need);
+  if (mixes_redis_keys(visitor, *bucket) && writes_redis_catalog(*use)) return lacks(*user, {});
+  auto objection = objection_to_use(visitor, *user, use->role, *bucket, use->partition_key);
   for (const auto& [key, writes] : use->steps) {
-    need.role = writes ? accounts::Role::write : accounts::Role::read;
-    if (is_by_key) need.key = key;
-    if (!user->may(need)) return lacks(*user, need);
+    const auto role = writes ? accounts::Role::write : accounts::Role::read;
+    if (!objection) objection = objection_to_use(visitor, *user, role, *bucket, key);
   }
-  return std::nullopt;
+  return objection;
 }
 
 }  // namespace

@@ -105,6 +105,17 @@ class Watching(Checks):
         self.assertEqual(self.records("app", bucket="ordered")["keys"], [])
         self.assertNotIn("redis", self.records("app")["buckets"])
 
+    def test_a_grant_for_cursors_does_not_cover_buckets_with_longer_names(self):
+        for bucket in ("sales", "sales2"):
+            self.works(self.cluster.admin("bucket", "create", bucket, "--feed", "1h"))
+            self.coterie("changes", "-b", bucket, "--reader", "index")
+        self.cluster.change("create", "seller", role="read", bucket="sales")
+        self.cluster.change("grant", "seller", role="write", bucket="coterie.feeds", prefix="sales")
+        forget = ("seller", "changes", "--reader", "index", "--forget", "-b")
+        wait_until(lambda: self.cluster.coterie(*forget, "sales")[0] == 0, "the grant works")
+        self.assertIn("lacks the role", self.cluster.coterie(*forget, "sales2")[2])
+        self.assertIn("index", self.feed("sales2")["readers"])
+
     def test_pages_of_other_sites_get_no_records(self):
         url = f"http://{self.cluster.peers[0].address('admin')}/v1/records?bucket=default&key=k"
         for header in ({"Origin": "http://other.example"}, {"Host": "other.example"}):

@@ -11,7 +11,7 @@
 #include "base/base64.h"
 #include "base/limits.h"
 #include "base/utf8.h"
-#include "node/accounts/user.h"
+#include "node/accounts/record_access.h"
 #include "node/admin/api/explain.h"
 #include "node/admin/api/reading_limits.h"
 
@@ -20,18 +20,11 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// Returns why the user may not read this key. An empty key stands for the whole bucket. These are
-/// the rules of node/native/native_guard.cc.
+/// An empty key stands for the whole bucket.
 std::optional<Error> objection_to_read(const HttpRequest& request, const Bucket& bucket,
                                        BytesView key) {
-  const accounts::User* user = request.account;
-  if (user == nullptr || user->is_administrator()) return std::nullopt;
-  if (bucket.is_staging() || bucket.holds_files()) return lacks(*user, {});
-  accounts::Need need{accounts::Role::read, accounts::Scope::bucket, bucket.name, key};
-  // One register holds Redis keys with any prefix.
-  const bool is_redis = bucket.has_redis_settings() || request.is_redis_bucket(bucket.name);
-  if (bucket.is_linearizable() && is_redis) need.key = {};
-  return user->may(need) ? std::nullopt : std::optional(lacks(*user, need));
+  if (request.account == nullptr) return std::nullopt;
+  return objection_to_use(*request.visitor, *request.account, accounts::Role::read, bucket, key);
 }
 
 bool may_read_some_key(const HttpRequest& request, const Bucket& bucket) {

@@ -16,7 +16,8 @@ class Tls;
 
 namespace coterie::accounts {
 struct User;
-}
+class Visitor;
+}  // namespace coterie::accounts
 
 namespace coterie::admin {
 
@@ -38,9 +39,9 @@ struct HttpRequest {
   std::string certificate_user;  // the user that the client's verified certificate names, if any
   std::string user;              // the user who has logged in, if any
   MayRead may_read = [](std::string_view, std::string_view) { return true; };
-  const accounts::User* account = nullptr;  // has the user's grants; null if nothing is checked
-  // Returns true if the configuration file of any node names the bucket as a Redis database.
-  std::function<bool(std::string_view bucket)> is_redis_bucket = {};
+  // The user and the rules for the user's grants. Both are null if nothing is checked.
+  const accounts::User* account = nullptr;
+  const accounts::Visitor* visitor = nullptr;
 };
 
 struct HttpAnswer {
