@@ -112,12 +112,14 @@ Result<void> FeedReader::commit(const Bytes& cursor) {
   }
   if (cursor == state.stored && state.in_doubt.empty()) return {};
   const Key key = key_of_cursor(state.options);
-  const auto step = Change::put(key.sort_key, cursor).when(Condition::revision(state.revision));
+  const bool repeats = state.in_doubt.size() >= limits::feed_cursors_in_doubt;
+  const Bytes sent = repeats ? state.in_doubt.back() : cursor;
+  const auto step = Change::put(key.sort_key, sent).when(Condition::revision(state.revision));
   const auto applied = state.client.apply({key.bucket, key.partition_key, {step}});
   if (!applied) {
     Error error = applied.error();
     if (in_doubt(error)) {
-      state.in_doubt.push_back(cursor);
+      if (!repeats) state.in_doubt.push_back(sent);
       error.message = "too few nodes have confirmed the cursor";
     }
     return about_cursors(std::move(error));
@@ -130,8 +132,8 @@ Result<void> FeedReader::commit(const Bytes& cursor) {
   }
   state.revision = found.revision;
   state.in_doubt.clear();
-  state.stored = applied->is_applied ? cursor : found.value;
-  return applied->is_applied ? Result<void>() : commit(cursor);
+  state.stored = applied->is_applied ? sent : found.value;
+  return commit(cursor);
 }
 
 Result<void> FeedReader::forget(Client& client, const FeedOptions& options) {

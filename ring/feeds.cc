@@ -24,6 +24,16 @@ Feed feed_after(const EpochContents& base, const EpochContents& next, const Buck
 
 }  // namespace
 
+std::string cause_of_other_feed(const wire::FeedCursor& cursor, const Epoch& epoch,
+                                const Bucket& bucket) {
+  if (cursor.cluster != epoch.cluster()) return "the cursor belongs to another cluster";
+  if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
+  if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
+  if (cursor.since != bucket.feed.since) return "the feed was turned off for a time";
+  if (cursor.has_redis_keys == holds_redis_keys(bucket)) return {};
+  return "the bucket has become a Redis database";
+}
+
 void carry_feeds(const EpochContents& base, EpochContents& next) {
   for (Bucket& bucket : next.buckets) bucket.feed = feed_after(base, next, bucket);
   const auto has_left = [&next](const Member& member) {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <span>
+#include <string>
 
+#include "base/wire/feed_cursor.h"
 #include "ring/bucket.h"
 #include "ring/epoch.h"
 
@@ -13,6 +15,15 @@ namespace coterie {
 [[nodiscard]] inline bool has_feeds(std::span<const Bucket> buckets) {
   return std::ranges::any_of(buckets, &Bucket::has_feed);
 }
+
+/// Returns true if the events of the bucket name Redis keys, and not the stored records.
+[[nodiscard]] inline bool holds_redis_keys(const Bucket& bucket) {
+  return bucket.is_linearizable() && bucket.has_redis_settings();
+}
+
+/// Returns why the cursor does not belong to the present feed of the bucket, or an empty text.
+[[nodiscard]] std::string cause_of_other_feed(const wire::FeedCursor& cursor, const Epoch& epoch,
+                                              const Bucket& bucket);
 
 /// Completes `next`, the draft of the epoch after `base`. It sets Feed::since for new feeds, adds
 /// the bucket of cursors if it can, and records the departures and resizes that a stopped reader

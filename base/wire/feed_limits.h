@@ -40,6 +40,18 @@ inline constexpr std::chrono::milliseconds feed_patience_most{30000};
 /// The pause after a failure. It doubles with each further one.
 inline constexpr std::chrono::milliseconds feed_pause_least{20};
 inline constexpr std::chrono::milliseconds feed_pause_most{1000};
+/// A new reader waits this long for failing nodes, before it begins without their notes.
+inline constexpr std::chrono::milliseconds feed_start_patience{1500};
+/// A reader waits this long for silent nodes if only they can make up for lost notes.
+inline constexpr std::chrono::seconds feed_silence_patience{30};
+/// A reader looks at its pauses and at the ring this often while its program waits.
+inline constexpr std::chrono::milliseconds feed_look_pause{20};
+inline constexpr std::chrono::milliseconds feed_ring_look_pause{200};
+/// The client may have its ring from a node that is behind. A reader waits this long for a newer
+/// ring before it believes one that does not fit.
+inline constexpr std::chrono::seconds feed_ring_patience{2};
 inline constexpr std::size_t feed_reader_name_bytes = 64;
+/// A named reader stores no newer cursor while this many of its cursors are unconfirmed.
+inline constexpr std::size_t feed_cursors_in_doubt = 16;
 
 }  // namespace coterie::limits

@@ -70,8 +70,8 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void send(FrameCall call, std::chrono::milliseconds deadline) {
     start(std::move(call), deadline);
   }
-  /// Asks a node for the ring now.
-  void refresh_ring() { source_.refresh(); }
+  /// Asks for the ring now, because the caller expects the epoch `wanted` or a newer one.
+  void seek_ring(EpochNumber wanted) { source_.seek(wanted); }
   /// Calls `done` when the ring is known. If all seeds have failed, `done` gets the error
   /// `unavailable`.
   void when_ready(Callback<std::shared_ptr<const Epoch>> done);

@@ -13,6 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration answer_time = 2s;
+constexpr Duration catch_up_time = 500ms;
 constexpr Backoff round_backoff{.least = 100ms, .most = 2s};
 
 }  // namespace
@@ -50,6 +51,15 @@ void RingSource::refresh() {
   }
 }
 
+void RingSource::seek(EpochNumber wanted) {
+  if (is_open_ && state_ == State::resting && wanted > ring_.epoch->number()) {
+    const Instant now = env_.clock.now();
+    if (!behind_since_) behind_since_ = now;
+    if (now >= *behind_since_ + catch_up_time) hang_up();
+  }
+  refresh();
+}
+
 /// Starts looking for a node to fetch the ring from. Tries the live members first, then the seeds,
 /// then the remaining members. Each group is shuffled to spread clients across the nodes.
 void RingSource::begin_round() {
@@ -74,6 +84,9 @@ void RingSource::begin_round() {
   add(nodes(true));
   add(seeds_);
   add(nodes(false));
+  if (std::exchange(behind_since_, std::nullopt)) {
+    std::ranges::stable_partition(untried_, [this](const auto& one) { return one != address_; });
+  }
   std::ranges::reverse(untried_);
   dial_next();
 }
@@ -138,7 +151,10 @@ void RingSource::take(BytesView body) {
   }
   ring->told_by = address_->text();
   const Ring before = std::exchange(ring_, std::move(*ring));
-  if (before.epoch != ring_.epoch) ++env_.counters.ring_changes;
+  if (before.epoch != ring_.epoch) {
+    ++env_.counters.ring_changes;
+    behind_since_.reset();
+  }
   state_ = State::resting;
   rounds_failed_ = 0;
   arm(refresh_ - refresh_ / 8 + jitter(random_, refresh_ / 4), &RingSource::on_rested);

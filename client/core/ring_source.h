@@ -43,6 +43,9 @@ class RingSource {
   void stop();
   /// Requests the ring now, unless a request is already in flight.
   void refresh();
+  /// Like refresh(). If the connected node still lacks the epoch `wanted` after a while, it may be
+  /// cut off from its peers. Then another node is asked.
+  void seek(EpochNumber wanted);
   /// Looks for another node now if the connection is lost. That shows whether any node still runs.
   void reconnect() {
     if (!is_open_ && rounds_failed_ == 0) refresh();
@@ -94,6 +97,7 @@ class RingSource {
   // The error, if a node has refused the login during the current attempt to fetch the ring.
   std::optional<Error> denial_;
   std::uint32_t rounds_failed_ = 0;
+  std::optional<Instant> behind_since_;  // since when seek() has asked this node in vain
 };
 
 }  // namespace coterie::client

@@ -67,13 +67,11 @@ void KeyReads::advance() {
   }
 }
 
-/// An atomic database keeps its entry for longer, because finding its heads again is costly.
+/// An atomic database keeps its entry, because finding its heads again is costly.
 void KeyReads::forget_collections() {
   names_read_ = 0;
   std::erase_if(collections_, [this](const auto& entry) {
-    const bool is_worth_keeping = entry.first == redis::atomic_partition_key &&
-                                  entry.second.keys.size() < 16 * limits::feed_memory_entries;
-    return !is_worth_keeping && !keys_.contains({entry.first, {}});
+    return entry.first != redis::atomic_partition_key && !keys_.contains({entry.first, {}});
   });
 }
 
@@ -149,8 +147,12 @@ void KeyReads::read_register(Keys::iterator key, std::vector<Wish> wishes) {
 
 void KeyReads::end_register_read(Running& running) {
   const Result<std::uint64_t>& revision = *running.read.result();
-  if (const auto known = collections_.find(running.key->first.first); known->second.keys.empty()) {
-    if (running.key->first.first != redis::atomic_partition_key) collections_.erase(known);
+  const auto known = collections_.find(running.key->first.first);
+  const std::size_t size = known->second.keys.size();
+  // No note names the number of a deleted collection. So an entry that has doubled begins again.
+  if (size > 2 * known->second.scanned + limits::feed_memory_entries ||
+      (size == 0 && known->first != redis::atomic_partition_key)) {
+    collections_.erase(known);
   }
   // A node that has left the owners takes no part in any decision any more.
   const bool has_left = !revision && running.wishes.front().needs_own_copy &&

@@ -56,7 +56,12 @@ bool NotePolls::take_stock() {
       source.lossy_log = 0;
     }
   }
-  const auto is_done = [this](const auto& node) { return is_passed(node) || is_failing(node); };
+  // A node that misses the start is scarred, so it gets several tries.
+  const bool may_leave_out = cursor_.phase != FeedCursor::Phase::starting ||
+                             work_.now() >= begun_ + limits::feed_start_patience;
+  const auto is_done = [&](const auto& node) {
+    return is_passed(node) || (may_leave_out && is_failing(node));
+  };
   const auto is_covered = [this](const auto& node) { return is_passed(node) && !node.is_missing; };
   if (!std::ranges::all_of(cursor_.nodes, is_done) ||
       !has_all_notes(cursor_, *work_.core().epoch(), is_covered)) {
@@ -129,7 +134,7 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
                      bool sets_goal) {
   // Under a newer epoch, members that the reader does not know may have notes.
   const bool knows_more = reply.epoch > cursor_.epoch;
-  if (knows_more) work_.core().refresh_ring();
+  if (knows_more) work_.core().seek_ring(reply.epoch);
   FeedCursor::Node& node = *node_of(target);
   const bool was_refilled = std::exchange(source.is_refilled, !reply.is_refilling);
   const bool tells_loss = reply.has_lost || reply.has_skipped;
@@ -151,6 +156,14 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
   source.page_end = reply.reached;
   source.page = std::make_shared<Ticket>(target, source.tries.patience());
   for (const wire::Note& note : reply.notes) reads_.add(source.page, note);
+}
+
+bool NotePolls::is_stuck() const {
+  if (!trouble()) return false;
+  FeedCursor fresh = cursor_;
+  settle(fresh, *work_.core().epoch());
+  return has_all_notes(fresh, *work_.core().epoch(),
+                       [this](const auto& node) { return !is_failing(node); });
 }
 
 std::optional<Error> NotePolls::trouble() const {

@@ -31,6 +31,9 @@ class NotePolls {
   [[nodiscard]] bool take_news_of_loss() { return std::exchange(has_news_of_loss_, false); }
   /// Returns an error while too many nodes fail for the round to end.
   [[nodiscard]] std::optional<Error> trouble() const;
+  /// Returns true if the round cannot end because of earlier losses, while that of a new reader
+  /// could.
+  [[nodiscard]] bool is_stuck() const;
 
  private:
   struct Source {
@@ -60,6 +63,7 @@ class NotePolls {
   KeyReads& reads_;
   FeedCursor& cursor_;
   std::map<Target, Source> sources_;
+  Instant begun_ = work_.now();
   std::uint64_t round_ = 0;
   bool is_urgent_ = true;  // no shard may hold a request back until the round has its goal
   bool has_news_of_loss_ = false;

@@ -4,32 +4,11 @@
 
 #include "client/feed/first_read.h"
 #include "client/feed/note_polls.h"
+#include "ring/feeds.h"
 
 namespace coterie::client::feed {
-namespace {
 
 using Phase = FeedCursor::Phase;
-
-/// A reader looks at its pauses and at the ring this often while its program waits.
-constexpr auto look_pause = std::chrono::milliseconds(20);
-constexpr auto ring_look_pause = std::chrono::milliseconds(200);
-/// The client may have its ring from a node that is behind. The reader waits this long for a newer
-/// ring before it believes one that does not fit.
-constexpr auto ring_patience = std::chrono::seconds(2);
-
-std::string cause_of_other_feed(const FeedCursor& cursor, const Epoch& epoch,
-                                const Bucket& bucket) {
-  if (cursor.cluster != epoch.cluster()) return "the cursor belongs to another cluster";
-  if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
-  if (cursor.epoch > epoch.number()) return "the cluster was set back to an earlier state";
-  if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
-  if (cursor.since != bucket.feed.since) return "the feed was turned off for a time";
-  if (cursor.has_redis_keys != holds_redis_keys(bucket))
-    return "the bucket has become a Redis database";
-  return {};
-}
-
-}  // namespace
 
 /// The state of a reader from its start or a gap until the next gap.
 struct Reader::Pass {
@@ -46,7 +25,7 @@ struct Reader::Pass {
   /// record, and learns of that record's delete even after a crash.
   bool owes_page = false;
   bool is_caught_up = false;
-  Instant last_round = work.now();
+  std::optional<Instant> stuck_since;
 };
 
 Reader::Reader(ClientCore& core, FeedOptions options, Random random)
@@ -58,7 +37,7 @@ Reader::~Reader() {
 
 void Reader::open(Callback<bool> done) {
   opened_ = std::move(done);
-  until_ = core_.environment().clock.now() + core_.deadline() + ring_patience;
+  until_ = core_.environment().clock.now() + core_.deadline() + limits::feed_ring_patience;
   wake({});
 }
 
@@ -100,7 +79,7 @@ void Reader::look() {
   } else if (now >= until_ || pass_->work.has_events() || pass_->owes_page) {
     return std::exchange(waiting_, nullptr)(take_page());
   }
-  wake(std::min<Duration>(look_pause, until_ - now));
+  wake(std::min<Duration>(limits::feed_look_pause, until_ - now));
 }
 
 Result<void> Reader::advance() {
@@ -130,9 +109,10 @@ Result<const Bucket*> Reader::find_bucket() {
   const Instant now = core_.environment().clock.now();
   if (!doubts_ring_since_) doubts_ring_since_ = now;
   // A bucket or feed that is missing from a fresh ring is most likely a mistake, so say it soon.
-  const Duration patience = is_old ? Duration(ring_patience) : Duration(ring_look_pause);
+  const Duration patience =
+      is_old ? Duration(limits::feed_ring_patience) : Duration(limits::feed_ring_look_pause);
   if (now < *doubts_ring_since_ + patience) {
-    core_.refresh_ring();
+    core_.seek_ring(is_old ? pass_->cursor.epoch : epoch.number());
     return nullptr;
   }
   if (bucket == nullptr) {
@@ -216,6 +196,9 @@ void Reader::follow_ring(const Bucket& bucket) {
     });
   };
   std::string cause = cause_of_other_feed(pass_->cursor, epoch, bucket);
+  if (cause.empty() && pass_->cursor.epoch > epoch.number()) {
+    cause = "the cluster was set back to an earlier state";
+  }
   if (cause.empty() && pass_->cursor.phase == Phase::starting) {
     settle(pass_->cursor, epoch);  // what happened before the start does not count
   }
@@ -223,11 +206,12 @@ void Reader::follow_ring(const Bucket& bucket) {
     follow();
     cause = gap_in(pass_->cursor, epoch).value_or("");
   }
-  // Only a silent node could make up for the missing notes, and by now its own are too old.
-  if (cause.empty() && pass_->cursor.phase == Phase::following &&
-      now > pass_->last_round + bucket.feed.keep + limits::feed_patience_most &&
-      std::ranges::any_of(pass_->cursor.nodes, &FeedCursor::Node::is_missing) && trouble()) {
-    cause = "a node has lost changes, and another one has been silent for longer than the feed";
+  if (!cause.empty() || pass_->cursor.phase != Phase::following || !pass_->polls.is_stuck()) {
+    pass_->stuck_since.reset();
+  } else if (!pass_->stuck_since) {
+    pass_->stuck_since = now;
+  } else if (now > *pass_->stuck_since + limits::feed_silence_patience) {
+    cause = "a node does not answer, and another one has lost changes or has left the cluster";
   }
   if (!cause.empty()) {
     start_anew(bucket, cause);
@@ -235,7 +219,7 @@ void Reader::follow_ring(const Bucket& bucket) {
   }
   if (is_new_epoch) pass_->polls.begin_round();
   pass_->work.set_bucket(bucket);
-  next_ring_look_ = now + ring_look_pause;
+  next_ring_look_ = now + limits::feed_ring_look_pause;
 }
 
 void Reader::run_phase() {
@@ -257,10 +241,7 @@ void Reader::run_phase() {
     pass.work.deliver({.kind = FeedEvent::Kind::complete, .ends_gap = cursor.follows_gap});
     cursor.phase = Phase::following;
   }
-  if (cursor.phase != Phase::following) {
-    pass.last_round = pass.work.now();
-  } else if (pass.polls.take_stock()) {
-    pass.last_round = pass.work.now();
+  if (cursor.phase == Phase::following && pass.polls.take_stock()) {
     pass.owes_page = !std::exchange(pass.is_caught_up, true);
   }
   if (pass.work.has_room()) pass.polls.poll();

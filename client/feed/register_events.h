@@ -5,7 +5,6 @@
 
 #include "base/wire/batch.h"
 #include "client/feed_events.h"
-#include "ring/bucket.h"
 #include "ring/redis/records.h"
 
 /// These functions turn the records of registers into events. They do not set the partition.
@@ -19,9 +18,6 @@ struct Collection {
   std::uint64_t expires_ms = 0;
 };
 
-[[nodiscard]] inline bool holds_redis_keys(const Bucket& bucket) {
-  return bucket.is_linearizable() && bucket.has_redis_settings();
-}
 /// Returns the name of the Redis key whose head has this sort key, or nullopt for other records.
 [[nodiscard]] std::optional<BytesView> redis_key_in(BytesView sort_key);
 [[nodiscard]] std::optional<Collection> collection_in(BytesView sort_key,

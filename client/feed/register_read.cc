@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "ring/feeds.h"
 #include "ring/redis/partition_key.h"
 
 namespace coterie::client::feed {
@@ -133,7 +134,10 @@ void RegisterRead::read_span() {
     if (page->has_more && !page->records.empty()) {
       span.from = Bytes(page->records.back().sort_key) + '\0';
     } else {
-      if (span.purpose == Span::For::heads) known_.is_complete = true;
+      if (span.purpose == Span::For::heads) {
+        known_.is_complete = true;
+        known_.scanned = known_.keys.size();
+      }
       spans_.pop_front();
     }
     return {};

@@ -17,6 +17,7 @@ namespace coterie::client::feed {
 struct KnownCollections {
   std::map<std::uint64_t, Bytes> keys;
   bool is_complete = false;  ///< true once all heads were scanned
+  std::size_t scanned = 0;   ///< the size of `keys` after that scan
 };
 
 /// Reads records of one register, one request after the other, and delivers their events.

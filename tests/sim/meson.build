@@ -125,6 +125,8 @@ test('sim feed', sim_feed, args: ['--seeds', '20', '--small', '1'], suite: 'sim'
 # In this seed, one node is gone for good, and another has dropped unread notes.
 test('sim feed without a node', sim_feed, args: ['--first', '45', '--seeds', '1', '--small', '1'],
   suite: 'sim', timeout: 300)
+test('sim feed with two losses', sim_feed, args: ['--two-losses', '--first', '2', '--seeds', '1', '--small', '1'],
+  suite: 'sim', timeout: 300)
 test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
   files('../../client/feed/coverage.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
   implicit_include_directories: false, override_options: unhurried,

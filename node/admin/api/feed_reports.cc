@@ -7,6 +7,7 @@
 #include "base/wire/feed_cursor.h"
 #include "node/admin/api/reading_limits.h"
 #include "node/admin/health/facts.h"
+#include "ring/feeds.h"
 
 namespace coterie::admin {
 namespace {
@@ -47,10 +48,7 @@ bool has_live_majority(const NodeStatus& status, const Bucket& bucket, BytesView
 ReaderState state_of_cursor(const Result<wire::FeedCursor>& cursor, const Epoch& epoch,
                             const Bucket& bucket) {
   if (!cursor) return ReaderState::unreadable;
-  if (cursor->cluster != epoch.cluster() || cursor->epoch.lineage != epoch.number().lineage ||
-      cursor->bucket_id != bucket.id || cursor->since != bucket.feed.since) {
-    return ReaderState::other_feed;
-  }
+  if (!cause_of_other_feed(*cursor, epoch, bucket).empty()) return ReaderState::other_feed;
   return cursor->phase == wire::FeedCursor::Phase::following ? ReaderState::following
                                                              : ReaderState::first_read;
 }

@@ -102,6 +102,32 @@ std::optional<Violation> FeedRun::run(const Story::Line& listen) {
   return std::nullopt;
 }
 
+std::optional<Violation> FeedRun::run_two_losses(const Story::Line& listen) {
+  cluster_.story().listen(listen);
+  auto& world = cluster_.world();
+  for (const auto& node : cluster_.nodes()) check(node->start().has_value(), "a new node starts");
+  if (!turn_feeds_on()) return Violation{"progress", "the feeds are not turned on"};
+  start_readers();
+  world.run_for(3s);
+  for (Mirror& mirror : mirrors_) mirror.kill();
+  world.run_for(2s);
+  writers_->stop();
+  const std::vector<plan::StagedChange> leave = {plan::Leave{cluster_.nodes().back()->id()}};
+  const auto planned = plan::make_plan(*newest_epoch(), leave, {});
+  if (!planned) return Violation{"progress", "no node can leave: " + planned.error().message};
+  propose_at(*cluster_.nodes().front(), planned->next.contents());
+  const auto has_left = [this] {
+    return is_at_rest() && newest_epoch()->contents().departures > 0;
+  };
+  if (!world.run_until(has_left, feed_rest_bound)) return Violation{"progress", "no node leaves"};
+  cluster_.nodes()[1]->crash(Crash::process);
+  for (Mirror& mirror : mirrors_) mirror.start(writers_->lasting(mirror.bucket()));
+  for (const std::string& bucket : buckets_) {
+    if (auto bad = compare(bucket)) return bad;
+  }
+  return std::nullopt;
+}
+
 /// The buckets have records already, and are written while they get their feeds.
 bool FeedRun::turn_feeds_on() {
   auto& world = cluster_.world();

@@ -22,6 +22,9 @@ class FeedRun {
   ~FeedRun() { cluster_.story().listen({}); }
 
   [[nodiscard]] std::optional<Violation> run(const Story::Line& listen);
+  /// Plays a fixed story instead: a node leaves while the readers are stopped, and another one then
+  /// dies for good. The readers must not wait for it.
+  [[nodiscard]] std::optional<Violation> run_two_losses(const Story::Line& listen);
   [[nodiscard]] const Tally& tally() const { return tally_; }
   [[nodiscard]] std::uint64_t hash() { return cluster_.world().hash(); }
 

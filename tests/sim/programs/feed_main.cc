@@ -30,7 +30,7 @@ int run(const SeedArguments& arguments) {
   Tally totals;
   const auto done = run_seeds(arguments, [&](std::uint64_t seed, const Story::Line& listen) {
     FeedRun feed(seed);
-    auto violation = feed.run(listen);
+    auto violation = arguments.has_own ? feed.run_two_losses(listen) : feed.run(listen);
     for (const auto& [what, count] : feed.tally()) totals[what] += count;
     if (seed == 1 && !arguments.stops_at_failure) {
       std::printf("TRACE feed %llx\n", static_cast<unsigned long long>(feed.hash()));
@@ -46,6 +46,6 @@ int run(const SeedArguments& arguments) {
 }  // namespace coterie::sim
 
 int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_feed");
+  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_feed", "--two-losses");
   return arguments ? coterie::sim::run(*arguments) : 2;
 }

@@ -67,7 +67,7 @@ class FakeCluster final : public Transport {
   std::array<bool, nodes> is_unheard{};  // the others do not know the node's address
   std::array<bool, nodes> is_deaf{};     // it accepts connections, but never answers
   std::shared_ptr<const Epoch> epoch;
-  std::shared_ptr<const Epoch> other_cluster;  // if set, node 0 belongs to this other cluster
+  std::shared_ptr<const Epoch> other_cluster;  // if set, node 0 answers with this epoch
 
   // The test reads these members.
   std::vector<Request> requests;  // all but questions about the ring

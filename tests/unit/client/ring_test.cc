@@ -76,6 +76,22 @@ TEST_CASE("a newer epoch is taken over; an older one is not") {
   CHECK(bench.core.epoch()->number().number == 5);
 }
 
+TEST_CASE("an epoch that the connected node never gets is fetched from another node") {
+  Bench bench({}, {FakeCluster::address(0)});
+  REQUIRE(bench.ready());
+  auto contents = bench.cluster.epoch->contents();
+  contents.number.number = 5;
+  bench.cluster.other_cluster =
+      std::exchange(bench.cluster.epoch, std::make_shared<const Epoch>(*Epoch::make(contents)));
+  bench.time.pass(3s);
+  REQUIRE(bench.core.epoch()->number().number != 5);
+  for (int i = 0; i < 7; ++i) {
+    bench.core.seek_ring(contents.number);
+    bench.time.pass(100ms);
+  }
+  CHECK(bench.core.epoch()->number().number == 5);
+}
+
 TEST_CASE("not_owner and stale_configuration ask for the ring at once") {
   for (const auto code : {ErrorCode::not_owner, ErrorCode::stale_configuration}) {
     client::Options options;
