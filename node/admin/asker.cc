@@ -180,9 +180,7 @@ Result<std::vector<Unread>> Asker::unread(ShardIndex shard, std::vector<wire::No
   {
     auto promise = std::make_shared<Slot<Answers>::Promise>(slot);
     (void)node_.post_to(PartitionId{shard.value}, [promise, all = std::move(asked)](Shard& there) {
-      Answers answers;
-      for (const wire::Notes& request : all) answers.push_back(unread_on_shard(there, request));
-      promise->set(std::move(answers));
+      unread_on_shard(there, all, [promise](Answers answers) { promise->set(std::move(answers)); });
     });
   }
   return wait_for(slot, deadline - Deadline::clock::now());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/wire/batch.h"
+#include "node/admin/api/reading_limits.h"
 #include "node/shard/shard.h"
 
 namespace coterie::admin {
@@ -88,11 +89,21 @@ void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
                 });
 }
 
-Unread unread_on_shard(const Shard& shard, const wire::Notes& asked) {
-  if (asked.skips_all || shard.notes().is_at_end(asked)) return {};
-  feed::NoteLogs::Page page;
-  return {.oldest = shard.notes().oldest_unread(asked),
-          .has_dropped = shard.notes().read(asked, page) && page.reply.has_skipped};
+void unread_on_shard(Shard& shard, std::vector<wire::Notes> asked,
+                     std::function<void(std::vector<Unread>)> done) {
+  ParkedFrames::Request cold{.whose = ParkedFrames::Whose::background};
+  for (const wire::Notes& each : asked) {
+    if (each.skips_all || shard.notes().is_at_end(each)) continue;
+    cold.wanted.push_back(shard.notes().wanted_by(each));
+    cold.wanted.back().records = limits::admin_unread_notes;
+  }
+  const auto answer = [&shard, all = std::move(asked), then = std::move(done)](bool /*unused*/) {
+    std::vector<Unread> out;
+    out.reserve(all.size());
+    for (const wire::Notes& each : all) out.push_back(shard.notes().unread(each));
+    then(std::move(out));
+  };
+  if (cold.wanted.empty() || !shard.parked().park(std::move(cold), answer)) answer(false);
 }
 
 }  // namespace coterie::admin

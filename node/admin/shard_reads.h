@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <vector>
 
 #include "node/admin/api/source.h"
 #include "node/common/port.h"
@@ -17,6 +18,9 @@ namespace coterie::admin {
 void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
                    std::function<void(Result<RecordPage>)> done);
 
-[[nodiscard]] Unread unread_on_shard(const Shard& shard, const wire::Notes& asked);
+/// Calls `done` on the shard's thread, with an answer for each request. Other threads fetch the
+/// notes that are not in memory.
+void unread_on_shard(Shard& shard, std::vector<wire::Notes> asked,
+                     std::function<void(std::vector<Unread>)> done);
 
 }  // namespace coterie::admin

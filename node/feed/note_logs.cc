@@ -139,7 +139,7 @@ void NoteLogs::begin_log(const Bucket& bucket, Origin origin) {
 std::size_t NoteLogs::draft(std::vector<Write>& writes) {
   drafted_log_ = nullptr;
   if (logs_.empty()) return 1;
-  // The promise for a register has the same hash as before, and changes no record.
+  // A Paxos promise changes no record. It is stored with the same leaf hash as before.
   const bool is_change =
       writes[0].old_leaf_hash != writes[0].new_leaf_hash || writes[0].replaces_damaged;
   auto parts = decode_key(writes[0].key);
@@ -262,10 +262,10 @@ Result<void> NoteLogs::read(const wire::Notes& asked, Page& out) const {
   return {};
 }
 
-std::optional<WallTime> NoteLogs::oldest_unread(const wire::Notes& asked) const {
+Unread NoteLogs::unread(const wire::Notes& asked) const {
   const Log* log = log_for(asked);
-  if (log == nullptr) return std::nullopt;
-  wire::NotesReply unused;
+  if (log == nullptr) return {};
+  wire::NotesReply reply;
   std::optional<WallTime> out;
   std::size_t examined = 0;
   const auto take = [&](BytesView key, BytesView value) {
@@ -279,8 +279,8 @@ std::optional<WallTime> NoteLogs::oldest_unread(const wire::Notes& asked) const 
     }
     return !out;
   };
-  (void)visit(store_, notes_from({log->id, start_of(*log, asked, unused).number + 1}, 0), take);
-  return out;
+  (void)visit(store_, notes_from({log->id, start_of(*log, asked, reply).number + 1}, 0), take);
+  return {.oldest = out, .has_dropped = reply.has_skipped};
 }
 
 std::vector<NoteLogs::Status> NoteLogs::status() const {

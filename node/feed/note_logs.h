@@ -17,6 +17,12 @@
 
 namespace coterie::feed {
 
+/// What a reader has yet to read from one shard.
+struct Unread {
+  std::optional<WallTime> oldest;  ///< the time of the first unread note, if there is one
+  bool has_dropped = false;        ///< true if the shard has dropped unread notes
+};
+
 /// The notes of one shard: a log for each bucket that has a feed. Used by one thread.
 class NoteLogs {
  public:
@@ -64,8 +70,12 @@ class NoteLogs {
   [[nodiscard]] std::vector<Status> status() const;
   /// Returns the size of the notes of all feeds.
   [[nodiscard]] std::uint64_t bytes() const;
-  /// Returns the time of the first note that read() would send, or nullopt if there is none.
-  [[nodiscard]] std::optional<WallTime> oldest_unread(const wire::Notes& asked) const;
+  /// Says what read() would still send.
+  [[nodiscard]] Unread unread(const wire::Notes& asked) const;
+  /// Returns the durability that the notes must have before a reader gets them.
+  [[nodiscard]] Durability durability_of(BucketId bucket) const {
+    return epoch_->bucket(bucket)->durability;
+  }
 
   /// Describes the notes that the next trim() looks at.
   [[nodiscard]] Wanted wanted_by_trim() const;

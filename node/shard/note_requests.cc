@@ -67,9 +67,10 @@ void NoteRequests::answer(const Request& request) {
   if (from == nullptr) return;
   --from->load.requests;
   page.reply.is_refilling = parts_.held.unsure_copies() + parts_.held.copies_in_doubt() > 0;
-  // After a power loss, the number of a note that was not synced is given again.
-  parts_.gate.answer(parts_.store.last(), Durability::commit, request.connection,
-                     wire::encode(page.reply, {.request_id = request.id}));
+  // After a power loss, the number of a note that was not synced is given again. An `interval`
+  // bucket then begins a new log, so its readers need not force a sync.
+  parts_.gate.answer(parts_.store.last(), notes_.durability_of(request.asked.bucket),
+                     request.connection, wire::encode(page.reply, {.request_id = request.id}));
 }
 
 void NoteRequests::refuse(const Request& request, const Error& error) {

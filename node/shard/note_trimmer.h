@@ -19,6 +19,7 @@ class NoteTrimmer {
   struct Parts {
     const Clock& clock;
     Timers& timers;
+    const Store& store;
     feed::NoteLogs& notes;
     ParkedFrames& parked;
   };
@@ -48,9 +49,11 @@ class NoteTrimmer {
   }
   void trim() {
     const std::uint64_t room = std::min(room_bytes_, room_on_full_disk_.value_or(UINT64_MAX));
-    // A store that fails says so itself.
-    const bool has_more = parts_.notes.trim(room).value_or(false);
-    wake(has_more ? Duration(limits::copy_tend_pause) : pause());
+    const LogPosition before = parts_.store.last();
+    // The shard reports the errors of the store.
+    if (!parts_.notes.trim(room).value_or(false)) return wake();
+    // Logs without old notes must not slow the trimming of the others.
+    wake(parts_.store.last() == before ? Duration() : Duration(limits::copy_tend_pause));
   }
 
   Parts parts_;

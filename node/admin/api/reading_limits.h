@@ -18,7 +18,9 @@ inline constexpr std::uint32_t admin_keys_page_records = 100;
 
 /// /v1/status and /metrics wait this long for the cursors of readers, and as long for the shards.
 inline constexpr std::chrono::milliseconds admin_cursors_time{500};
-/// They show this many readers of each feed.
+/// To find the first unread note of a reader, a shard fetches this many notes from the disk.
+inline constexpr std::size_t admin_unread_notes = 64;
+/// /v1/status and /metrics show this many readers of each feed.
 inline constexpr std::uint32_t admin_feed_readers = 256;
 
 }  // namespace coterie::limits

@@ -17,11 +17,7 @@ namespace coterie::admin {
 /// A task that runs on a shard's thread. It returns how many things it has changed or started.
 using ShardTask = std::function<Result<std::uint64_t>(Shard&)>;
 
-/// What a reader of a change feed has yet to read from one shard.
-struct Unread {
-  std::optional<WallTime> oldest;  ///< the time of the first unread note, if there is one
-  bool has_dropped = false;        ///< true if the shard has dropped unread notes
-};
+using feed::Unread;
 
 /// The admin door calls these functions to get its answers from the node. Each call waits for the
 /// node's threads for a limited time, and never blocks them. May be called from any thread. Errors:

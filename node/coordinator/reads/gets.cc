@@ -557,7 +557,7 @@ void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) 
 
 /// Answers the client once R owners hold the merged record. If read repair cannot reach that many,
 /// the client still gets the record, which is up to date because R owners were read. The repair
-/// only keeps later reads from returning an older version.
+/// only keeps later reads from returning an older version. A read for a feed fails instead.
 void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now) {
   for (;;) {
     transition::Places holders = 0;

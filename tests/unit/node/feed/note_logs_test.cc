@@ -137,10 +137,11 @@ TEST_CASE_FIXTURE(NoteWorld, "old notes are dropped, and only a reader behind th
   start();
   CHECK(read(after_old) == Keys{"young"});
   CHECK_FALSE(reply.has_skipped);
-  CHECK(logs->oldest_unread(asking(after_old)) == clock.wall_now() - 30min);
+  CHECK(logs->unread(asking(after_old)).oldest == clock.wall_now() - 30min);
   CHECK(read(first) == Keys{"young"});
   CHECK(reply.has_skipped);
-  CHECK_FALSE(logs->oldest_unread(asking(reply.reached)));
+  CHECK(logs->unread(asking(first)).has_dropped);
+  CHECK_FALSE(logs->unread(asking(reply.reached)).oldest);
 }
 
 TEST_CASE_FIXTURE(NoteWorld, "without room, the largest feed loses its oldest notes") {
