@@ -50,8 +50,8 @@ xxhash = dependency('libxxhash', include_type: 'system')
 
 root = include_directories('.')
 
-# Each library in libcoterie is compiled as one unit. If the files of a library exactly fill their last unit,
-# Meson 1.0.1 looks for a further object file that does not exist.
+# Large libraries are compiled as one unit, which saves time. Those in libcoterie need it: if the files of a
+# library exactly fill their last unit, Meson 1.0.1 looks for a further object file that does not exist.
 one_unit = ['unity_size=1000']
 if meson.is_subproject()
   one_unit += 'unity=on'
@@ -81,7 +81,7 @@ doctest = declare_dependency(compile_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'
 # Tools and the admin door are optimized less. They use many templates of libraries, which take long to
 # optimize, and their speed does not matter.
 unhurried = []
-# No record passes through code that reads a command line or gives an order, so it is optimized least.
+# No record passes through the parsers of command lines or through admin commands, so they are optimized least.
 sparing = []
 if get_option('b_sanitize') != 'none'
   unhurried = ['optimization=0']

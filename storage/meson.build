@@ -16,7 +16,7 @@ storage_sources = files(
   'values/value_reader.cc', 'values/value_reference.cc',
 )
 storage_lib = static_library('coterie_storage', storage_sources,
-  cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
+  cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, packing, lmdb, openssl])
 storage = declare_dependency(link_with: storage_lib, include_directories: root, dependencies: [base, packing])
 

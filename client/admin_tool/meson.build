@@ -19,7 +19,7 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'views/file_views.cc', 'views/table.cc', 'views/transfer_views.cc', 'views/user_views.cc',
   'views/name_views.cc', 'views/views.cc',
   include_directories: root, implicit_include_directories: false,
-  override_options: sparing,
+  override_options: one_unit + sparing,
   dependencies: [backup, base, client, cli11, command_line, nlohmann_json, httplib, openssl, threads, tomlplusplus])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
   dependencies: [base, client, httplib])

@@ -27,7 +27,7 @@ tool_lib = static_library('coterie_tool',
   'moving/key_writer.cc', 'moving/redis_url.cc', 'moving/run_moving.cc', 'moving/server.cc',
   'moving/library_writer.cc', 'moving/server_keys.cc', 'moving/value_parts.cc',
   include_directories: root, implicit_include_directories: false,
-  override_options: get_option('b_sanitize') == 'none' ? [] : unhurried,
+  override_options: one_unit + (get_option('b_sanitize') == 'none' ? [] : unhurried),
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
