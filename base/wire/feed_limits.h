@@ -42,7 +42,7 @@ inline constexpr std::chrono::milliseconds feed_pause_least{20};
 inline constexpr std::chrono::milliseconds feed_pause_most{1000};
 /// A new reader waits this long for failing nodes, before it begins without their notes.
 inline constexpr std::chrono::milliseconds feed_start_patience{1500};
-/// A reader waits this long for silent nodes if only they can make up for lost notes.
+/// After another node has lost notes, a reader waits this long for a silent node before a gap.
 inline constexpr std::chrono::seconds feed_silence_patience{30};
 /// A reader looks at its pauses and at the ring this often while its program waits.
 inline constexpr std::chrono::milliseconds feed_look_pause{20};

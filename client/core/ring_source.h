@@ -97,7 +97,8 @@ class RingSource {
   // The error, if a node has refused the login during the current attempt to fetch the ring.
   std::optional<Error> denial_;
   std::uint32_t rounds_failed_ = 0;
-  std::optional<Instant> behind_since_;  // since when seek() has asked this node in vain
+  // The time at which seek() first found that the connected node lacks an epoch.
+  std::optional<Instant> behind_since_;
 };
 
 }  // namespace coterie::client

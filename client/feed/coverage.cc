@@ -74,9 +74,6 @@ std::optional<std::string> gap_in(const FeedCursor& cursor, const Epoch& epoch) 
   // skipped one after the other, too, with rounds in between.
   const auto is_whole = [](const auto& node) { return !node.is_missing && !node.is_scarred; };
   if (has_all_notes(cursor, epoch, is_whole)) return std::nullopt;
-#ifdef COTERIE_PLANT_UNSEEN_GAP  // a bug planted on purpose, which a test must find
-  if (cursor.phase == FeedCursor::Phase::following) return std::nullopt;
-#endif
   if (std::ranges::any_of(cursor.nodes, &FeedCursor::Node::is_scarred)) {
     return "nodes no longer have changes that this reader had not read; if it is often so far "
            "behind, raise the bucket's --feed, or the nodes' feed.disk_percent";

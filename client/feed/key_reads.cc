@@ -149,7 +149,7 @@ void KeyReads::end_register_read(Running& running) {
   const Result<std::uint64_t>& revision = *running.read.result();
   const auto known = collections_.find(running.key->first.first);
   const std::size_t size = known->second.keys.size();
-  // No note names the number of a deleted collection. So an entry that has doubled begins again.
+  // No note names the number of a deleted collection. So clear the entry when it has doubled.
   if (size > 2 * known->second.scanned + limits::feed_memory_entries ||
       (size == 0 && known->first != redis::atomic_partition_key)) {
     collections_.erase(known);

@@ -31,8 +31,8 @@ class NotePolls {
   [[nodiscard]] bool take_news_of_loss() { return std::exchange(has_news_of_loss_, false); }
   /// Returns an error while too many nodes fail for the round to end.
   [[nodiscard]] std::optional<Error> trouble() const;
-  /// Returns true if the round cannot end because of earlier losses, while that of a new reader
-  /// could.
+  /// Returns true if silent nodes and earlier losses together block the round. A new reader would
+  /// not be blocked, because earlier losses do not count for it.
   [[nodiscard]] bool is_stuck() const;
 
  private:

@@ -25,7 +25,7 @@ struct Reader::Pass {
   /// record, and learns of that record's delete even after a crash.
   bool owes_page = false;
   bool is_caught_up = false;
-  std::optional<Instant> stuck_since;
+  Duration stuck_for{};  // counts only the time in which the program has waited for pages
 };
 
 Reader::Reader(ClientCore& core, FeedOptions options, Random random)
@@ -207,10 +207,9 @@ void Reader::follow_ring(const Bucket& bucket) {
     cause = gap_in(pass_->cursor, epoch).value_or("");
   }
   if (!cause.empty() || pass_->cursor.phase != Phase::following || !pass_->polls.is_stuck()) {
-    pass_->stuck_since.reset();
-  } else if (!pass_->stuck_since) {
-    pass_->stuck_since = now;
-  } else if (now > *pass_->stuck_since + limits::feed_silence_patience) {
+    pass_->stuck_for = {};
+  } else if (now >= next_ring_look_ &&
+             (pass_->stuck_for += limits::feed_ring_look_pause) > limits::feed_silence_patience) {
     cause = "a node does not answer, and another one has lost changes or has left the cluster";
   }
   if (!cause.empty()) {
@@ -249,8 +248,13 @@ void Reader::run_phase() {
 
 std::optional<Error> Reader::trouble() const {
   if (pass_ == nullptr || doubts_ring_since_) return std::nullopt;
-  return pass_->cursor.phase == Phase::reading ? pass_->first_read.trouble()
-                                               : pass_->polls.trouble();
+  auto out =
+      pass_->cursor.phase == Phase::reading ? pass_->first_read.trouble() : pass_->polls.trouble();
+  if (out && pass_->stuck_for > Duration()) {
+    out->message += ". After " + std::to_string(limits::feed_silence_patience.count()) +
+                    " s of waiting, the reader reads all records again from the other nodes";
+  }
+  return out;
 }
 
 FeedPage Reader::take_page() {

@@ -14,13 +14,15 @@ bool is_passing(const Error& error) {
 
 Result<void> Outage::failed(const std::string& why) {
   const Instant now = SystemClock().now();
-  const bool is_new = !since_;
-  if (is_new) since_ = now;
-  if (patience_.is_interrupted() ||
-      (patience_.retry_for && now - *since_ >= *patience_.retry_for)) {
-    return fail(ErrorCode::unavailable, "gave up waiting for " + subject_ + ": " + why);
+  if (!since_) since_ = now;
+  if (patience_.is_interrupted()) {
+    return fail(ErrorCode::unavailable, "interrupted while waiting for " + subject_ + ": " + why);
   }
-  if (is_new || now >= shown_ + outage_reminder_pause) {
+  if (patience_.retry_for && now - *since_ >= *patience_.retry_for) {
+    return fail(ErrorCode::unavailable,
+                "gave up waiting for " + subject_ + " after --retry-for: " + why);
+  }
+  if (!shown_ || now >= *shown_ + outage_reminder_pause) {
     std::fprintf(stderr, "coterie: waiting for %s: %s\n", subject_.c_str(), why.c_str());
     shown_ = now;
   }
@@ -28,15 +30,16 @@ Result<void> Outage::failed(const std::string& why) {
 }
 
 void Outage::end() {
-  if (since_) std::fprintf(stderr, "coterie: %s is available again\n", subject_.c_str());
-  since_.reset();
+  if (shown_) std::fprintf(stderr, "coterie: %s is available again\n", subject_.c_str());
+  since_ = shown_ = std::nullopt;
 }
 
 Result<void> Outage::insist(const std::function<Result<void>()>& attempt) {
-  for (;;) {
+  for (const Instant began = SystemClock().now();;) {
     auto done = attempt();
     if (done) end();
     if (done || !is_passing(done.error())) return done;
+    if (!since_) since_ = began;
     if (auto waits = failed(done.error().message); !waits) return waits;
     std::this_thread::sleep_for(outage_retry_pause);
   }

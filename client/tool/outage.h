@@ -53,7 +53,7 @@ class Outage {
   std::string subject_;
   Patience patience_;
   std::optional<Instant> since_;
-  Instant shown_;
+  std::optional<Instant> shown_;
 };
 
 }  // namespace coterie::tool

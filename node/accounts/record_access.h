@@ -22,7 +22,8 @@ namespace coterie::accounts {
   Need need{role, Scope::bucket, bucket.name, mixes_redis_keys(visitor, bucket) ? "" : key};
   if (bucket.is_staging() || bucket.holds_files()) need = {};
   // The key of a cursor is the name of a bucket. A grant's prefix also matches longer names.
-  if (bucket.name == cursor_bucket_name && !key.empty() && user.may(need)) {
+  if (bucket.name == cursor_bucket_name && user.may(need) &&
+      !user.may({role, Scope::bucket, bucket.name})) {
     need = {Role::read, Scope::bucket, key};
   }
   return user.may(need) ? std::nullopt : std::optional(lacks(user, need));

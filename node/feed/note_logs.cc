@@ -264,7 +264,7 @@ Result<void> NoteLogs::read(const wire::Notes& asked, Page& out) const {
 
 Unread NoteLogs::unread(const wire::Notes& asked) const {
   const Log* log = log_for(asked);
-  if (log == nullptr) return {};
+  if (log == nullptr || asked.skips_all || is_at_end(asked)) return {};
   wire::NotesReply reply;
   std::optional<WallTime> out;
   std::size_t examined = 0;

@@ -1,8 +1,10 @@
 """`coterie analyze` against a real node."""
 
+import contextlib
 import json
 import os
 import signal
+import sqlite3
 import subprocess
 import time
 import unittest
@@ -84,7 +86,8 @@ class Analyze(FeedCase):
                                        delta=100)
                 self.load(source, measured("a", 2, 4) + [("a", "bad", "no JSON")])
                 self.becomes(lambda: self.numbers(into, source), {"a": 7, "b": 5, "c": 7})
-                self.becomes(lambda: analysis.errors().count('sort key "bad" is not JSON'), 1)
+                self.becomes(lambda: 'sort key "bad" is not JSON' in analysis.errors(), True)
+            self.assertEqual(analysis.errors().count("is not JSON"), 1)
             self.coterie("delete", "-b", source, "b", "--sort-key", "5")
             self.load(source, measured("a", 10))
             self.coterie(*words)
@@ -92,6 +95,23 @@ class Analyze(FeedCase):
             after = self.results(into, source)
             self.assertEqual(after["c"], before["c"])  # a write would have renewed the expiry
             self.assertEqual(after["foreign"]["value"], "stays")
+
+    def test_a_state_file_spares_the_second_run_the_old_records(self):
+        # In a linearizable bucket, time_ms is the time at which the mirror got the record.
+        self.bucket("resumed", "--kind", "linearizable")
+        self.load("resumed", measured("a", 1))
+        words = ("analyze", "-b", "resumed", "--state", self.path("state"), "--json",
+                 "SELECT key, time_ms FROM records ORDER BY 1")
+        before = objects(self.coterie(*words))
+        passes = self.passes_in(self.path("state"))
+        self.load("resumed", measured("b", 1))
+        after = objects(self.coterie(*words))
+        self.assertEqual((after[:1], after[1]["key"]), (before, "b"))
+        self.assertEqual(self.passes_in(self.path("state")), passes)
+
+    def passes_in(self, file):
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            return database.execute("SELECT DISTINCT pass FROM resumed").fetchall()
 
     def test_sort_keys(self):
         self.bucket("keys")

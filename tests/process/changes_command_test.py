@@ -324,8 +324,9 @@ class Changes(FeedCase):
             self.addCleanup(peers[1].start)
             self.refused(5, "gave up", "changes", "-b", "kills", "--retry-for", "1s",
                          "--deadline", "500ms")
-            self.becomes(lambda: mirror.errors().count("waiting for the cluster"), 1)
+            self.becomes(lambda: "waiting for the cluster" in mirror.errors(), True)
             self.stop(mirror)
+            self.assertEqual(mirror.errors().split("available again")[-1].count("waiting for"), 1)
 
     def test_the_example_of_the_sdk(self):
         self.bucket("example")
@@ -352,6 +353,10 @@ class Grants(unittest.TestCase):
             self.assertEqual(cluster.admin(*errors.split("cluster-admin ")[-1].split())[0], 0)
             self.assertEqual(cluster.coterie("ann", *words, "--reader", "r")[:2],
                              (0, "put\tk\t\tv\n"))
+            cluster.admin("user", "revoke", "ann", "read", "--bucket", "events")
+            errors = cluster.coterie("ann", *words, "--reader", "r")[2]
+            self.assertIn("lacks the role read for the whole bucket events", errors)
+            self.assertNotIn("grant ann write", errors)
 
 
 if __name__ == "__main__":

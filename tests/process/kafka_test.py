@@ -116,11 +116,11 @@ class Kafka(CollectingTest):
     def test_a_deleted_collection_gets_a_tombstone_for_each_element(self):
         self.kafka.create("redis-lin")
         with redis.Redis(port=self.cluster.redis_ports[0]) as db:
-            db.hset("h", mapping={"a": 1, "b": 2})
+            db.hset("h", mapping=dict.fromkeys(range(1100), 1))  # more than one batch of keys
             db.hset("h2", "a", 3)
             db.xadd("s", {"f": "v"}, id="1-1")
             self.coterie(*self.changes("redis-lin"))
-            self.assertEqual(len(self.compacted("redis-lin")), 4)
+            self.assertEqual(len(self.compacted("redis-lin")), 1102)
             db.delete("h")
         self.coterie(*self.changes("redis-lin"))
         self.assertEqual(self.compacted("redis-lin"), {"h2\ta": "3", "s\t1-1": '{"f":"v"}'})

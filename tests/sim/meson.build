@@ -128,7 +128,7 @@ test('sim feed without a node', sim_feed, args: ['--first', '45', '--seeds', '1'
 test('sim feed with two losses', sim_feed, args: ['--two-losses', '--first', '2', '--seeds', '1', '--small', '1'],
   suite: 'sim', timeout: 300)
 test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
-  files('../../client/feed/coverage.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
+  files('../../client/feed/note_polls.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
   implicit_include_directories: false, override_options: unhurried,
   link_whole: sim_feed_lib, link_with: sim_cluster_lib, dependencies: [client, node, redis_commands, sim_env]),
   args: ['--first', '5', '--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)

@@ -97,7 +97,7 @@ class Analysis final : public Sink {
   std::optional<SqlRows> printed_;
   Instant due_;
   bool has_run_ = false;
-  Outage outage_{"the result", patience_of(arguments_.feed, interruption_)};
+  Outage outage_{"a new result", patience_of(arguments_.feed, interruption_)};
 };
 
 Result<void> analyze(const Arguments& arguments, client::Client& client,

@@ -82,7 +82,7 @@ void Database::Close::operator()(sqlite3_stmt* statement) const {
 Result<Database> Database::open(const std::string& path, std::chrono::seconds patience) {
   Database out;
   out.patience_ = patience;
-  out.name_ = path.empty() ? "the temporary database" : path;
+  out.name_ = path.empty() ? "the temporary database in $TMPDIR or /var/tmp" : path;
   // With a folder in front, names such as :memory: and file:x are ordinary files.
   const std::string file = path.empty() || path.starts_with('/') ? path : "./" + path;
   sqlite3* connection = nullptr;

@@ -137,7 +137,7 @@ Error with_advice(Error error, const Arguments& arguments, const Target& target)
     error.message +=
         "; nothing was read. To begin again with all present records, " + target.how_to_reset;
   }
-  if (error.code == ErrorCode::forbidden && error.message.contains("coterie.feeds")) {
+  if (error.code == ErrorCode::forbidden && error.message.contains("bucket coterie.feeds;")) {
     const std::string& user = arguments.access.account.user;
     error.message += ". An administrator can allow it: cluster-admin user grant " +
                      (user.empty() ? "USER" : user) + " write --bucket coterie.feeds --prefix " +

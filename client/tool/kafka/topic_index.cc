@@ -47,7 +47,7 @@ Result<void> TopicIndex::erase(const Bytes& combined) {
 }
 
 Result<void> TopicIndex::bury_other_passes(std::uint64_t pass, const Bury& bury) {
-  // With this index, no batch passes the keys that stay.
+  // With this index, no batch scans the keys that stay.
   Result<void> done = database_.run_script("CREATE INDEX passes ON keys (pass)");
   const SqlParameter own(static_cast<std::int64_t>(pass));
   if (done) done = bury_where("pass < ?", {own}, bury);

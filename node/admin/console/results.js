@@ -151,10 +151,10 @@ async function readChoices(shown) {
 }
 
 async function readKeys(shown) {
-  shown.keysMs = Date.now();
   const {keys, cut} = await ask({bucket: shown.bucket});
   shown.keys = keys.map(({key}) => key).filter(Boolean);
   shown.hasMoreKeys = cut;
+  shown.keysMs = Date.now();
   if (shown === chart) fill(byId("keys"), shown.keys.map(value => el("option", {value})));
 }
 

@@ -39,7 +39,7 @@ struct HttpRequest {
   std::string certificate_user;  // the user that the client's verified certificate names, if any
   std::string user;              // the user who has logged in, if any
   MayRead may_read = [](std::string_view, std::string_view) { return true; };
-  // The user and the rules for the user's grants. Both are null if nothing is checked.
+  // The user with the grants, and the connection's log-in. Both are null if nothing is checked.
   const accounts::User* account = nullptr;
   const accounts::Visitor* visitor = nullptr;
 };
