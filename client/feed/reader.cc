@@ -208,8 +208,10 @@ void Reader::follow_ring(const Bucket& bucket) {
   }
   if (!cause.empty() || pass_->cursor.phase != Phase::following || !pass_->polls.is_stuck()) {
     pass_->stuck_for = {};
-  } else if (now >= next_ring_look_ &&
-             (pass_->stuck_for += limits::feed_ring_look_pause) > limits::feed_silence_patience) {
+  } else if (now >= next_ring_look_) {
+    pass_->stuck_for += limits::feed_ring_look_pause;
+  }
+  if (pass_->stuck_for > limits::feed_silence_patience) {
     cause = "a node does not answer, and another one has lost changes or has left the cluster";
   }
   if (!cause.empty()) {
