@@ -44,6 +44,8 @@ inline constexpr std::chrono::milliseconds feed_pause_most{1000};
 inline constexpr std::chrono::milliseconds feed_start_patience{1500};
 /// After another node has lost notes, a reader waits this long for a silent node before a gap.
 inline constexpr std::chrono::seconds feed_silence_patience{30};
+/// The program may have paused for all that time, so the reader then looks this many more times.
+inline constexpr std::uint32_t feed_last_looks = 10;
 /// A reader looks at its pauses and at the ring this often while its program waits.
 inline constexpr std::chrono::milliseconds feed_look_pause{20};
 inline constexpr std::chrono::milliseconds feed_ring_look_pause{200};

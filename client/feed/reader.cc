@@ -25,7 +25,9 @@ struct Reader::Pass {
   /// record, and learns of that record's delete even after a crash.
   bool owes_page = false;
   bool is_caught_up = false;
-  Duration stuck_for{};  // counts only the time in which the program has waited for pages
+  std::optional<Instant> stuck_since;
+  /// The looks at the ring since the patience with a silent node ended.
+  std::uint32_t last_looks = 0;
 };
 
 Reader::Reader(ClientCore& core, FeedOptions options, Random random)
@@ -207,11 +209,14 @@ void Reader::follow_ring(const Bucket& bucket) {
     cause = gap_in(pass_->cursor, epoch).value_or("");
   }
   if (!cause.empty() || pass_->cursor.phase != Phase::following || !pass_->polls.is_stuck()) {
-    pass_->stuck_for = {};
-  } else if (now >= next_ring_look_) {
-    pass_->stuck_for += limits::feed_ring_look_pause;
+    pass_->stuck_since.reset();
+    pass_->last_looks = 0;
+  } else if (!pass_->stuck_since) {
+    pass_->stuck_since = now;
+  } else if (now >= next_ring_look_ && now - *pass_->stuck_since > limits::feed_silence_patience) {
+    ++pass_->last_looks;
   }
-  if (pass_->stuck_for > limits::feed_silence_patience) {
+  if (pass_->last_looks >= limits::feed_last_looks) {
     cause = "a node does not answer, and another one has lost changes or has left the cluster";
   }
   if (!cause.empty()) {
@@ -220,7 +225,7 @@ void Reader::follow_ring(const Bucket& bucket) {
   }
   if (is_new_epoch) pass_->polls.begin_round();
   pass_->work.set_bucket(bucket);
-  next_ring_look_ = now + limits::feed_ring_look_pause;
+  if (now >= next_ring_look_) next_ring_look_ = now + limits::feed_ring_look_pause;
 }
 
 void Reader::run_phase() {
@@ -252,7 +257,7 @@ std::optional<Error> Reader::trouble() const {
   if (pass_ == nullptr || doubts_ring_since_) return std::nullopt;
   auto out =
       pass_->cursor.phase == Phase::reading ? pass_->first_read.trouble() : pass_->polls.trouble();
-  if (out && pass_->stuck_for > Duration()) {
+  if (out && pass_->stuck_since) {
     out->message += ". After " + std::to_string(limits::feed_silence_patience.count()) +
                     " s of waiting, the reader reads all records again from the other nodes";
   }

@@ -61,17 +61,17 @@ class Analysis final : public Sink {
   bool wants_flush() const override { return true; }
   Result<void> flush() override { return mirror_->flush(); }
 
-  Result<void> run_once() {
-    return outage_.insist([this] { return run_query(); });
-  }
+  /// Only the writing of the result is repeated, so a slow query does not use up --retry-for.
+  Result<void> run_once() { return run_query(true); }
 
  private:
-  Result<void> run_query() {
+  Result<void> run_query(bool insists = false) {
     if (auto pruned = mirror_->prune(); !pruned) return pruned;
     auto rows = query_.run();
     if (interruption_.signal() != 0) return {};
     if (!rows) return std::unexpected(rows.error());
-    if (results_) return results_->write(*rows, mirror_->dropped_until_ms());
+    const auto write = [&] { return results_->write(*rows, mirror_->dropped_until_ms()); };
+    if (results_) return insists ? outage_.insist(write) : write();
     if (*rows == printed_) return print_now({});
     std::string text;
     if (arguments_.json) {

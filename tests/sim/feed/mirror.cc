@@ -34,7 +34,8 @@ void Mirror::read() {
       return;
     }
     take(*page);
-    process_->host.timers.start(draw(random_, 0ms, 20ms), [this] { read(); });
+    const Duration pause = draw(random_, 0ms, 20ms) + (page->trouble ? trouble_pause_ : 0ms);
+    process_->host.timers.start(pause, [this] { read(); });
   });
 }
 

@@ -27,6 +27,8 @@ class Mirror {
   /// When the reader has caught up, it must have the records in `acknowledged`.
   void start(std::vector<RecordName> acknowledged);
   void kill() { process_.reset(); }
+  /// Makes the program wait this much longer after each page that tells of trouble.
+  void pause_in_trouble(Duration pause) { trouble_pause_ = pause; }
   [[nodiscard]] bool is_running() const { return process_ != nullptr; }
   [[nodiscard]] bool is_caught_up() const { return is_caught_up_; }
 
@@ -62,6 +64,7 @@ class Mirror {
   std::map<RecordName, Row> rows_;
   std::set<Bytes> replaced_;  // values that an event of this pass has taken away
   std::uint64_t pass_ = 0;
+  Duration trouble_pause_{};
   std::vector<RecordName> acknowledged_;
   bool is_caught_up_ = false;
   std::vector<std::string> gaps_;
