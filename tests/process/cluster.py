@@ -109,6 +109,10 @@ class Peer:
         with open(self.log, encoding="utf-8", errors="replace") as text:
             return text.read()
 
+    def wait_for_log(self, words):
+        """Shards write to the log from their own threads, also just after the node is ready."""
+        wait_until(lambda: words in self.log_text(), f"{words!r} in the log of {self.name}")
+
 
 class Cluster:
     """Peers with their configurations below a temporary directory. Use it in a `with` statement."""

@@ -80,7 +80,7 @@ class Crashes(unittest.TestCase):
             behind.start()
             lost.start(POWER_LOSS)
             cluster.wait_ready()
-            self.assertIn("the machine restarted", lost.log_text())
+            lost.wait_for_log("the machine restarted")
             load.verify(self)
             wait_until(lambda: lost.metric("coterie_copies_in_doubt") == 0, "no doubt is left")
 

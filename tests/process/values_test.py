@@ -97,7 +97,7 @@ class LargeValues(unittest.TestCase):
                 path.unlink()
             peer.start()
             cluster.wait_ready()
-            self.assertIn("of its files in the folder `values`", peer.log_text())
+            peer.wait_for_log("of its files in the folder `values`")
             wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 20 * 50_000, "repairs")
             for other in cluster.peers[1:]:
                 other.kill()
@@ -121,7 +121,7 @@ class Encryption(unittest.TestCase):
                     wait_until(lambda: peer.metric("coterie_store_encryption") == 2 * 2, "all done")
                     self.assertEqual([path for path in files_of(peer)
                                       if MARK.encode() in path.read_bytes()], [])
-                    self.assertIn("shard 1 has encrypted all its data", peer.log_text())
+                    peer.wait_for_log("shard 1 has encrypted all its data")
                 self.assertEqual(cluster.lines(), lines)
 
             peer = cluster.peers[0]
