@@ -3,6 +3,8 @@
 import dataclasses
 import json
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 
@@ -52,6 +54,9 @@ class Build:
         env["CXX"] = ccache + self.compiler
         env["CCACHE_PREFIX"] = WITH_HEADERS
         env["CCACHE_DEPEND"] = "1"  # otherwise ccache runs the preprocessor a second time
+        # With these two and make_units_relative(), all checkouts on a machine share the cache.
+        env["CCACHE_BASEDIR"] = os.getcwd()
+        env["CCACHE_NOHASHDIR"] = "1"
         if self.compiler != "g++":
             env["CXX_LD"] = "gold"  # links programs with sanitizers faster
         env["ASAN_OPTIONS"] = "abort_on_error=1:detect_stack_use_after_return=1"
@@ -64,6 +69,12 @@ class Build:
 
     def configure(self, jobs):
         """Updates Meson's targets to the tree. Returns None, or Meson's output if it failed."""
+        problem = self.run_meson(jobs)
+        if problem is None and shutil.which("ccache"):
+            make_units_relative(pathlib.Path(self.directory))
+        return problem
+
+    def run_meson(self, jobs: int) -> str | None:
         stamp = os.path.join(self.directory, "check-options")
         options = [*self.options, "-Dunity=" + ("on" if self.together else "off")]
         wanted = " ".join([self.environment()["CXX"], *options])
@@ -106,6 +117,15 @@ class Build:
         return sorted({os.path.relpath(os.path.realpath(file), top)
                        for target in self.introspect("targets") if target["id"] in needed
                        for file in target["filename"]})
+
+
+def make_units_relative(directory: pathlib.Path) -> None:
+    """Replaces the absolute paths by which Meson's unity files include their sources."""
+    for unit in directory.rglob("*-unity*.cpp"):
+        sources = re.findall(r"^#include<(/.*)>$", unit.read_text(), re.M)
+        if sources:
+            unit.write_text("".join(f'#include "{os.path.relpath(source, unit.parent)}"\n'
+                                    for source in sources))
 
 
 def errors_first(output):

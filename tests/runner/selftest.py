@@ -11,6 +11,7 @@ import types
 import unittest
 
 from . import clang_tidy, lint_mark
+from .build import make_units_relative
 from .counting import count, count_planted
 from .execute import command_of
 from .programs import Interrupted, Programs, run_limited
@@ -112,6 +113,20 @@ class Ending(unittest.TestCase):
         output, exit_code, _ = Programs().run(["sleep", "600"], os.environ, ".", 0.01)
         self.assertIn("its limit", output)
         self.assertNotEqual(exit_code, 0)
+
+
+class Units(unittest.TestCase):
+    def test_two_checkouts_get_the_same_unity_files(self):
+        for _ in range(2):
+            with tempfile.TemporaryDirectory() as checkout:
+                build = pathlib.Path(checkout, "build")
+                unit = build / "lib.p" / "lib-unity0.cpp"
+                unit.parent.mkdir(parents=True)
+                unit.write_text(f"#include<{build}/../base/a.cc>\n#include<{build}/made.cc>\n")
+                make_units_relative(build)
+                make_units_relative(build)
+                self.assertEqual(unit.read_text(),
+                                 '#include "../../base/a.cc"\n#include "../made.cc"\n')
 
 
 class LintMark(unittest.TestCase):
