@@ -46,7 +46,7 @@ class Tools(unittest.TestCase):
         pipeline = self.client().pipeline(transaction=False)
         for tag in range(800):
             pipeline.mset({f"{{{tag}}}{i}": 1 for i in range(25)})
-            if tag % 50 == 49:  # a sanitizer makes larger transactions too slow
+            if tag % 5 == 4:  # a sanitizer makes larger transactions too slow
                 pipeline.execute()
         self.assertAlmostEqual(self.counted(2)["db0"][0], 20_000, delta=4000)
 
