@@ -6,7 +6,7 @@ import time
 import unittest
 
 import namespaces
-from cluster import COTERIE, run, wait_until
+from cluster import COTERIE, PATIENCE, run, wait_until
 from load import Load
 from namespaces import NamespacedCluster
 
@@ -116,7 +116,8 @@ class Disks(unittest.TestCase):
             load.wait_for(5000)
             os.remove(ballast)
             wait_until(lambda: takes_again(full), "it takes writes again")
-            wait_until(lambda: all(map(no_room, cluster.peers)), "all disks are full")
+            # The load has to fill them, which takes a minute on a slow and busy machine.
+            wait_until(lambda: all(map(no_room, cluster.peers)), "all disks are full", 5 * PATIENCE)
             for peer in cluster.peers:
                 cluster.enlarge_disk(peer, 1000)
             wait_until(lambda: all(map(takes_again, cluster.peers)), "all take writes again")
