@@ -3,6 +3,7 @@ worthless. Also tests that the end of a run leaves no program behind."""
 
 import concurrent.futures
 import contextlib
+import io
 import os
 import pathlib
 import sys
@@ -80,6 +81,13 @@ class Counting(unittest.TestCase):
                 ("error while loading shared libraries\n", 0)):
             counts, _ = count_planted(summary)
             self.assertEqual((counts.passed, counts.failed), (passed, 1 - passed))
+
+    def test_the_list_of_failures_has_a_cause_that_logs_would_hide(self):
+        tally = Tally()
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            tally.fail("x", "", "FAIL: test_x\nAssertionError: 1 != 2\n" + "a log line\n" * 100)
+            tally.print_failures()
+        self.assertIn("| FAIL: test_x\n        | AssertionError: 1 != 2\n", printed.getvalue())
 
     def test_the_last_line(self):
         tally = Tally()

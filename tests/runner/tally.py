@@ -1,6 +1,10 @@
 """Sums up all tests that passed, failed or were skipped. No other place does that."""
 
 import dataclasses
+import re
+
+# The lines in which unittest names a failed case and its exception.
+CAUSE = re.compile(r"^(?:FAIL: |ERROR: |[\w.]*Error: ).{,200}", re.M)
 
 
 @dataclasses.dataclass
@@ -15,7 +19,7 @@ class Tally:
         self.passed = 0
         self.failed = 0
         self.skipped = 0
-        self.failures = []  # (name, how to run it again)
+        self.failures = []  # (name, how to run it again, the lines that tell why)
 
     def ok(self, name, note=""):
         self.passed += 1
@@ -30,7 +34,7 @@ class Tally:
         self.failed += counts.failed
         self.skipped += len(counts.skips)
         if counts.failed:
-            self.failures.append((name, again))
+            self.failures.append((name, again, CAUSE.findall(output)[:4]))
             say(f"  FAIL  {name}: {note}")
             for line in tail(output):
                 say(f"        | {line}")
@@ -48,8 +52,10 @@ class Tally:
         if not self.failures:
             return
         say("\nfailures:")
-        for name, again in self.failures:
+        for name, again, causes in self.failures:
             say(f"  {name}{again and f'    run again: {again}'}")
+            for cause in causes:
+                say(f"        | {cause}")
 
     def line(self):
         skipped = f", {self.skipped} skipped" if self.skipped else ""
