@@ -31,6 +31,8 @@ struct Config {
     std::string zone = "default";
     std::uint32_t weight = 1;
     std::string name;  // empty means the host name
+    std::string site = {};
+    bool is_witness = false;
   } node;
   struct Doors {
     Address client{.host = "127.0.0.1", .port = 7400};

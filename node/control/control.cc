@@ -72,6 +72,8 @@ NodeFacts facts_of(const Control::Options& options) {
   out.cluster_name = config.cluster.name;
   out.gossip_address = announced(config).gossip.text();
   out.zone = config.node.zone;
+  out.site = config.node.site;
+  out.is_witness = config.node.is_witness;
   out.weight = config.node.weight;
   out.shards = options.identity.shards;
   out.build = options.build;

@@ -149,7 +149,7 @@ coordinator::Placement CoordinatorPort::placement(PartitionId partition, bool is
 transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
   if (known == nullptr) return {};
-  return {known->r, known->w};
+  return transition::quorums_of(*known);
 }
 
 coordinator::Now CoordinatorPort::now() const {

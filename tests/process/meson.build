@@ -25,6 +25,10 @@ test('process local', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'local_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 300)
+test('process sites', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'sites_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 300)
 test('process sdk', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'sdk_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},

@@ -28,7 +28,7 @@ struct Losses {
 /// Returns the lowest W that the bucket has ever had. An old write may still be on only this many
 /// nodes.
 std::uint64_t lowest_w(const Json& bucket) {
-  return bucket.value("w_least", bucket.at("w").get<std::uint64_t>());
+  return bucket.at(bucket.contains("w_least") ? "w_least" : "w").get<std::uint64_t>();
 }
 
 Losses losses_of(const Json& ring, const std::set<std::string>& alive, const std::string& node,

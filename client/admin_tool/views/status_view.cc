@@ -103,9 +103,20 @@ std::string cluster_lines(const Json& status) {
   std::string out = "cluster " + cluster.at("name").get<std::string>();
   if (cluster.at("epoch").is_null()) return out + ", no epoch yet\n";
   const auto copies = cluster.at("replicas").get<std::uint64_t>();
-  const std::string resize = cluster.contains("new_replicas")
-                                 ? " (changing to " + cluster.at("new_replicas").dump() + ")"
-                                 : "";
+  const auto sites_in = [&cluster](const char* field) {
+    std::string text;
+    for (const auto& site : cluster.value(field, Json::array())) {
+      text += " " + site.at("name").get<std::string>() + "=" + site.at("copies").dump();
+    }
+    return text;
+  };
+  std::string resize = cluster.contains("sites") ? " (" + sites_in("sites").substr(1) + ")" : "";
+  if (cluster.contains("new_replicas")) {
+    resize += " (changing to" +
+              (cluster.contains("new_sites") ? sites_in("new_sites")
+                                             : " " + cluster.at("new_replicas").dump()) +
+              ")";
+  }
   out += ", epoch " + epoch_text(cluster) +
          (cluster.at("epoch_agreed").get<bool>() ? " (all agree)" : " (NOT all agree)") + ", " +
          std::to_string(copies) + (copies == 1 ? " copy" : " copies") + resize + ", quorum " +
@@ -296,7 +307,7 @@ std::string node_table(const Json& status, bool use_color) {
     table.add(
         {{short_id_of(node)},
          {node_name_of(node)},
-         {node.at("zone").get<std::string>()},
+         {zone_text(node)},
          {client_address(node)},
          state_cell(node),
          seen_cell(node),

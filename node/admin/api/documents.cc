@@ -10,6 +10,7 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
 #include "node/config/settings.h"
+#include "ring/sites.h"
 
 namespace coterie::admin {
 namespace {
@@ -253,6 +254,17 @@ std::size_t owned_by(const Owned& owned, NodeId node) {
   return found == owned.end() ? 0 : found->second;
 }
 
+void add_site(Json& out, const Member& member) {
+  if (!member.site.empty()) out["site"] = member.site;
+  if (member.is_witness) out["witness"] = true;
+}
+
+Json sites_of(std::span<const Site> sites) {
+  Json out = Json::array();
+  for (const Site& site : sites) out.push_back({{"name", site.name}, {"copies", site.copies}});
+  return out;
+}
+
 /// Returns the JSON for one node: a cluster member, or a non-member known through gossip.
 Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned) {
   const auto& epoch = *status.view->epoch;
@@ -280,6 +292,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"build", is_heard ? Json(peer.meta.build) : Json()},
               {"clock_ahead_ms", is_self ? Json(0) : Json()},
               {"clock_error_ms", is_self ? Json(0) : Json()}};
+  if (member != nullptr) add_site(out, *member);
   const auto& clocks = status.clock.peers;
   if (const auto read = std::ranges::find(clocks, peer.node, &ClockStatus::Peer::node);
       read != clocks.end()) {
@@ -348,6 +361,8 @@ Json cluster_of(const NodeStatus& status) {
   out["epoch_agreed"] = is_epoch_agreed(status);
   out["replicas"] = epoch.replicas();
   if (epoch.is_resizing()) out["new_replicas"] = epoch.new_replicas();
+  if (!epoch.sites().empty()) out["sites"] = sites_of(epoch.sites());
+  if (!epoch.contents().new_sites.empty()) out["new_sites"] = sites_of(epoch.new_sites());
   return out;
 }
 
@@ -446,6 +461,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
                        {"weight", member.weight},
                        {"voter", std::ranges::binary_search(epoch.voters(), member.id)},
                        {"partitions", owned_by(owned, member.id)}});
+    add_site(members.back(), member);
   }
   out["members"] = std::move(members);
   Json buckets = Json::array();
@@ -455,7 +471,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     for (const auto& setting : bucket_settings()) {
       settings[std::string(setting.key)] = value_of(setting.show(bucket));
     }
-    settings["w_least"] = bucket.lowest_w();
+    settings["w_least"] = fewest_holders(epoch, bucket);
     settings["revision_base"] = bucket.revision_base;
     settings["redis_database"] = bucket.redis_database ? Json(*bucket.redis_database) : Json();
     settings["redis_layout"] =

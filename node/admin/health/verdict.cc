@@ -286,8 +286,10 @@ std::string all_is_well(const Epoch& epoch, const Availability& now) {
   std::string text = "all is well";
   if (now.nodes_may_fail == 0) return text;
   text += ": any " + number(now.nodes_may_fail, "node") + " may fail";
-  std::set<std::string_view> zones;
-  for (const auto& member : epoch.members()) zones.insert(member.zone);
+  std::set<std::string> zones;
+  for (const auto& member : epoch.members()) {
+    if (!member.is_witness) zones.insert(member.whole_zone());
+  }
   // If all nodes are in one zone, the text does not mention zones.
   if (now.zones_may_fail == 0 && zones.size() > 1) {
     text += ", but not a whole zone, because the nodes are in only " +
@@ -341,11 +343,14 @@ const char* name(Level level) {
 }
 
 std::string one_copy(const Epoch& epoch) {
-  if (epoch.new_replicas() > 1 || epoch.members().size() == 1) return "";
+  const auto holders =
+      static_cast<std::size_t>(std::ranges::count(epoch.members(), false, &Member::is_witness));
+  if (epoch.new_replicas() > 1 || holders == 1) return "";
+  const std::string site = epoch.new_sites().empty() ? "" : epoch.new_sites().front().name + "=";
   return "the cluster keeps only one copy of each record, so the data of a node is unavailable "
          "while the node is down, and lost if its disk fails; to have more copies, run "
          "`cluster-admin replicas " +
-         std::to_string(std::min<std::size_t>(3, epoch.members().size())) + "`";
+         site + std::to_string(std::min<std::size_t>(3, holders)) + "`";
 }
 
 Verdict judge(const Facts& facts) {

@@ -56,11 +56,12 @@ Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
             "owners are away, and the fallbacks have no room for more hints; nothing was executed",
         .retry_after_ms = hints_full_retry_ms};
   }
-  std::string needed = std::to_string(w.of_old);
-  if (owners.is_resizing()) needed += " of the old and " + std::to_string(w.of_new) + " of the new";
+  std::string needed = needed_in_words("W", w.of_old, w.sites);
+  if (owners.is_resizing() && w.sites == SiteQuorum::none)
+    needed += " of the old and " + std::to_string(w.of_new) + " of the new";
   return {.code = ErrorCode::unavailable,
           .message =
-              in_reach_in_words(placement, owners) + ", but W=" + needed + "; nothing was executed",
+              in_reach_in_words(placement, owners) + ", but " + needed + "; nothing was executed",
           .retry_after_ms = unavailable_retry_ms};
 }
 
@@ -109,7 +110,7 @@ void Puts::start(const Start& start, const Now& now) {
                   {.code = ErrorCode::not_owner,
                    .message = "this node does not own the key; fetch the ring again"});
   }
-  const Needed w = resolve(start.put.w, w_of({start.bucket.r, start.bucket.w}, owners), owners);
+  const Needed w = resolve(start.put.w, w_of(transition::quorums_of(start.bucket), owners), owners);
   if (!start.put.id.is_zero()) {
     if (RequestMemory::Entry* known = memory_.find(start.put.id, now.time)) {
       ++parts_.counters.recognised;
@@ -202,8 +203,13 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
       running->owners.new_replicas != owners.new_replicas) {
     return false;
   }
-  if (running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)) {
-    answer(*running, start.client, w.is_below(w_of({start.bucket.r, start.bucket.w}, owners)));
+  const bool is_held =
+      w.sites == SiteQuorum::none
+          ? running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)
+          : running->configuration == start.placement.configuration &&
+                transition::PlaceQuorum::of_write(owners.groups, w).is_reached(running->yes);
+  if (is_held) {
+    answer(*running, start.client, w.is_below(w_of(transition::quorums_of(start.bucket), owners)));
     return true;
   }
   if (running->is_answered || running->w.is_below(w)) return false;
@@ -240,7 +246,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
     operation.siblings =
         static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
   }
-  const bool has_votes = known.replicas == owners.replicas && known.votes >= w.of_old;
+  // The memory has only the number of votes, and not their sites.
+  const bool has_votes = known.replicas == owners.replicas &&
+                         known.votes >= (w.sites == SiteQuorum::none ? w.of_old : owners.replicas);
   if (has_votes && satisfies(known.durability, operation.durability)) {
     if (!is_here) operation.context = start.put.context;
     operation.stand_ins_known = known.stand_ins;
@@ -279,7 +287,7 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.is_sloppy = start.placement.is_sloppy;
   operation.owners_needed = static_cast<std::uint8_t>(std::max(w.of_old, start.bucket.w));
   operation.durability = durability_of(start.put, start.bucket);
-  operation.is_weak = w.is_below(w_of({start.bucket.r, start.bucket.w}, owners));
+  operation.is_weak = w.is_below(w_of(transition::quorums_of(start.bucket), owners));
   operation.wants_evidence = start.put.want_evidence;
   return id;
 }
@@ -621,9 +629,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 void Puts::renew_w(Operation& operation, const Owners& owners) const {
   const Needed of_bucket = w_of(parts_.outbox.quorums(operation.bucket), owners);
   operation.w = resolve(operation.asked_w, of_bucket, owners);
-  if (operation.is_weak) return;
-  operation.w.of_old = std::max(operation.w.of_old, of_bucket.of_old);
-  operation.w.of_new = std::max(operation.w.of_new, of_bucket.of_new);
+  if (!operation.is_weak) operation.w = operation.w.and_also(of_bucket);
 }
 
 /// Resends a put's stored record to the owners of a later configuration. `has_left` says that this

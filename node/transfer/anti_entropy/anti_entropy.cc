@@ -121,8 +121,15 @@ std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
 RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
   const auto smallest = transition::smallest_quorums(*epoch_);
   const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
-  return {.others = other_owners(partition).size(),
-          .needed = epoch_->readers(partition).size() - w + 1};
+  const auto readers = epoch_->readers(partition);
+  RefillQuorum out{
+      .groups = {{.others = other_owners(partition), .needed = readers.size() - w + 1}}};
+  for (const auto site : transition::by_site(readers, epoch_->at(partition).reading_sites())) {
+    out.groups.push_back({.others = {site.begin(), site.end()},
+                          .needed = transition::meeting_majority(site.size())});
+    std::erase(out.groups.back().others, options_.self);
+  }
+  return out;
 }
 
 void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
@@ -423,15 +430,15 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   } else {
     state.unsure.erase(other);
   }
-  std::size_t full = 0;
-  std::size_t definite = 0;
+  std::set<NodeId> full;
+  std::set<NodeId> definite;
   const auto owners = other_owners(partition);
   for (const auto& [node, passes] : state.passes) {
     // Count only current owners with which this copy has completed the required number of
     // comparisons.
     if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
-    ++definite;
-    if (!state.unsure.contains(node)) ++full;
+    definite.insert(node);
+    if (!state.unsure.contains(node)) full.insert(node);
   }
   if (!quorum(partition).is_reached(full, definite)) return;
   // If the store cannot record that the copy is complete again, repeat the comparisons.
