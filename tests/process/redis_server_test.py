@@ -157,7 +157,8 @@ class Healthy(Served):
         self.assertRaisesRegex(redis.ResponseError, "too many subscriptions",
                                client.execute_command, "PSUBSCRIBE", *range(10_000))
         listener = self.listener(1, "c")
-        client.publish("c", "x" * ((4 << 20) - 1))
+        # PUBLISH does not count a subscriber whose node answers late, as under a sanitizer.
+        wait_until(lambda: client.publish("c", "x" * ((4 << 20) - 1)) == 1, "one receiver")
         self.assertEqual(len(self.heard(listener)), (4 << 20) - 1)
 
     def test_shard_channels_work_at_every_node(self):
