@@ -26,7 +26,7 @@ struct Reader::Pass {
   bool owes_page = false;
   bool is_caught_up = false;
   std::optional<Instant> stuck_since;
-  /// The looks at the ring since the patience with a silent node ended.
+  /// How often the reader has checked the ring since limits::feed_silence_patience ran out.
   std::uint32_t last_looks = 0;
 };
 

@@ -54,7 +54,7 @@ class Build:
         env["CXX"] = ccache + self.compiler
         env["CCACHE_PREFIX"] = WITH_HEADERS
         env["CCACHE_DEPEND"] = "1"  # otherwise ccache runs the preprocessor a second time
-        # With these two and make_units_relative(), all checkouts on a machine share the cache.
+        # Keep the path of the checkout out of the cache keys, so that checkouts share the cache.
         env["CCACHE_BASEDIR"] = os.getcwd()
         env["CCACHE_NOHASHDIR"] = "1"
         if self.compiler != "g++":

@@ -121,7 +121,7 @@ std::optional<Violation> FeedRun::run_two_losses(const Story::Line& listen) {
   };
   if (!world.run_until(has_left, feed_rest_bound)) return Violation{"progress", "no node leaves"};
   cluster_.nodes()[1]->crash(Crash::process);
-  // A program that asks seldom must not wait much longer for its gap.
+  // The gap must arrive in time even if the program pauses long between pages.
   mirrors_.front().pause_in_trouble(8s);
   for (Mirror& mirror : mirrors_) mirror.start(writers_->lasting(mirror.bucket()));
   for (const std::string& bucket : buckets_) {
