@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "node/process/node_sizes.h"
 
@@ -94,6 +95,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.partitions = epoch.partitions();
   out.has_lost_all = control_.recovery().has_value();
   out.store.encryption.keys = config.storage.keys;
+  out.store.spread_checkpoints(hash64({}, options_.run.value + shard.value));
   out.shard.node = options_.identity.node;
   out.shard.run = options_.run;
   out.shard.shard = shard;

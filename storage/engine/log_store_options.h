@@ -84,6 +84,13 @@ struct LogStoreOptions {
   /// key.
   CompactionTurn compaction_turn = std::make_shared<std::atomic<bool>>(false);
 
+  /// Shortens `overlay_age` by up to a third. A checkpoint slows the syncs of its disk. If all
+  /// shards had one age, all owners of a key would be slow at once, and so would shards that share
+  /// a disk.
+  void spread_checkpoints(std::uint64_t random) {
+    overlay_age -= Duration(random % static_cast<std::uint64_t>(overlay_age.count() / 3 + 1));
+  }
+
   /// Sets the sizes of the log and of the room for deletes. `disk_bytes` is this shard's share of
   /// the disk's capacity.
   void fit_to_disk(std::uint64_t disk_bytes) {

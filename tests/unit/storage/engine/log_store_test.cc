@@ -1,7 +1,9 @@
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <set>
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "storage/log/log_writer.h"
 #include "tests/unit/storage/rig.h"
@@ -34,6 +36,25 @@ TEST_CASE("a store says when it comes to rest: all is in the table") {
   rig.put_synced(4, 4);
   rig.close();
   CHECK(rests == 2);
+}
+
+TEST_CASE("stores with spread checkpoints begin them at different times, and none is later") {
+  std::set<int> seconds;
+  for (std::uint64_t shard = 0; shard < 8; ++shard) {
+    Rig rig;
+    rig.options.spread_checkpoints(hash64({}, shard));
+    rig.open();
+    rig.put_synced(1, 1);
+    int second = 0;
+    for (; second < 100 && rig.store->status().overlay_records > 0; ++second) {
+      rig.timers.advance(std::chrono::seconds(1));
+      rig.settle();
+    }
+    seconds.insert(second);
+  }
+  CHECK(seconds.size() >= 5);
+  CHECK(*seconds.begin() >= 40);
+  CHECK(*seconds.rbegin() <= 60);
 }
 
 TEST_CASE("a failed sync or write stops the store for good") {
