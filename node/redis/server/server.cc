@@ -11,8 +11,9 @@ namespace {
 
 constexpr auto silence_look = std::chrono::seconds(1);
 /// While a command is in progress, replies to earlier commands are buffered until they exceed this
-/// size.
+/// size. A client that keeps sending always has a command in progress, so there is a time, too.
 constexpr std::size_t gathered_bytes = 16U << 10;
+constexpr auto gather_time = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -168,7 +169,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     }
     step = session.step();
   }
-  if (step != Step::busy || session.output().size() > gathered_bytes) flush(id, session);
+  if (!keeps_gathering(connection, step)) flush(id, session);
   if (step == Step::ended) return close_connection(id, connection);
   if (!without_user_.empty() && !session.must_log_in()) without_user_.erase(id);
   const std::size_t waiting = session.input().waiting_bytes();
@@ -178,6 +179,20 @@ void Server::run_session(ConnectionId id, Connection& connection) {
   streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked);
   connection.is_within_command = step == Step::needs_input && waiting > 0;
   if (connection.is_within_command) silence_alarm_.set(context_.clock.now() + silence_look);
+}
+
+/// Returns true if the session's replies may wait, so that they leave together with the next ones.
+bool Server::keeps_gathering(Connection& connection, Session::Step step) const {
+  if (step != Session::Step::busy) {
+    connection.gathers_until.reset();
+    return false;
+  }
+  const Instant now = context_.clock.now();
+  if (!connection.gathers_until) connection.gathers_until = now + gather_time;
+  const std::size_t bytes = connection.session->output().size();
+  if (bytes == 0 || (bytes <= gathered_bytes && now < *connection.gathers_until)) return true;
+  connection.gathers_until = now + gather_time;
+  return false;
 }
 
 void Server::flush(ConnectionId id, Session& session) {

@@ -47,6 +47,8 @@ class Server final : public PortServer {
     std::shared_ptr<Session> session;
     std::size_t held_bytes = 0;
     Duration silence = {};  // how long the server has waited for the rest of a command
+    // Set while the session is busy. Replies that are ready after this time are sent at once.
+    std::optional<Instant> gathers_until = {};
     bool is_within_command = false;
     // True if the connection is queued in due_, so that a later event continues its commands.
     bool is_due = false;
@@ -57,6 +59,7 @@ class Server final : public PortServer {
   void serve(ConnectionId id);
   void serve_later(ConnectionId id);
   void run_session(ConnectionId id, Connection& connection);
+  [[nodiscard]] bool keeps_gathering(Connection& connection, Session::Step step) const;
   void flush(ConnectionId id, Session& session);
   void push(ConnectionId id, BytesView bytes);
   void end_session(Connection& connection);

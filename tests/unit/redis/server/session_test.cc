@@ -23,6 +23,29 @@ TEST_CASE("a command without keys waits for all earlier commands, and holds back
   CHECK(rig("") == "+OK +PONG +OK ");
 }
 
+TEST_CASE("a client that keeps sending gets its replies before it pauses") {
+  Rig rig;
+  rig.write("INCR a\n");
+  for (std::size_t answered = 1; answered <= 5; ++answered) {
+    rig.write("INCR a\n");
+    rig.timers.advance(25ms);
+    REQUIRE(rig.requests->answer_one());
+    rig.timers.advance({});
+    REQUIRE(rig.requests->waiting.size() == 1);
+    CHECK(rig.clients[1].received.ends_with(":" + std::to_string(answered) + "\r\n"));
+  }
+}
+
+TEST_CASE("the replies of a quick transaction leave together") {
+  Rig rig;
+  for (int round = 0; round < 2; ++round) {
+    rig.timers.advance(1s);
+    rig.write("MULTI\nINCR a\nEXEC\n");
+    CHECK(rig.clients[1].received.empty());
+    CHECK(rig.read().starts_with("+OK\r\n+QUEUED\r\n*1"));
+  }
+}
+
 TEST_CASE("commands that are too large together are sent apart") {
   Rig rig;
   rig.write("INCR a\nINCR a\nINCR a\n");
