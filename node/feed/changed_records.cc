@@ -32,7 +32,7 @@ class Comparison {
  public:
   explicit Comparison(const StoredRecord& stored) : stored_(stored) {}
 
-  BytesView load(BytesView key) { return kept_.emplace_front(stored_(key)); }
+  BytesView load(BytesView key) { return kept_.emplace_front(stored_(key).record); }
 
   /// A record that is absent or damaged counts as empty.
   static Register contents(BytesView key, BytesView record) {
@@ -118,18 +118,28 @@ class Comparison {
   std::vector<ChangedRecord> out_;
 };
 
+bool holds_page(BytesView root_key, StoredVersion root, std::uint64_t number, HeldPages& known) {
+  if (root.written == 0 || root.written != known.written || root_key != known.root_key) {
+    known = {.root_key = Bytes(root_key), .written = root.written, .numbers = {}};
+    const Register contents = Comparison::contents(root_key, root.record);
+    for (const HeldPage& held : contents.held) known.numbers.push_back(held.page.number);
+  }
+  return std::ranges::binary_search(known.numbers, number);
+}
+
 }  // namespace
 
-RegisterChanges changed_records(BytesView key, BytesView record, const StoredRecord& stored) {
+RegisterChanges changed_records(BytesView key, BytesView record, const StoredRecord& stored,
+                                HeldPages& last_root) {
   Comparison comparison(stored);
   const BytesView page = decode_key(key).value_or(KeyParts{}).sort_key;
   const BytesView root_key = key.substr(0, key.size() - page.size());
-  const Register root = Comparison::contents(root_key, comparison.load(root_key));
   if (!page.empty()) {
-    if (held_page(root, ByteReader(page).u64_sorted()) != nullptr) return {};
+    if (holds_page(root_key, stored(root_key), ByteReader(page).u64_sorted(), last_root)) return {};
     comparison.add_page(key, comparison.load(key), record);
     return {.records = comparison.differences()};
   }
+  const Register root = Comparison::contents(key, comparison.load(key));
   const Register next = Comparison::contents(key, record);
   comparison.add(root, next);
   comparison.add_held_pages(key, root, next);

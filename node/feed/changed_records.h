@@ -18,8 +18,20 @@ struct RegisterChanges {
   std::uint64_t revision = 0;
 };
 
-/// Returns the record that the copy has under a key, or empty bytes.
-using StoredRecord = std::function<Bytes(BytesView key)>;
+struct StoredVersion {
+  BytesView record;           ///< empty if there is none; valid until the next record is read
+  std::uint64_t written = 0;  ///< differs for each write of the key; 0 if it is not known
+};
+/// Returns what the copy has under a key.
+using StoredRecord = std::function<StoredVersion(BytesView key)>;
+
+/// The pages that one version of a root holds. A root may hold thousands, which are then stored one
+/// by one. Decoding it for each of them would take quadratic time.
+struct HeldPages {
+  Bytes root_key;
+  std::uint64_t written = 0;
+  std::vector<std::uint64_t> numbers;  ///< ascending
+};
 
 /// Returns the records that appear, change or vanish in a copy when it stores `record`, a register
 /// or one of its pages, under `key`.
@@ -27,8 +39,8 @@ using StoredRecord = std::function<Bytes(BytesView key)>;
 /// The contents of a copy are the records in its root and in all its pages, whether the tree links
 /// to them or not. A page that the root holds hides the stored page of that number. So the records
 /// of a dropped subtree are named when its pages are erased, and a copy that lacks pages names
-/// their records when it gets them.
+/// their records when it gets them. The caller keeps `last_root` from one call to the next.
 [[nodiscard]] RegisterChanges changed_records(BytesView key, BytesView record,
-                                              const StoredRecord& stored);
+                                              const StoredRecord& stored, HeldPages& last_root);
 
 }  // namespace coterie::feed

@@ -11,6 +11,7 @@
 
 #include "base/env/clock.h"
 #include "base/wire/messages_feed.h"
+#include "node/feed/changed_records.h"
 #include "node/feed/note_format.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
@@ -114,6 +115,7 @@ class NoteLogs {
   bool is_behind_ = false;  // true if a log of this round has more notes to drop
   Log* drafted_log_ = nullptr;
   Mark drafted_;
+  HeldPages last_root_;
   std::function<void()> on_note_;
 };
 

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "base/wire/messages_feed.h"
@@ -20,11 +21,14 @@ using Entries = std::vector<RegisterEntry>;
 struct RegisterCopy {
   Changed store(const Bytes& name, const Bytes& record) {
     Changed out;
-    const auto stored = [this](BytesView of) { return records[Bytes(of)]; };
-    for (const auto& one : changed_records(name, record, stored).records) {
+    const auto stored = [this](BytesView of) {
+      return StoredVersion{records[Bytes(of)], writes[Bytes(of)]};
+    };
+    for (const auto& one : changed_records(name, record, stored, last_root).records) {
       out[one.sort_key] = one.flags;
     }
     records[name] = record;
+    ++writes[name];
     return out;
   }
   [[nodiscard]] Bytes page(std::uint64_t number, Entries entries) const {
@@ -42,6 +46,8 @@ struct RegisterCopy {
 
   Bytes key = *encode_key({Token{1}, BucketId{1}, "key", {}});
   std::map<Bytes, Bytes> records;
+  std::map<Bytes, std::uint64_t> writes;
+  HeldPages last_root;
   std::uint64_t rounds = 0;
 };
 
@@ -50,6 +56,19 @@ TEST_CASE_FIXTURE(RegisterCopy, "only the records that differ are named") {
   CHECK(store_root({.entries = {{"a", 1}, {"c", 2}, {"d", 2}}}) ==
         Changed{{"b", 0}, {"c", 0}, {"d", 0}});
   CHECK(store_root({.entries = {{"a", 1}, {"c", 2}, {"d", 2}}}).empty());
+}
+
+TEST_CASE_FIXTURE(RegisterCopy, "a root is decoded once for its pages, and again after a write") {
+  const Bytes left = page(1, {{"a", 1}});
+  const Bytes right = page(2, {{"b", 1}});
+  (void)store_large({{{1, 1}, left}, {{2, 1}, right}});
+  CHECK(store(page_key(key, 1), left).empty());
+  const Bytes root = std::exchange(records[key], "whoever decodes this finds no pages");
+  CHECK(store(page_key(key, 2), right).empty());
+  records[key] = root;
+
+  (void)store_large({});
+  CHECK(store(page_key(key, 2), page(2, {{"b", 2}})) == Changed{{"b", 0}});
 }
 
 TEST_CASE_FIXTURE(RegisterCopy, "records that only move between pages are not named") {
