@@ -39,8 +39,9 @@ Result<void> Outage::insist(const std::function<Result<void>()>& attempt) {
     auto done = attempt();
     if (done) end();
     if (done || !is_passing(done.error())) return done;
-    if (!since_) since_ = began;
+    const bool is_first = !since_;
     if (auto waits = failed(done.error().message); !waits) return waits;
+    if (is_first) since_ = began;
     std::this_thread::sleep_for(outage_retry_pause);
   }
 }

@@ -46,7 +46,8 @@ class Outage {
   [[nodiscard]] Result<void> failed(const std::string& why);
   /// Notes a try that has succeeded.
   void end();
-  /// Repeats `attempt` while its error is passing and the patience lasts.
+  /// Repeats `attempt` while its error is passing and the patience lasts. The first attempt may
+  /// have done much work before it failed, so its time alone never ends the patience.
   [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt);
 
  private:
