@@ -213,11 +213,11 @@ class SideBySide(unittest.TestCase):
         self.assertLess(packed, plain)
 
     def test_feed_measures_cost_and_delay(self):
-        rows = self.rows("feed", "--duration", "0.2", "--records", "1000", "--kinds", "eventual")
+        rows = self.rows("feed", "--duration", "1.5", "--records", "1000", "--kinds", "eventual")
         without, feeding, ratio = map(float, rows["eventual"])
         self.assertAlmostEqual(feeding / without, ratio, delta=0.02)
         for system in ("etcd", "eventual"):
-            rate, median, p99, longest, _ = map(float, rows[f"{system}, half, a node is killed"])
+            rate, _, median, p99, longest, _ = map(float, rows[f"{system}, half, a node is killed"])
             self.assertGreater(rate, 0)
             self.assertTrue(median <= p99 <= longest)
 
