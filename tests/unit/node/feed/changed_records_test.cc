@@ -71,6 +71,23 @@ TEST_CASE_FIXTURE(RegisterCopy, "a root is decoded once for its pages, and again
   CHECK(store(page_key(key, 2), page(2, {{"b", 2}})) == Changed{{"b", 0}});
 }
 
+TEST_CASE_FIXTURE(RegisterCopy, "a root of unknown age, or of another register, is decoded anew") {
+  const Bytes left = page(1, {{"a", 1}});
+  (void)store_large({{{1, 1}, left}});
+  SUBCASE("unknown age") {
+    writes[key] = 0;
+    CHECK(store(page_key(key, 1), left).empty());
+    (void)store_large({});
+    writes[key] = 0;
+  }
+  SUBCASE("another register") {
+    CHECK(store(page_key(key, 1), left).empty());
+    key = *encode_key({Token{1}, BucketId{1}, "other", {}});
+    (void)store_large({});
+  }
+  CHECK(store(page_key(key, 1), page(1, {{"a", 2}})) == Changed{{"a", 0}});
+}
+
 TEST_CASE_FIXTURE(RegisterCopy, "records that only move between pages are not named") {
   (void)store_root({.entries = {{"a", 1}, {"b", 1}}});
   const Bytes left = page(1, {{"a", 1}});
