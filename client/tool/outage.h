@@ -46,8 +46,8 @@ class Outage {
   [[nodiscard]] Result<void> failed(const std::string& why);
   /// Notes a try that has succeeded.
   void end();
-  /// Repeats `attempt` while its error is passing and the patience lasts. The first attempt may
-  /// have done much work before it failed, so its time alone never ends the patience.
+  /// Repeats `attempt` while its error is passing and the patience lasts. Unless --retry-for is 0,
+  /// there is always a second attempt, however long the first one took.
   [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt);
 
  private:

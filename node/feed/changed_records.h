@@ -25,8 +25,8 @@ struct StoredVersion {
 /// Returns what the copy has under a key.
 using StoredRecord = std::function<StoredVersion(BytesView key)>;
 
-/// The pages that one version of a root holds. A root may hold thousands, which are then stored one
-/// by one. Decoding it for each of them would take quadratic time.
+/// A cache of the page numbers in the root that was decoded last. A root's pages are stored one by
+/// one, and decoding the root again for each page would take quadratic time.
 struct HeldPages {
   Bytes root_key;
   std::uint64_t written = 0;

@@ -84,9 +84,8 @@ struct LogStoreOptions {
   /// key.
   CompactionTurn compaction_turn = std::make_shared<std::atomic<bool>>(false);
 
-  /// Shortens `overlay_age` by up to a third. A checkpoint slows the syncs of its disk. If all
-  /// shards had one age, all owners of a key would be slow at once, and so would shards that share
-  /// a disk.
+  /// Shortens `overlay_age` by up to a third. Then shards seldom begin their checkpoints at the
+  /// same time. This matters because a checkpoint slows the syncs of its disk.
   void spread_checkpoints(std::uint64_t random) {
     overlay_age -= Duration(random % static_cast<std::uint64_t>(overlay_age.count() / 3 + 1));
   }

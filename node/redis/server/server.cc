@@ -11,7 +11,7 @@ namespace {
 
 constexpr auto silence_look = std::chrono::seconds(1);
 /// While a command is in progress, replies to earlier commands are buffered until they exceed this
-/// size. A client that keeps sending always has a command in progress, so there is a time, too.
+/// size or time. Without the time, a client that keeps sending would get its replies very late.
 constexpr std::size_t gathered_bytes = 16U << 10;
 constexpr auto gather_time = std::chrono::milliseconds(20);
 
