@@ -140,10 +140,16 @@ Result<double> LmdbTable::compact_step() {
     return 1.0;
   }
   auto done = std::exchange(copy_trouble_, {});
-  if (done) done = copy_ == nullptr ? begin_copy() : copy_->step(*file_);
+  const bool begins = done && copy_ == nullptr;
+  if (done) done = begins ? begin_copy() : copy_->step(*file_);
   if (done && copy_->is_whole()) done = take_copy();
   if (!done) {
     copy_.reset();
+    // The size of the copy is only an estimate, and other writers take room meanwhile.
+    if (!begins && done.error().code == ErrorCode::read_only) {
+      return fail(ErrorCode::read_only,
+                  "there was no room for a copy of the data: " + done.error().message);
+    }
     return std::unexpected(std::move(done).error());
   }
   if (copy_ == nullptr) return nearly_done;

@@ -77,11 +77,12 @@ class FullDisks(unittest.TestCase):
             self.assertGreater(count, 100)
             self.assertTrue(error.startswith(("OOM", "command not allowed")), error)
             self.assert_names_disk(error, [peer])
+            # The room that the node leaves free is about the size of a copy.
+            fill_disk(peer)
             code, out, _ = cluster.admin("compact")
             self.assertEqual(code, 1)
             self.assertIn("no room for a copy", out)
 
-            fill_disk(peer)
             peer.kill()
             cluster.start()
             fill_disk(peer)

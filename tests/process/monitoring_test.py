@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 import urllib.error
 import urllib.parse
@@ -188,7 +189,9 @@ class Monitoring(unittest.TestCase):
             self.assertFalse({low, refuses} & prometheus.firing())
 
             def write_is_refused():
-                subprocess.run([COTERIE, "put", *cluster.seeds(), "--deadline=1s", "key", "-"],
+                # Overwrites of one key need no new room, so a full disk may take them for ever.
+                key = f"key{time.monotonic_ns()}"
+                subprocess.run([COTERIE, "put", *cluster.seeds(), "--deadline=1s", key, "-"],
                                input=bytes(1000000), capture_output=True, timeout=60, check=False)
                 return refuses in prometheus.firing()
 

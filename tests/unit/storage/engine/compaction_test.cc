@@ -19,8 +19,9 @@ constexpr std::uint64_t mib = 1U << 20;
 using Contents = std::map<std::pair<Space, Bytes>, Bytes>;
 using Changes = std::map<std::pair<Space, Bytes>, std::optional<Bytes>>;
 
-std::unique_ptr<LmdbTable> open_table(const std::string& directory) {
-  auto table = LmdbTable::open({.directory = directory, .map_bytes = 256 * mib});
+std::unique_ptr<LmdbTable> open_table(const std::string& directory,
+                                      std::uint64_t map_bytes = 256 * mib) {
+  auto table = LmdbTable::open({.directory = directory, .map_bytes = map_bytes});
   REQUIRE_MESSAGE(table, (table ? "" : table.error().message));
   return std::move(*table);
 }
@@ -117,6 +118,21 @@ TEST_CASE("a cancelled compaction leaves nothing, and the next one begins anew")
   world.change(1000, 0.5);
   while (world.table->compact_step().value() < 1) world.table->end_read();
   world.check_after_crash();
+}
+
+TEST_CASE("a compaction says that it has no room, also if the room runs out on the way") {
+  const TemporaryDirectory directory;
+  const auto table = open_table(directory.path, 4 * mib);
+  const auto put = [&](BytesView value) {
+    const Table::Entry entry{.space = Space::records, .key = "key", .value = value};
+    return table->commit({&entry, 1}, std::nullopt);
+  };
+  REQUIRE(put("small"));
+  REQUIRE(table->compact_step());
+  REQUIRE(!put(Bytes(5 * mib, 'x')));
+  const auto step = table->compact_step();
+  REQUIRE(!step);
+  CHECK(step.error().message.contains("no room for a copy"));
 }
 
 TEST_CASE("a table counts the gaps that smaller values leave, also after a restart") {
