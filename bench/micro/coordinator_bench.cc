@@ -101,6 +101,7 @@ class BenchOutbox final : public Outbox {
   void leave_hint(PartitionId, BytesView, NodeId) override {}
   void seek_epoch(NodeId, EpochNumber) override {}
   Placement placement(PartitionId, bool, bool) override { return {}; }
+  bool is_first_choice(PartitionId) override { return true; }
   transition::Quorums quorums(BucketId) const override { return {}; }
 
   std::vector<Target> writes;

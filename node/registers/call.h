@@ -64,7 +64,8 @@ struct Queued {
   /// When the call last held up a loan. It then lets the others go first for a while.
   std::optional<std::uint64_t> stalled_ms = {};
   bool has_lost_loan = false;
-  bool is_alone = false;  ///< true if the call must not share a loan
+  bool has_lost_locks = false;  ///< somebody else has ended its last loan, which took locks
+  bool is_alone = false;        ///< true if the call must not share a loan
   /// If set, the call ends with this error, unless an earlier attempt was executed.
   std::optional<Error> refusal = {};
 };

@@ -148,7 +148,16 @@ bool Calls::drop(RequestNumber request) {
   const bool may_have_run = at->call.is_retry;
   is_due_ = is_due_ || at->state == State::member;
   calls_.erase(at);
+  borrower_.on_dropped(calls_);
   return may_have_run;
+}
+
+std::vector<RequestNumber> Calls::losers() const {
+  std::vector<RequestNumber> requests;
+  for (const Queued& each : calls_) {
+    if (each.has_lost_locks && !each.answer) requests.push_back(each.call.request);
+  }
+  return requests;
 }
 
 bool Calls::is_finished() const {

@@ -23,6 +23,8 @@ class Calls {
   void add(Call call);
   /// Forgets a call. Returns true if it may have been executed, or may still be executed.
   bool drop(RequestNumber request);
+  /// Returns the calls that have lost their locks, and have not run since.
+  [[nodiscard]] std::vector<RequestNumber> losers() const;
   /// Returns true if a round can get something done.
   [[nodiscard]] bool has_work() const { return (is_due_ || is_in_round_) && !is_finished(); }
   /// Returns true if no call waits, and no transaction is left to clean up.

@@ -146,6 +146,10 @@ coordinator::Placement CoordinatorPort::placement(PartitionId partition, bool is
   return parts_.placements.of({.partition = partition, .is_sloppy = is_sloppy, .is_put = is_put});
 }
 
+bool CoordinatorPort::is_first_choice(PartitionId partition) {
+  return parts_.placements.coordinates(partition, false);
+}
+
 transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
   if (known == nullptr) return {};

@@ -66,6 +66,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   void leave_hint(PartitionId partition, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId partition, bool is_sloppy, bool is_put) override;
+  bool is_first_choice(PartitionId partition) override;
   transition::Quorums quorums(BucketId bucket) const override;
 
  private:

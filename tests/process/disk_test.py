@@ -77,7 +77,7 @@ class FullDisks(unittest.TestCase):
             self.assertGreater(count, 100)
             self.assertTrue(error.startswith(("OOM", "command not allowed")), error)
             self.assert_names_disk(error, [peer])
-            # The room that the node leaves free is about the size of a copy.
+            # The room that the node leaves free is about the size of a copy, so fill that, too.
             fill_disk(peer)
             code, out, _ = cluster.admin("compact")
             self.assertEqual(code, 1)

@@ -206,6 +206,27 @@ class Faults(unittest.TestCase):
             cluster.cut(cluster.peers[0], cluster.peers[2])
             pass_job(self, job, queue, producer, worker)
 
+    def test_a_long_transaction_outlasts_a_pause_of_its_coordinator(self):
+        def count(client):
+            return client.eval(COUNT_ALL + " return redis.call('GET', 'paused1')", len(keys), *keys,
+                               "paused", len(keys))
+
+        keys = [f"paused{number}" for number in range(1, 10_001)]
+        with RedisCluster() as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+            cluster.start()
+            clients = [self.enterContext(connect(peer)) for peer in cluster.peers]
+            began = time.monotonic()
+            count(clients[0])
+            usual = time.monotonic() - began
+            # One of the peers is the coordinator.
+            for done, (share, victim) in enumerate(itertools.product((0.3, 0.5), range(3)), 2):
+                counted = pool.submit(count, clients[victim - 1])
+                time.sleep(share * usual)
+                cluster.peers[victim].signal(signal.SIGSTOP)
+                time.sleep(0.5)  # the next owner begins the transaction, too
+                cluster.peers[victim].signal(signal.SIGCONT)
+                self.assertEqual(int(counted.result()), done)
+
     def test_the_locks_of_a_killed_coordinator_end(self):
         keys = [f"locked{number}" for number in range(1, 201)]
 

@@ -63,6 +63,8 @@ class Outbox {
   /// Returns the partition's current owners and configuration, for a request that continues after a
   /// change of owners. The result is valid until the next call.
   [[nodiscard]] virtual Placement placement(PartitionId partition, bool is_sloppy, bool is_put) = 0;
+  /// Returns true if this node is the preferred coordinator of the partition's registers.
+  [[nodiscard]] virtual bool is_first_choice(PartitionId partition) = 0;
   /// Returns the bucket's R and W as this node knows them now. Both are 1 for an unknown bucket.
   [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;
 

@@ -260,7 +260,10 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
 void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
-    if (!active.is_guest) send_errands(id, active);
+    if (!active.is_guest) {
+      give_back_losers(active);
+      send_errands(id, active);
+    }
     parts_.counters.expired_records += orders.expired;
     for (auto& each : orders.answers) answer(active, std::move(each), now);
     if (orders.ask == Ask::nothing && active.is_refused) orders = ask_spared(id, active);
@@ -298,6 +301,24 @@ void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
   if (active.calls.empty() || std::exchange(active.has_look_timer, true)) return;
   parts_.timers.add(now.time + limits::transaction_look_pause,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::overdue}));
+}
+
+/// Ends the transactions that have lost their locks, if another owner is the first choice now.
+/// Their retries go there. Other nodes ask that owner about locks. It does not know this node's
+/// loans, so it ends them as if this node were dead.
+void Applies::give_back_losers(Active& active) {
+  const auto losers = active.proposer.calls().losers();
+  if (losers.empty() || parts_.outbox.is_first_choice(active.partition)) return;
+  for (const registers::RequestNumber request : losers) {
+    const auto at = std::ranges::find(active.calls, request, &Waiting::request);
+    check(at != active.calls.end(), "a client waits for each call");
+    const Waiting call = *at;
+    active.calls.erase(at);
+    const bool may_have_run = active.proposer.drop(request);
+    if (may_have_run) ++parts_.counters.unknown;
+    end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+               .message = "another owner coordinates the transactions of this key now"});
+  }
 }
 
 void Applies::send_errands(std::uint64_t id, Active& active) {

@@ -156,6 +156,7 @@ class Applies {
   void begin(std::uint64_t id, Active& active, const Now& now);
   void follow(std::uint64_t id, Orders orders, const Now& now);
   void go_on(std::uint64_t id, Active& active, const Now& now);
+  void give_back_losers(Active& active);
   void send_errands(std::uint64_t id, Active& active);
   [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                  const Now& now);

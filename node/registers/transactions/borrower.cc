@@ -131,6 +131,7 @@ void Borrower::end_loan(std::span<Queued> calls, bool has_succeeded) {
     if (!is_member(each)) continue;
     if (!has_succeeded) each.answer.reset();
     if (!has_succeeded) each.has_lost_loan = true;
+    each.has_lost_locks = !has_succeeded && !error && loan_->takes_locks();
     if (!has_succeeded && !needs_locks(each) && !error) ++each.failed_looks;
     if (error && !is_paused_) {
       each.is_alone = true;
@@ -221,6 +222,11 @@ void Borrower::begin_loan(std::span<Queued> calls) {
                  hash64(home_, next_holder_) % longest_step;
   loan_.emplace(RegisterLock{home_, next_holder_++, last_ticket_, priority}, takes_locks, seen_ms_);
   loan_->want(needs);
+}
+
+void Borrower::on_dropped(std::span<const Queued> calls) {
+  const bool is_gathering = loan_ && loan_->phase() == Loan::Phase::gathering;
+  if (is_gathering && std::ranges::none_of(calls, is_member)) loan_->fail();
 }
 
 void Borrower::send(Errands& out) {

@@ -42,6 +42,9 @@ class Borrower {
   /// Lets waiting calls join the loan, or begins one. Returns true if another round is due.
   [[nodiscard]] bool form_loan(std::span<Queued> calls);
 
+  /// Stops borrowing if no member is left among `calls`.
+  void on_dropped(std::span<const Queued> calls);
+
   /// Appends the errands that may be sent now.
   void send(Errands& out);
   /// Returns true if the answer makes a round due.

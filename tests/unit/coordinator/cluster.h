@@ -198,6 +198,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   void leave_hint(PartitionId of, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId of, bool is_sloppy, bool is_put) override;
+  bool is_first_choice(PartitionId /*of*/) override { return index_ == 0; }
   transition::Quorums quorums(BucketId bucket) const override;
   /// Gives the node a newer ring. Requests that waited for it continue.
   void learn(const Ring& later);
