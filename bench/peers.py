@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import re
 import runpy
 import shutil
 import signal
@@ -186,6 +187,7 @@ def call(arguments: list[str]) -> Any:
     """Runs coterie-bench and returns its JSON. Raises Failed if any operation failed."""
     done = subprocess.run(arguments, stdout=subprocess.PIPE, check=False)
     if done.returncode != 0:
-        text = done.stdout.decode(errors="replace")
+        # The figures of each second would push the errors out of the message.
+        text = re.sub(r'\{\s*"ended_s"[^{}]*\},?\s*', "", done.stdout.decode(errors="replace"))
         raise Failed(f"{' '.join(arguments)} ended with {done.returncode}\n{text[-1500:]}")
     return json.loads(done.stdout)
