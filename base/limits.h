@@ -43,7 +43,10 @@ inline constexpr std::size_t nodes = 1000;
 inline constexpr std::uint32_t partitions_least = 16;
 inline constexpr std::uint32_t partitions_most = 16384;
 inline constexpr std::uint32_t partitions_default = 1024;
-inline constexpr std::uint32_t replicas_most = 7;
+inline constexpr std::uint32_t replicas_most = 7;  // in one site, or in a ring without sites
+inline constexpr std::uint32_t copies_most = 9;    // in all sites together
+inline constexpr std::size_t sites_most = 5;
+inline constexpr std::size_t site_holders_most = 2 * copies_most;  // old and new owners
 inline constexpr std::size_t zones = 32;
 inline constexpr std::size_t zone_name_bytes = 64;
 inline constexpr std::size_t cluster_name_bytes = 64;
@@ -259,7 +262,7 @@ inline constexpr std::size_t admin_request_bytes = 1U << 16;
 inline constexpr auto admin_order_patience = 15s;
 // The admin door's timeout when it waits for an event loop to respond, or for a slow client.
 inline constexpr auto admin_patience = 3s;
-inline constexpr std::size_t peer_calls_a_shard = 1024;
+inline constexpr std::size_t peer_calls_a_shard = 4096;
 // Time to wait for another owner's answer to `explain`.
 inline constexpr auto inspection_patience = 2s;
 

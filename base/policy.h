@@ -29,6 +29,14 @@ enum class Resolver : std::uint8_t {
   lww = 1,       ///< the value with the greatest (timestamp, dot) wins
 };
 
+/// Says in which sites a request needs a majority of the owners. A later value asks for more. The
+/// numeric values are part of the epoch's encoding.
+enum class SiteQuorum : std::uint8_t {
+  none = 0,   ///< the request needs a number of owners, wherever they are
+  local = 1,  ///< in the site of the client
+  each = 2,   ///< in every site
+};
+
 /// How records are compressed on disk and between nodes. The numeric values are part of the epoch's
 /// encoding and of the stored values.
 enum class Compression : std::uint8_t { none = 0, lz4 = 1, zstd = 2 };

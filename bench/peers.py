@@ -34,23 +34,31 @@ class Peer:
     process: subprocess.Popen[bytes]  # set by start()
 
     def __init__(self, directory: str, name: str, ports: dict[str, int], members: list[str],
-                 shards: int, replicas: int = 3, extra: str = "") -> None:
+                 shards: int, replicas: int = 3, extra: str = "", host: str = "127.0.0.1",
+                 site: str = "") -> None:
         self.name = name
+        self.host = host
         self.ports = ports
         self.log = os.path.join(directory, name + ".log")
         self.config = os.path.join(directory, name + ".toml")
         # [doors] is the old name of [listen]. Nodes of every release accept it.
-        doors = "\n".join(f'{door} = "127.0.0.1:{ports[door]}"' for door in DOORS)
+        doors = "\n".join(f'{door} = "{self.address(door)}"' for door in DOORS)
+        if host != "127.0.0.1":
+            doors += "\ninsecure = true"
+        place = f'zone = "{name}"\n' + (f'site = "{site}"\n' if site else "")
         buckets = "\n".join(f'[[bucket]]\nname = "{bucket}"\ndurability = "{bucket}"\n'
                             for bucket in BUCKETS)
         with open(self.config, "w", encoding="utf-8") as out:
             out.write(f'[node]\ndata_directory = "{os.path.join(directory, name)}"\n'
-                      f'shards = {shards}\nzone = "{name}"\n[doors]\n{doors}\n'
+                      f'shards = {shards}\n{place}[doors]\n{doors}\n'
                       '[cluster]\nname = "bench"\n')
             if members:  # without members, a peer waits to be joined
                 out.write(f"initial_members = {json.dumps(members)}\nreplicas = {replicas}\n"
                           f"{buckets}{extra}")
         self.was_started = False
+
+    def address(self, door: str) -> str:
+        return f"{self.host}:{self.ports[door]}"
 
     def start(self, node: str, before: Sequence[str] = (),
               environment: dict[str, str] | None = None) -> None:
@@ -69,8 +77,7 @@ class Peer:
         if self.process.poll() is not None:
             raise Failed(f"{self.name} ended by itself; the end of its log:\n{self.log_end()}")
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['admin']}/healthz",
-                                        timeout=2):
+            with urllib.request.urlopen(f"http://{self.address('admin')}/healthz", timeout=2):
                 return True
         except (urllib.error.URLError, OSError):
             return False
@@ -78,7 +85,7 @@ class Peer:
     def get_text(self, path: str) -> str | None:
         """Returns what the peer's admin door answers, or None if it does not answer."""
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['admin']}{path}",
+            with urllib.request.urlopen(f"http://{self.address('admin')}{path}",
                                         timeout=5) as answer:
                 return str(answer.read(), "utf-8")
         except (urllib.error.URLError, OSError):
@@ -152,6 +159,9 @@ class Cluster:
             self.peers.append(Peer(self.directory, name, each, members, self.options.shards,
                                    min(3, self.count), self.extra(name)))
             self.peers[-1].start(self.options.node, self.before, self.environment(name))
+        self.wait_ready()
+
+    def wait_ready(self) -> None:
         deadline = time.monotonic() + PATIENCE
         # Ask every peer, so that one that has ended is reported at once.
         while not all([peer.is_ready() for peer in self.peers]):

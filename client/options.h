@@ -16,8 +16,9 @@
 
 namespace coterie::client {
 
-/// The number of owners that must answer: 1 to N, Quorum::quorum or Quorum::all. 0 means the
-/// bucket's own setting. In options, write `{.r = {2}}`.
+/// The number of owners that must answer: 1 to N, Quorum::quorum or Quorum::all. Quorum::local is a
+/// majority in the client's site, and Quorum::each a majority in every site. 0 means the bucket's
+/// own setting. In options, write `{.r = {2}}`.
 using Quorum = wire::Quorum;
 using Durability = wire::Durability;
 /// Says whether fallbacks may take the place of owners that cannot be reached. `yes` works only if
@@ -80,6 +81,12 @@ struct Options {
   bool background_thread = false;
   TlsOptions tls{};
   Account account{};
+  /// The site of the client. The client sends its reads and writes only to nodes in this site. In a
+  /// cluster with several sites, a local quorum needs this setting.
+  std::string site{};
+  /// If true, the client turns to another site when its own cannot serve a request. A local quorum
+  /// is then one of that site, and the result names the site.
+  bool may_leave_site = false;
 };
 
 /// Merges the concurrent values of a key into one. Returns nullopt to delete the key. The result

@@ -71,6 +71,9 @@ struct GetResult {
   std::uint16_t stand_ins = 0;
   /// The revision at which the record was last written, or 0 if the bucket is not linearizable.
   std::uint64_t revision = 0;
+  /// The site that answered, if that is not the client's own. The result may then lack local writes
+  /// of the client's site.
+  std::string other_site{};
 
   [[nodiscard]] bool is_found() const { return !siblings.empty(); }
   /// Returns the value of the key. Errors: `not_found` if the key has no value, `too_many_siblings`
@@ -103,6 +106,8 @@ struct PutResult {
   std::uint16_t stand_ins = 0;
   /// The revision assigned to the write, or 0 if the bucket is not linearizable.
   std::uint64_t revision = 0;
+  /// The site that took the write, if that is not the client's own.
+  std::string other_site{};
 };
 
 struct ScanRecord {
@@ -128,6 +133,8 @@ struct ScanPage {
   Cursor next{};
   /// True if no page follows.
   bool is_last = false;
+  /// As in GetResult.
+  std::string other_site{};
 };
 
 /// Statistics of a client since it was created.

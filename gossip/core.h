@@ -38,7 +38,8 @@ struct Core {
   LocalHealth health;
   PeerClocks clocks;
   /// Members that joined or came back during the current call into Gossip. Before that call
-  /// returns, this node pings them to measure their clock offsets.
+  /// returns, this node pings them to measure their clock offsets. Gossip::set_epoch() adds the
+  /// members that shall hear of a new epoch; the next call pings them.
   std::vector<NodeId> newcomers;
   Counters counters;
 

@@ -31,6 +31,7 @@ Core make_core(Instant now, Gossip::Options options, const PacketSeal& seal, Ran
             .epoch = options.epoch,
             .health = LocalHealth(options.settings.local_health_most)};
   core.instance = core.random.next();
+  core.clocks.set_error_most(core.settings.clock_error_most);
   core.table.add({.id = options.id,
                   .address = std::move(options.address),
                   .incarnation = options.incarnation,
@@ -194,8 +195,22 @@ void Gossip::set_local_meta(Instant now, Bytes meta, Outbox& out) {
 }
 
 void Gossip::set_epoch(const EpochMark& epoch) {
-  parts_->core.epoch = epoch;
-  parts_->core.self().epoch = epoch;
+  Core& core = parts_->core;
+  if (epoch == core.epoch) return;
+  core.epoch = epoch;
+  core.self().epoch = epoch;
+  const auto readers =
+      core.table.pick(core.random, core.settings.epoch_fanout, [&](const Member& member) {
+        return is_living(member) && member.id != core.self_id && member.epoch != epoch;
+      });
+  for (const Member* reader : readers) core.newcomers.push_back(reader->id);
+}
+
+void Gossip::set_settings(const Settings& settings) {
+  Core& core = parts_->core;
+  core.settings = settings;
+  core.health = LocalHealth(settings.local_health_most);
+  core.clocks.set_error_most(settings.clock_error_most);
 }
 
 void Gossip::set_cluster_id(std::uint64_t id_hash) {

@@ -82,6 +82,8 @@ class Gossip {
   void set_local_meta(Instant now, Bytes meta, Outbox& out);
   /// Sets the newest epoch that this node knows. Every packet from now on carries it.
   void set_epoch(const EpochMark& epoch);
+  /// Replaces Options::settings. A probe or a suspicion that has begun keeps its times.
+  void set_settings(const Settings& settings);
   /// Sets the hash of the cluster's id, once the cluster has an id. From then on, all packets carry
   /// this hash, and packets with another cluster's hash are dropped.
   void set_cluster_id(std::uint64_t id_hash);

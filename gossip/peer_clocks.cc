@@ -22,9 +22,8 @@ constexpr std::uint64_t wall_ms_end = 8'000'000'000'000;
 void PeerClocks::asked(Instant now, std::uint32_t sequence, const NodeId& node) {
   // Forget old pings. After such a long round trip, a reply would give too imprecise a reading of
   // the peer's clock.
-  std::erase_if(asked_, [now](const Asked& each) {
-    return now - each.when > 2 * Duration(limits::clock_error_most);
-  });
+  std::erase_if(asked_,
+                [this, now](const Asked& each) { return now - each.when > 2 * error_most_; });
   const bool is_again = std::ranges::any_of(
       asked_, [&](const Asked& each) { return each.sequence == sequence && each.node == node; });
   if (is_again) return;
@@ -44,7 +43,7 @@ void PeerClocks::heard(Instant now, std::uint32_t sequence, const NodeId& node,
   const std::chrono::milliseconds wall{static_cast<std::int64_t>(wall_ms)};
   const Kept fresh{
       .base = wall - read.time_since_epoch(), .error = round_trip / 2 + grain, .when = now};
-  if (fresh.error > limits::clock_error_most) return;
+  if (fresh.error > error_most_) return;
   const auto known = kept_.find(node);
   if (known != kept_.end()) {
     const Duration known_error = error_at(known->second, now);
@@ -66,7 +65,7 @@ std::vector<ClockReading> PeerClocks::readings(Instant now) const {
   std::vector<ClockReading> out;
   for (const auto& [node, kept] : kept_) {
     const Duration error = error_at(kept, now);
-    if (error > limits::clock_error_most) continue;
+    if (error > error_most_) continue;
     out.push_back({.node = node, .base = kept.base, .error = error});
   }
   return out;

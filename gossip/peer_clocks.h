@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/limits.h"
 
 namespace coterie::gossip {
 
@@ -22,11 +23,12 @@ struct ClockReading {
 /// "Probabilistic clock synchronization"). A node reads its clock at some point between the ping
 /// and the reply, so a fresh reading is off by at most half the round-trip time.
 ///
-/// This error bound grows as the reading ages. Once it exceeds limits::clock_error_most, the
+/// This error bound grows as the reading ages. Once it exceeds Settings::clock_error_most, the
 /// reading is ignored. If several readings of a clock agree, the most precise one is kept. A
 /// reading stays valid even if its node dies.
 class PeerClocks {
  public:
+  void set_error_most(Duration most) { error_most_ = most; }
   /// Records that a ping was sent. If the ping is resent, the original send time is kept.
   void asked(Instant now, std::uint32_t sequence, const NodeId& node);
   /// Records the wall-clock time from a reply to a ping. Ignores the reply if the ping is unknown,
@@ -53,6 +55,7 @@ class PeerClocks {
   };
   static Duration error_at(const Kept& kept, Instant now);
 
+  Duration error_most_ = limits::clock_error_most;
   /// Pings without an answer, the oldest first.
   std::vector<Asked> asked_;
   std::map<NodeId, Kept> kept_;

@@ -63,9 +63,36 @@ struct Settings {
   /// were in flight during the stall do not count against any member.
   Duration stall_slack = 50ms;
 
+  /// A reading of another node's clock is ignored if it may be off by more than this. A reading may
+  /// be off by half a round trip.
+  Duration clock_error_most = limits::clock_error_most;
+  /// When this node gets a new epoch, it pings this many random members, so that they fetch it.
+  /// Otherwise only the probes spread an epoch.
+  std::uint32_t epoch_fanout = 0;
+
   /// The maximum size of an outgoing packet. A node that encrypts packets must lower this to leave
   /// room for the encryption overhead.
   std::size_t packet_bytes = limits::gossip_packet_bytes;
 };
+
+/// Returns `settings` with the times for a cluster that spans several sites. They allow for round
+/// trips of up to 500 ms.
+[[nodiscard]] inline Settings for_wide_area(Settings settings) {
+  settings.probe_timeout = 500ms;
+  // After the timeout, an indirect probe through a third site needs two more round trips.
+  settings.probe_interval = 1500ms;
+  settings.suspicion_least = 3s;
+  // The probes are much rarer, but rumours are not. Smaller factors and fewer confirmations keep
+  // the detection of a crash from slowing down as much as the probes.
+  settings.suspicion_factor = 1;
+  settings.suspicion_most_factor = 4;
+  settings.confirmations = 2;
+  settings.last_words = 1200ms;
+  // While a site is cut off, many probes fail, and every node believes that it is slow.
+  settings.local_health_most = 2;
+  settings.clock_error_most = 300ms;
+  settings.epoch_fanout = 8;
+  return settings;
+}
 
 }  // namespace coterie::gossip

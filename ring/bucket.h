@@ -35,6 +35,12 @@ enum class RedisLayout : std::uint8_t {
   return layout == RedisLayout::tags ? "tags" : "atomic";
 }
 
+/// Returns R or W as users write it.
+[[nodiscard]] inline std::string quorum_text(SiteQuorum sites, std::uint32_t count) {
+  if (sites == SiteQuorum::none) return std::to_string(count);
+  return sites == SiteQuorum::local ? "local" : "each";
+}
+
 /// The change feed of a bucket. Operators set `keep`, and carry_feeds() sets the other fields.
 struct Feed {
   std::chrono::seconds keep{0};  ///< how long nodes keep notes; 0 means that there is no feed
@@ -82,7 +88,16 @@ struct Bucket {
   /// own method, so this can change at any time.
   Compression compression = Compression::none;
   Feed feed = {};
+  /// Either both are `none`, or requests count the owners for each site. In the second case, `r`
+  /// and `w` are a majority of all copies, and requests do not use them.
+  SiteQuorum r_sites = SiteQuorum::none;
+  SiteQuorum w_sites = SiteQuorum::none;
 
+  [[nodiscard]] bool has_site_quorums() const { return w_sites != SiteQuorum::none; }
+  /// Returns true if the bucket's reads or writes depend on the site of the client.
+  [[nodiscard]] bool is_local() const {
+    return (r_sites == SiteQuorum::local || w_sites == SiteQuorum::local) && !is_staging();
+  }
   [[nodiscard]] bool has_feed() const { return feed.keep.count() != 0; }
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
@@ -91,7 +106,7 @@ struct Bucket {
   /// Returns true for a bucket of the file store that has the settings which the store needs.
   [[nodiscard]] bool holds_files() const {
     if (name != (is_linearizable() ? file_index_name : file_blocks_name)) return false;
-    return (is_linearizable() || resolver == Resolver::lww) && !sloppy &&
+    return (is_linearizable() || resolver == Resolver::lww) && !sloppy && !has_site_quorums() &&
            durability == Durability::commit && default_ttl.count() == 0 && !has_redis_settings();
   }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }

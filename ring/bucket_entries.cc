@@ -94,6 +94,27 @@ Result<void> check_beside_changes(const EpochContents& next, const Bucket& bucke
                   changes + " (`cluster-admin transfers` shows its progress)");
 }
 
+/// While there is one site, `local` and `each` mean a majority of all copies. So reads of one kind
+/// meet all writes of another kind only then.
+Result<void> set_site_quorums(const EpochContents& next, const BucketSettings& settings,
+                              Bucket& bucket) {
+  const auto before = std::pair(bucket.r_sites, bucket.w_sites);
+  if (settings.r) bucket.r_sites = settings.r_sites;
+  if (settings.w) bucket.w_sites = settings.w_sites;
+  complete_quorums(bucket, settings.r.has_value(), settings.w.has_value());
+  if (before == std::pair(bucket.r_sites, bucket.w_sites)) return {};
+  if (next.sites.size() > 1 || !next.changes.empty()) {
+    return fail(ErrorCode::refused,
+                "bucket " + bucket.name +
+                    ": `local` and `each` can be set or taken away only while the cluster has one "
+                    "site and no change is under way, because reads could miss earlier writes; "
+                    "create a new bucket, or state R and W in each request");
+  }
+  const std::uint32_t majority = next.replicas / 2 + 1;
+  if (bucket.has_site_quorums()) bucket = with_numbers(bucket, majority, majority);
+  return {};
+}
+
 Result<void> check_database_is_free(const EpochContents& next, const Bucket& bucket) {
   if (!bucket.redis_database || bucket.is_staging()) return {};
   const Bucket* other = redis_database(next.buckets, *bucket.redis_database);
@@ -128,6 +149,13 @@ std::unexpected<Error> no_bucket(EpochContents& next, std::string_view name) {
 
 }  // namespace
 
+void complete_quorums(Bucket& bucket, bool states_r, bool states_w) {
+  if (states_r == states_w) return;
+  const SiteQuorum stated = states_r ? bucket.r_sites : bucket.w_sites;
+  SiteQuorum& other = states_r ? bucket.w_sites : bucket.r_sites;
+  other = stated == SiteQuorum::none ? stated : std::max(other, SiteQuorum::local);
+}
+
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   if (auto fine = check_bucket(bucket, next.replicas); !fine) return fine;
   if (find_bucket(next, bucket.name) != next.buckets.end()) {
@@ -151,17 +179,22 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
                         const BucketSettings& settings) {
   const auto found = find_bucket(next, name);
   if (found == next.buckets.end()) return no_bucket(next, name);
-  Bucket changed =
-      with_numbers(*found, settings.r.value_or(found->r), settings.w.value_or(found->w));
+  const auto number = [](std::optional<std::uint32_t> stated, SiteQuorum sites, std::uint32_t had) {
+    return sites == SiteQuorum::none ? stated.value_or(had) : had;
+  };
+  Bucket changed = with_numbers(*found, number(settings.r, settings.r_sites, found->r),
+                                number(settings.w, settings.w_sites, found->w));
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
   changed.compression = settings.compression.value_or(changed.compression);
   changed.feed.keep = settings.feed_keep.value_or(changed.feed.keep);
+  if (auto fine = set_site_quorums(next, settings, changed); !fine) return fine;
   if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
   if (found->holds_files() && !changed.holds_files()) {
-    return fail(ErrorCode::refused,
-                "bucket " + changed.name +
-                    " holds the files of the S3 port, so it cannot get a time to live or be a "
-                    "Redis database; lifecycle rules expire files");
+    return fail(
+        ErrorCode::refused,
+        "bucket " + changed.name +
+            " holds the files of the S3 port, so it cannot get a time to live or be a "
+            "Redis database, and needs a majority of all copies; lifecycle rules expire files");
   }
   const Change* all = transition::change_of_all(next);
   if (all != nullptr && (changed.r != found->r || changed.w != found->w)) {

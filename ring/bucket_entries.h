@@ -32,7 +32,14 @@ struct BucketSettings {
   bool leaves_redis = false;  ///< takes the bucket's database number away
   std::optional<Compression> compression = {};
   std::optional<std::chrono::seconds> feed_keep = {};  ///< 0 turns the feed off
+  // If `r` or `w` is set, these may replace its number.
+  SiteQuorum r_sites = SiteQuorum::none;
+  SiteQuorum w_sites = SiteQuorum::none;
 };
+
+/// Lets the one of R and W that was not stated follow the other. Beside `local` or `each`, a number
+/// becomes `local`. Beside a number, `local` and `each` become a majority of all copies.
+void complete_quorums(Bucket& bucket, bool states_r, bool states_w);
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if
 /// R + W stays above N, even with the bucket's former values. For example, with N = 3, a bucket
@@ -52,8 +59,8 @@ struct BucketSettings {
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
 /// restored bucket takes over the Redis database of the bucket that it replaces. Otherwise it keeps
-/// its own, if that is free. It takes over a feed in the same way. After an error, `next` must not
-/// be used. Errors: `unknown_bucket`, `invalid_argument`.
+/// its own, if that is free. It takes over a feed in the same way.
+/// After an error, `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);
 

@@ -25,6 +25,11 @@ namespace coterie {
       buckets, [](const Bucket& bucket) { return bucket.compression != Compression::none; });
 }
 
+/// Returns true if one of the buckets has the quorum `local` or `each`.
+[[nodiscard]] inline bool has_site_quorums(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(buckets, &Bucket::has_site_quorums);
+}
+
 /// Returns the bucket that is the Redis database `number`, or null if there is none.
 [[nodiscard]] inline const Bucket* redis_database(std::span<const Bucket> buckets,
                                                   std::size_t number) {

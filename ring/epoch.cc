@@ -74,8 +74,12 @@ const Handover* Epoch::handover(PartitionId partition) const {
 transition::Configuration Epoch::at(PartitionId partition) const {
   transition::Configuration out{.number = configuration(partition),
                                 .stage = stage(partition),
-                                .old_owners = owners(partition)};
-  if (const Handover* of = handover(partition)) out.new_owners = of->new_owners;
+                                .old_owners = owners(partition),
+                                .old_sites = sites()};
+  if (const Handover* of = handover(partition)) {
+    out.new_owners = of->new_owners;
+    out.new_sites = new_sites();
+  }
   return out;
 }
 
@@ -125,7 +129,9 @@ std::vector<NodeId> Epoch::preference_list(PartitionId partition, std::size_t mo
     const PartitionId next{(partition.value + step) & (contents_.partitions - 1)};
     for (const NodeId owner : owners(next)) add(owner);
   }
-  for (const Member& member : contents_.members) add(member.id);
+  for (const Member& member : contents_.members) {
+    if (!member.is_witness) add(member.id);
+  }
   return list;
 }
 

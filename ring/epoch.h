@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "ring/bucket.h"
 #include "ring/change.h"
+#include "ring/site.h"
 #include "ring/stage.h"
 #include "ring/token.h"
 #include "ring/transition/configuration.h"
@@ -27,7 +28,12 @@ struct Member {
   /// The node's share of the copies is its weight divided by the sum of all weights. From 1 to
   /// limits::weight_most.
   std::uint32_t weight = 1;
-  std::string address;  ///< the host and port of the member's gossip door
+  std::string address;      ///< the host and port of the member's gossip door
+  std::string site = {};    ///< empty if the member is in no site
+  bool is_witness = false;  ///< a witness votes on epochs, and holds no data
+
+  /// Returns a name of the member's zone that differs from those of the zones in other sites.
+  [[nodiscard]] std::string whole_zone() const { return site.empty() ? zone : site + "/" + zone; }
 
   bool operator==(const Member&) const = default;
 };
@@ -61,6 +67,10 @@ struct EpochContents {
   bool has_transactions = false;
   /// How many members have left while the cluster had feeds. Their notes have left with them.
   std::uint64_t departures = 0;
+  /// The sites that hold copies, in the order of their owners. Empty in a ring without sites.
+  std::vector<Site> sites = {};
+  /// The sites of the new owners, while a resize changes them. Otherwise empty.
+  std::vector<Site> new_sites = {};
 
   /// Returns the number of copies per partition after the changes in progress have finished. It
   /// differs from `replicas` only during a resize, which always covers all partitions.
@@ -87,7 +97,14 @@ class Epoch {
   [[nodiscard]] std::uint32_t partitions() const { return contents_.partitions; }
   [[nodiscard]] std::uint32_t replicas() const { return contents_.replicas; }
   [[nodiscard]] std::uint32_t new_replicas() const { return contents_.new_replicas(); }
-  [[nodiscard]] bool is_resizing() const { return new_replicas() != replicas(); }
+  [[nodiscard]] bool is_resizing() const {
+    return new_replicas() != replicas() || !contents_.new_sites.empty();
+  }
+  [[nodiscard]] std::span<const Site> sites() const { return contents_.sites; }
+  /// Returns the sites after the changes in progress have finished.
+  [[nodiscard]] std::span<const Site> new_sites() const {
+    return contents_.new_sites.empty() ? contents_.sites : contents_.new_sites;
+  }
   [[nodiscard]] std::span<const Member> members() const { return contents_.members; }
   [[nodiscard]] std::span<const NodeId> voters() const { return contents_.voters; }
   [[nodiscard]] std::span<const Bucket> buckets() const { return contents_.buckets; }
@@ -131,7 +148,7 @@ class Epoch {
   [[nodiscard]] std::span<const NodeId> readers(PartitionId partition) const;
   /// Returns the first `most` nodes of the preference list. The owners come first, then the
   /// fallbacks, which are the owners of the following partitions on the ring. Members that own
-  /// nothing come last, sorted by id.
+  /// nothing come last, sorted by id. Witnesses are left out.
   [[nodiscard]] std::vector<NodeId> preference_list(PartitionId partition, std::size_t most) const;
   /// The partitions that `node` owns, in ascending order.
   [[nodiscard]] std::vector<PartitionId> partitions_of(NodeId node) const;

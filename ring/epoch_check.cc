@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/wire/feed_limits.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -39,7 +40,7 @@ Result<void> check_sizes(const EpochContents& c) {
         "partitions must be a power of two from " + std::to_string(limits::partitions_least) +
         " to " + std::to_string(limits::partitions_most) + ", not " + std::to_string(c.partitions));
   }
-  if (c.replicas == 0 || c.replicas > limits::replicas_most) {
+  if (c.replicas == 0 || (c.sites.empty() && c.replicas > limits::replicas_most)) {
     return refuse("replicas must be from 1 to " + std::to_string(limits::replicas_most) + ", not " +
                   std::to_string(c.replicas));
   }
@@ -71,6 +72,9 @@ Result<void> check_members(const EpochContents& c) {
     }
     if (!graphic(member.address, limits::address_bytes)) {
       return refuse(who + "its address is missing or malformed");
+    }
+    if (!member.site.empty() && !check_site_name(member.site)) {
+      return refuse(who + "the name of its site is malformed");
     }
     zones.insert(member.zone);
   }
@@ -220,7 +224,7 @@ Result<void> check_leaving(const EpochContents& c, const Change& change) {
 Result<void> check_changes(const EpochContents& c) {
   if (!strictly_ascending(c.changes, &Change::id)) return refuse("changes must be sorted by id");
   if (c.new_replicas() != c.replicas &&
-      (c.new_replicas() == 0 || c.new_replicas() > limits::replicas_most ||
+      (c.new_replicas() == 0 || (c.new_sites.empty() && c.new_replicas() > limits::replicas_most) ||
        c.changes.front().handovers.size() != c.partitions)) {
     return refuse("new owners must be as many as replicas, unless all partitions get 1 to " +
                   std::to_string(limits::replicas_most));
@@ -243,6 +247,62 @@ Result<void> check_changes(const EpochContents& c) {
   return {};
 }
 
+/// Returns true if each of the owners holds data, and is in the site to which its place belongs.
+bool lie_in(const EpochContents& c, std::span<const NodeId> owners, std::span<const Site> sites) {
+  const auto member = [&c](NodeId id) -> const Member& {
+    return *std::ranges::lower_bound(c.members, id, {}, &Member::id);
+  };
+  if (std::ranges::any_of(owners, [&](NodeId id) { return member(id).is_witness; })) return false;
+  for (const Site& site : sites) {
+    const auto is_there = [&](NodeId id) { return member(id).site == site.name; };
+    if (!std::ranges::all_of(owners.first(site.copies), is_there)) return false;
+    owners = owners.subspan(site.copies);
+  }
+  return true;
+}
+
+/// Call this last, because it relies on the checks of members and owners.
+Result<void> check_owners_in_sites(const EpochContents& c) {
+  if (c.sites.empty() && c.new_sites.empty() && !uses_sites(c)) return {};
+  const auto& after = c.new_sites.empty() ? c.sites : c.new_sites;
+  for (const auto& [sites, copies] :
+       {std::pair(&c.sites, c.replicas), {&after, c.new_replicas()}}) {
+    if (auto fine = check_sites(*sites); !fine) return refuse(fine.error().message);
+    if (!sites->empty() && copies_in(*sites) != copies) return refuse("the sites' copies differ");
+  }
+  const bool moves_all =
+      c.changes.size() == 1 && c.changes.front().handovers.size() == c.partitions;
+  if (!c.new_sites.empty() && (!moves_all || c.new_sites == c.sites)) {
+    return refuse("only a resize has new sites");
+  }
+  bool is_fine = true;
+  for (std::size_t first = 0; first < c.owners.size(); first += c.replicas) {
+    is_fine = is_fine && lie_in(c, std::span(c.owners).subspan(first, c.replicas), c.sites);
+  }
+  for (const Change& change : c.changes) {
+    for (const Handover& one : change.handovers)
+      is_fine = is_fine && lie_in(c, one.new_owners, after);
+  }
+  if (is_fine) return {};
+  return refuse("an owner is a witness, or is in another site than its place says");
+}
+
+Result<void> check_site_quorums(const Bucket& bucket, std::uint32_t majority) {
+  const auto wrong = [&bucket](const std::string& why) {
+    return fail(ErrorCode::invalid_argument, "bucket " + bucket.name + ": " + why);
+  };
+  if (bucket.r_sites == SiteQuorum::none && bucket.w_sites == SiteQuorum::none) return {};
+  if (bucket.is_linearizable()) {
+    return wrong("a linearizable bucket needs a majority of all copies: leave out r and w");
+  }
+  if (std::min(bucket.r_sites, bucket.w_sites) == SiteQuorum::none || bucket.r != majority ||
+      bucket.w != majority) {
+    return wrong("r and w must both be numbers, or both be `local` or `each`");
+  }
+  if (bucket.sloppy) return wrong("a sloppy bucket needs numbers for r and w");
+  return {};
+}
+
 }  // namespace
 
 bool is_zone_name(std::string_view text) {
@@ -258,6 +318,8 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
                                                  std::to_string(limits::bucket_name_bytes) +
                                                  " characters of graphic ASCII");
   }
+  const std::uint32_t majority = replicas / 2 + 1;
+  if (auto fine = check_site_quorums(bucket, majority); !fine) return fine;
   const std::string which = "bucket " + bucket.name + ": ";
   if (bucket.r == 0 || bucket.r > replicas || bucket.w == 0 || bucket.w > replicas) {
     return fail(ErrorCode::invalid_argument, which + "r and w must be from 1 to the replicas (" +
@@ -271,7 +333,6 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
                 which + "r + w must exceed the replicas (" + std::to_string(replicas) +
                     "); weaker reads and writes are asked for with each request");
   }
-  const std::uint32_t majority = replicas / 2 + 1;
   const bool has_defaults = bucket.r == majority && bucket.w == majority && !bucket.sloppy &&
                             bucket.durability == Durability::commit &&
                             bucket.resolver == Resolver::siblings;
@@ -308,7 +369,8 @@ Result<void> check_epoch(const EpochContents& contents) {
   for (std::uint32_t partition = 0; partition < contents.partitions; ++partition) {
     if (auto fine = check_partition(contents, partition); !fine) return fine;
   }
-  return check_changes(contents);
+  if (auto fine = check_changes(contents); !fine) return fine;
+  return check_owners_in_sites(contents);
 }
 
 }  // namespace coterie

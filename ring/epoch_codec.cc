@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -27,7 +28,9 @@ constexpr std::uint16_t format_transactions = 6;
 // The format version for epochs in which a bucket is compressed.
 constexpr std::uint16_t format_packed = 7;
 // The format version for epochs in which a bucket has a feed.
-constexpr std::uint16_t format = 8;
+constexpr std::uint16_t format_feeds = 8;
+// The format version for epochs that use sites.
+constexpr std::uint16_t format = 9;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -45,8 +48,27 @@ void write(ByteWriter& writer, const Feed& feed) {
   writer.u8(static_cast<std::uint8_t>(feed.former_w));
 }
 
+void write(ByteWriter& writer, const std::vector<Site>& sites) {
+  writer.varint(sites.size());
+  for (const Site& site : sites) {
+    writer.sized(site.name);
+    writer.u8(static_cast<std::uint8_t>(site.copies));
+  }
+}
+
+void write(ByteWriter& writer, const Member& member, std::uint16_t version) {
+  write(writer, member.id);
+  writer.sized(member.zone);
+  writer.varint(member.weight);
+  writer.sized(member.address);
+  if (version < format) return;
+  writer.sized(member.site);
+  writer.u8(member.is_witness ? 1 : 0);
+}
+
 std::uint16_t format_of(const EpochContents& contents) {
-  if (has_feeds(contents.buckets)) return format;
+  if (uses_sites(contents)) return format;
+  if (has_feeds(contents.buckets)) return format_feeds;
   if (has_compression(contents.buckets)) return format_packed;
   if (contents.has_transactions) return format_transactions;
   if (has_redis_settings(contents.buckets)) return format_redis;
@@ -62,7 +84,7 @@ std::uint16_t format_of(const EpochContents& contents) {
   return contents.changes.empty() ? format_settled : format_changing;
 }
 
-void write(ByteWriter& writer, const Bucket& bucket, bool has_least) {
+void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.varint(bucket.id.value);
   writer.sized(bucket.name);
   writer.u8(std::to_underlying(bucket.kind));
@@ -72,9 +94,18 @@ void write(ByteWriter& writer, const Bucket& bucket, bool has_least) {
   writer.u8(std::to_underlying(bucket.durability));
   writer.u8(std::to_underlying(bucket.resolver));
   writer.varint(static_cast<std::uint64_t>(bucket.default_ttl.count()));
-  if (!has_least) return;
+  if (version < format_raised) return;
   writer.u8(static_cast<std::uint8_t>(bucket.least_r));
   writer.u8(static_cast<std::uint8_t>(bucket.least_w));
+  if (version >= format_deleted) writer.varint(bucket.revision_base);
+  if (version < format_redis) return;
+  writer.u8(std::to_underlying(bucket.redis_layout));
+  writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
+  if (version >= format_packed) writer.u8(std::to_underlying(bucket.compression));
+  if (version >= format_feeds) write(writer, bucket.feed);
+  if (version < format) return;
+  writer.u8(std::to_underlying(bucket.r_sites));
+  writer.u8(std::to_underlying(bucket.w_sites));
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -131,27 +162,18 @@ Bytes encode_contents(const EpochContents& contents) {
     writer.varint(contents.next_revision_base);
   }
   if (version >= format_packed) writer.u8(contents.has_transactions ? 1 : 0);
-  if (version >= format) writer.varint(contents.departures);
-  writer.varint(contents.members.size());
-  for (const Member& member : contents.members) {
-    write(writer, member.id);
-    writer.sized(member.zone);
-    writer.varint(member.weight);
-    writer.sized(member.address);
+  if (version >= format_feeds) writer.varint(contents.departures);
+  if (version >= format) {
+    write(writer, contents.sites);
+    write(writer, contents.new_sites);
   }
+  writer.varint(contents.members.size());
+  for (const Member& member : contents.members) write(writer, member, version);
   PlaceWriter places(writer, contents.members);
   writer.varint(contents.voters.size());
   for (const NodeId voter : contents.voters) places.write(voter);
   writer.varint(contents.buckets.size());
-  for (const Bucket& bucket : contents.buckets) {
-    write(writer, bucket, version >= format_raised);
-    if (version >= format_deleted) writer.varint(bucket.revision_base);
-    if (version < format_redis) continue;
-    writer.u8(std::to_underlying(bucket.redis_layout));
-    writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
-    if (version >= format_packed) writer.u8(std::to_underlying(bucket.compression));
-    if (version >= format) write(writer, bucket.feed);
-  }
+  for (const Bucket& bucket : contents.buckets) write(writer, bucket, version);
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
     writer.varint(contents.configurations[partition].value);
@@ -182,8 +204,9 @@ class Decoder {
 
   Result<EpochContents> decode() {
     read_head();
-    for (const auto part : {&Decoder::read_members, &Decoder::read_voters, &Decoder::read_buckets,
-                            &Decoder::read_partitions, &Decoder::read_changes}) {
+    for (const auto part :
+         {&Decoder::read_sites, &Decoder::read_members, &Decoder::read_voters,
+          &Decoder::read_buckets, &Decoder::read_partitions, &Decoder::read_changes}) {
       if (auto fine = (this->*part)(); !fine) return std::unexpected(std::move(fine.error()));
     }
     if (!reader_.finished()) return corrupt("it is truncated or too long");
@@ -220,7 +243,19 @@ class Decoder {
     out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
     out_.next_revision_base = reader_.varint();
     if (format_ >= format_packed) out_.has_transactions = reader_.u8() != 0;
-    if (format_ >= format) out_.departures = reader_.varint();
+    if (format_ >= format_feeds) out_.departures = reader_.varint();
+  }
+
+  Result<void> read_sites() {
+    if (format_ < format) return {};
+    for (std::vector<Site>* sites : {&out_.sites, &out_.new_sites}) {
+      const std::uint64_t count = reader_.varint();
+      if (!reader_.ok() || count > limits::sites_most) return corrupt("too many sites");
+      for (std::uint64_t i = 0; i < count; ++i) {
+        sites->push_back({.name = std::string(reader_.sized()), .copies = reader_.u8()});
+      }
+    }
+    return {};
   }
 
   Result<void> read_members() {
@@ -233,6 +268,9 @@ class Decoder {
       const std::uint64_t weight = reader_.varint();
       member.weight = weight <= limits::weight_most ? static_cast<std::uint32_t>(weight) : 0;
       member.address = reader_.sized();
+      if (format_ < format) continue;
+      member.site = reader_.sized();
+      member.is_witness = reader_.u8() != 0;
     }
     return {};
   }
@@ -300,10 +338,15 @@ class Decoder {
     const std::uint8_t layout = reader_.u8();
     const std::uint64_t database = reader_.varint();
     const std::uint8_t compression = format_ >= format_packed ? reader_.u8() : std::uint8_t{0};
-    if (format_ >= format) bucket.feed = read_feed();
+    if (format_ >= format_feeds) bucket.feed = read_feed();
+    if (format_ >= format) {
+      bucket.r_sites = static_cast<SiteQuorum>(reader_.u8());
+      bucket.w_sites = static_cast<SiteQuorum>(reader_.u8());
+    }
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
     if (layout > std::to_underlying(RedisLayout::atomic) ||
-        compression > std::to_underlying(Compression::zstd)) {
+        compression > std::to_underlying(Compression::zstd) ||
+        std::max(bucket.r_sites, bucket.w_sites) > SiteQuorum::each) {
       return newer("a bucket's property");
     }
     bucket.compression = static_cast<Compression>(compression);
@@ -314,7 +357,7 @@ class Decoder {
 
   Result<void> read_partitions() {
     if (!reader_.ok() || out_.partitions > limits::partitions_most ||
-        std::max(out_.replicas, new_replicas_) > limits::replicas_most) {
+        std::max(out_.replicas, new_replicas_) > limits::copies_most) {
       return corrupt("too many partitions or replicas");
     }
     out_.owners.reserve(std::size_t{out_.partitions} * out_.replicas);

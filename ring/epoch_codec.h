@@ -17,6 +17,7 @@ namespace coterie {
 /// - Format 6 has the fields of format 5, and says that transactions are allowed.
 /// - Format 7 is needed while a bucket is compressed.
 /// - Format 8 is needed while a bucket has a feed.
+/// - Format 9 is needed while the epoch uses sites (ring/sites.h).
 ///
 /// The layout, with little-endian integers:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
@@ -24,8 +25,11 @@ namespace coterie {
 ///   from format 4 on: u8 new replicas; varint highest id of a deleted bucket, next revision base
 ///   from format 7 on: u8 transactions are allowed
 ///   from format 8 on: varint departures
+///   from format 9 on, the sites and then the new sites of a resize: varint count, then for each:
+///     text name, u8 copies
 ///   members: varint count, then for each:
 ///     u64 x 2 id (high, low), text zone, varint weight, text address
+///     from format 9 on also: text site, u8 is a witness
 ///   voters: varint count, then for each: member index
 ///   buckets: varint count, then for each:
 ///     varint id, text name, u8 kind (0 eventual, 1 linearizable), u8 r, u8 w, u8 sloppy,
@@ -37,6 +41,7 @@ namespace coterie {
 ///     from format 7 on also: u8 compression (0 none, 1 lz4, 2 zstd)
 ///     from format 8 on also: varint seconds for which its feed keeps notes; unless that is 0:
 ///       varint since, varint resized in, u8 former w
+///     from format 9 on also: u8 sites of r, u8 sites of w (0 none, 1 local, 2 each)
 ///   for each partition: u8 stage, varint configuration, a member index for each replica
 ///   changes, from format 2 on: varint count (at least 1 in format 2), then for each:
 ///     varint id, u8 stage, u8 paused,

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "ring/bucket_entries.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -15,8 +16,9 @@ Feed feed_after(const EpochContents& base, const EpochContents& next, const Buck
   }
   Feed out = before->feed;
   out.keep = bucket.feed.keep;
-  if (next.replicas != base.replicas) {
-    out.former_w = std::min(before->lowest_w(), out.resized_in == 0 ? UINT32_MAX : out.former_w);
+  if (next.replicas != base.replicas || next.sites != base.sites) {
+    out.former_w =
+        std::min(fewest_holders(base, *before), out.resized_in == 0 ? UINT32_MAX : out.former_w);
     out.resized_in = next.number.number;
   }
   return out;

@@ -35,6 +35,28 @@ Result<void> check_constants(const Epoch& base, const Epoch& next) {
   return {};
 }
 
+/// Checks that quorums are counted by other sites only through a resize. The checks of partitions
+/// and changes make sure that the resize takes its steps.
+Result<void> check_sites_stay(const Epoch& base, const Epoch& next) {
+  const bool ends = base.is_resizing() && next.changes().empty();
+  const bool finishes = ends && base.changes().front().stage == Stage::cut_over;
+  if (!std::ranges::equal(next.sites(), finishes ? base.new_sites() : base.sites())) {
+    return refuse_next("the sites change only when a resize finishes");
+  }
+  if (!base.changes().empty() && !ends && !std::ranges::equal(base.new_sites(), next.new_sites())) {
+    return refuse_next("the new sites of a change are fixed");
+  }
+  if (!base.sites().empty() && next.new_sites().empty()) return refuse_next("the sites are gone");
+  const bool has_one_site = base.sites().size() <= 1 && base.changes().empty();
+  for (const Bucket& now : next.buckets()) {
+    const Bucket* had = has_one_site ? nullptr : base.bucket(now.id);
+    if (had == nullptr || (had->r_sites == now.r_sites && had->w_sites == now.w_sites)) continue;
+    return refuse_next("bucket " + now.name +
+                       ": `local` and `each` stay while there are several sites");
+  }
+  return {};
+}
+
 /// Checks that buckets keep their ids and that no id is used twice, because the keys on disk
 /// contain the id.
 Result<void> check_buckets(const Epoch& base, const Epoch& next) {
@@ -188,7 +210,7 @@ Result<void> check_finished(const Change& change, const Epoch& next) {
 
 Result<void> check_succession(const Epoch& base, const Epoch& next) {
   if (auto fine = check_constants(base, next); !fine) return fine;
-  for (const auto part : {check_buckets, check_quorums}) {
+  for (const auto part : {check_buckets, check_quorums, check_sites_stay}) {
     if (auto fine = part(base, next); !fine) return fine;
   }
   for (const Change& change : next.changes()) {

@@ -9,6 +9,7 @@
 #include "base/wire/messages_marks.h"
 #include "base/wire/messages_redis.h"
 #include "base/wire/messages_registers.h"
+#include "base/wire/messages_sites.h"
 
 namespace coterie::wire {
 

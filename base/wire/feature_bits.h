@@ -30,9 +30,8 @@ inline constexpr std::uint64_t redis_layout_feature = 1024;
 /// The program accepts frames of up to large_frame_bytes from nodes. If it is a node, its
 /// gossip lists the nodes that it cannot reach.
 inline constexpr std::uint64_t large_frames_feature = 2048;
-/// The largest frame between nodes. While a partition with limits::replicas_most copies moves, it
-/// has up to 14 owners. If each accepts a value of limits::value_bytes_most for the same key at the
-/// same time, the merged record still fits into one frame.
+/// The largest frame between nodes. If up to 15 owners accept a value of limits::value_bytes_most
+/// for the same key at the same time, the merged record still fits into one frame.
 inline constexpr std::size_t large_frame_bytes = 256U << 20;
 
 /// The node's gossip has its name.
@@ -52,11 +51,14 @@ inline constexpr std::uint64_t files_feature = 262144;
 /// The program reads epochs of format 8. If it is a node, it keeps and serves the notes of feeds.
 inline constexpr std::uint64_t feeds_feature = 524288;
 
+/// The program reads epochs of format 9, and knows the quorums `local` and `each`.
+inline constexpr std::uint64_t sites_feature = 1048576;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
-    transactions_feature | packing_feature | files_feature | feeds_feature;
+    transactions_feature | packing_feature | files_feature | feeds_feature | sites_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

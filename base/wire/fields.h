@@ -100,8 +100,8 @@ class Fields {
     }
   }
   void read(std::uint8_t count, Quorum& out, Name name) {
-    if (count > limits::replicas_most && count < Quorum::quorum) [[unlikely]] {
-      refuse_value(name, count, "it must be 0 to 7, 254 (quorum) or 255 (all)");
+    if (count > limits::copies_most && count < Quorum::local) [[unlikely]] {
+      refuse_value(name, count, "it must be 0 to 9, or 252 to 255 (local, each, quorum, all)");
     }
     out.count = count;
   }

@@ -15,6 +15,10 @@ enum class Kind : std::uint16_t {
   error = 2,
   go_away = 3,
   packed = 4,  // another frame, compressed; only between nodes
+  bundle = 5,  // this kind and the next three pass only between sites
+  relay = 6,
+  relay_later = 7,  // a relay for whose answers no client waits
+  relayed = 8,
 
   get = 10,
   get_reply = 11,

@@ -65,9 +65,13 @@ struct Packed {
 /// How many owners must answer: a number from 1 to N, or one of the constants below.
 struct Quorum {
   static constexpr std::uint8_t bucket_default = 0;
+  static constexpr std::uint8_t local = 252;  ///< a majority in the site of the node that is asked
+  static constexpr std::uint8_t each = 253;   ///< a majority in every site
   static constexpr std::uint8_t quorum = 254;
   static constexpr std::uint8_t all = 255;
   std::uint8_t count = bucket_default;
+
+  [[nodiscard]] constexpr bool is_number() const { return count < local; }
 
   constexpr auto operator<=>(const Quorum&) const = default;
 };
@@ -509,6 +513,8 @@ struct BirthInfoReply {
   BytesView gossip_address;
   BytesView zone;
   std::uint32_t weight = 0;
+  BytesView site = {};
+  bool is_witness = false;
 };
 
 /// Asks a node to store the first epoch durably. The reply is an EpochReply with the same epoch.

@@ -109,6 +109,8 @@ struct NodeFactsReply {
   BytesView settings = {};  // see node/common/shared_settings.h; empty from older nodes
   // The node's name, or all names that it knows, as in the file `names`. Empty from older nodes.
   BytesView names = {};
+  BytesView site = {};  // `site` and `is_witness` come from the node's configuration file
+  bool is_witness = false;
 };
 
 }  // namespace coterie::wire

@@ -131,7 +131,7 @@ inline void stream_entry(const StreamBatchReply& reply, Fields& fields) {
 }
 
 inline void sources(const PartitionEvidence& evidence, Fields& fields) {
-  fields.within(evidence.covered.size(), limits::replicas_most, "the list of sources");
+  fields.within(evidence.covered.size(), limits::copies_most, "the list of sources");
 }
 
 inline void partitions_ascend(const ChangeEvidenceReply& reply, Fields& fields) {

@@ -16,6 +16,7 @@
 #include "bench/cli/exit_codes.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
+#include "client/cli/quorum_option.h"
 #include "client/cli/seed_list.h"
 
 namespace coterie::bench {
@@ -57,16 +58,6 @@ struct Raw {
 
 std::unexpected<Error> wrong(std::string message) {
   return fail(ErrorCode::invalid_argument, std::move(message));
-}
-
-Result<client::Quorum> parse_quorum(const std::string& text) {
-  if (text.empty()) return client::Quorum{};
-  if (text == "quorum") return client::Quorum{client::Quorum::quorum};
-  if (text == "all") return client::Quorum{client::Quorum::all};
-  if (text.size() == 1 && text[0] >= '1' && text[0] <= '7') {
-    return client::Quorum{static_cast<std::uint8_t>(text[0] - '0')};
-  }
-  return wrong("\"" + text + "\" is not a number of owners; give 1 to 7, quorum or all");
 }
 
 Result<void> interpret_seeds(const Raw& raw, Settings& out) {
@@ -126,9 +117,9 @@ Result<void> check_protocol(const Settings& settings) {
 Result<void> interpret(const Raw& raw, Settings& out) {
   if (auto done = interpret_seeds(raw, out); !done) return done;
   if (auto done = interpret_mix(raw, out); !done) return done;
-  const auto r = parse_quorum(raw.r);
+  const auto r = tool::parse_quorum(raw.r);
   if (!r) return std::unexpected(r.error());
-  const auto w = parse_quorum(raw.w);
+  const auto w = tool::parse_quorum(raw.w);
   if (!w) return std::unexpected(w.error());
   const auto values = parse_value_sizes(raw.values);
   if (!values) return std::unexpected(values.error());
@@ -175,10 +166,13 @@ void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
       ->check(CLI::IsMember({"coterie", "redis", "redis-wait", "etcd"}))
       ->capture_default_str();
   app.add_option("-b,--bucket", out.bucket, "bucket to read and write")->capture_default_str();
-  app.add_option("--r", raw.r,
-                 "owners that must answer a read: 1 to 7, quorum or all [the bucket's R]");
-  app.add_option("--w", raw.w,
-                 "owners that must hold a write: 1 to 7, quorum or all [the bucket's W]");
+  app.add_option("--site", out.site, "site of the clients; a local quorum needs it");
+  app.add_option(
+      "--r", raw.r,
+      "owners that must answer a read: 1 to 9, quorum, all, local or each [the bucket's R]");
+  app.add_option(
+      "--w", raw.w,
+      "owners that must hold a write: 1 to 9, quorum, all, local or each [the bucket's W]");
   tool::take_time(*app.add_option("--deadline", raw.deadline_ms,
                                   "longest time that an operation may take, such as 500ms or 5s; a "
                                   "bare number is milliseconds")

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "bench/numbers.h"
+#include "client/cli/quorum_option.h"
 
 namespace coterie::bench {
 namespace {
@@ -16,16 +17,10 @@ double mebibytes(std::uint64_t bytes) {
 }
 
 std::string quorum_text(client::Quorum quorum) {
-  switch (quorum.count) {
-    case client::Quorum::bucket_default:
-      return "of the bucket";
-    case client::Quorum::quorum:
-      return "quorum";
-    case client::Quorum::all:
-      return "all";
-    default:
-      return std::to_string(quorum.count);
+  for (const auto& [name, count] : tool::quorum_names) {
+    if (quorum.count == count) return std::string(name);
   }
+  return quorum == client::Quorum{} ? "of the bucket" : std::to_string(quorum.count);
 }
 
 std::string heading(const Settings& settings) {

@@ -295,7 +295,8 @@ MakeSession coterie_target(const Settings& settings, KeySpace& space) {
       .deadline = settings.deadline,
       .in_flight = settings.in_flight > 0 ? settings.in_flight
                                           : 2 * std::max(settings.pipeline, settings.backlog),
-      .account = settings.access.account};
+      .account = settings.access.account,
+      .site = settings.site};
   return coterie_sessions({.seeds = settings.seeds,
                            .client = options,
                            .r = settings.r,

@@ -63,6 +63,7 @@ struct Settings {
 
   client::Quorum r;
   client::Quorum w;
+  std::string site;
   std::chrono::milliseconds deadline{5000};
   std::uint64_t random_seed = 1;
   std::vector<int> server_pids;

@@ -98,7 +98,7 @@ class BenchOutbox final : public Outbox {
   void fail(ClientHandle, const Error&) override {}
   void send_errand(std::uint64_t /*id*/, BucketId /*bucket*/,
                    registers::Errand /*errand*/) override {}
-  void leave_hint(PartitionId, BytesView, NodeId) override {}
+  void leave_hint(PartitionId, BytesView, NodeId, Instant) override {}
   void seek_epoch(NodeId, EpochNumber) override {}
   Placement placement(PartitionId, bool, bool) override { return {}; }
   bool is_first_choice(PartitionId) override { return true; }

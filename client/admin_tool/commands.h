@@ -31,6 +31,7 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command replace_command();
 [[nodiscard]] Command weight_command();
 [[nodiscard]] Command zone_command();
+[[nodiscard]] Command site_command();
 [[nodiscard]] Command replicas_command();
 [[nodiscard]] Command remove_command();
 // Defined in commands/plan_commands.cc:

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <tuple>
 #include <utility>
 
 #include "base/limits.h"
@@ -55,8 +54,11 @@ ClientCore::ClientCore(const Environment& environment, Options options, std::vec
       options_(std::move(options)),
       random_(random.fork()),
       budget_(options_.retry.budget_ratio, options_.retry.budget_burst),
-      source_({.clock = env_.clock, .timers = env_.timers, .counters = counters_}, std::move(seeds),
-              options_.ring_refresh, random.fork(),
+      source_({.clock = env_.clock,
+               .timers = env_.timers,
+               .counters = counters_,
+               .site = options_.site},
+              std::move(seeds), options_.ring_refresh, random.fork(),
               {.on_ring = [this](const Ring& before) { on_ring(before); },
                .on_unreachable = [this](const Error& why) { on_unreachable(why); }}),
       links_({.clock = env_.clock, .timers = env_.timers, .counters = counters_, .user = *this},
@@ -434,7 +436,12 @@ void ClientCore::route(Call& call) {
                          .message = "the bucket has partitions 0 to " +
                                     std::to_string(epoch.partitions() - 1)});
   }
-  if (const auto target = choose(call, *bucket, partition)) return wait_for(call, *target);
+  if (auto fine = choice().check_site(call, *bucket); !fine) {
+    if (!retryable(fine.error().code)) return finish(call, std::move(fine.error()));
+    return on_failure(call, std::move(fine.error()), false);
+  }
+  if (const auto target = choice().choose(call, *bucket, partition, random_))
+    return wait_for(call, *target);
   source_.refresh();
   on_failure(call,
              {.code = ErrorCode::unavailable,
@@ -442,50 +449,8 @@ void ClientCore::route(Call& call) {
              false);
 }
 
-/// Chooses the node to ask, normally an owner. The preferences are, in this order:
-/// 1. owners without signs of a failure
-/// 2. owners that this call has not asked yet
-/// 3. the owner with the fewest requests on its link (in a linearizable bucket: the first owner)
-///
-/// Ties are broken at random. If every owner seems dead and the bucket is sloppy, it takes the
-/// first fallback that seems alive.
-std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
-                                         PartitionId partition) {
-  if (const auto only = call.only_target()) return only;
-  const Ring& ring = source_.ring();
-  const Instant now = env_.clock.now();
-  const auto owners = ring.epoch->owners(partition);
-  std::optional<Target> best;
-  std::tuple<int, bool, std::size_t> best_rank;
-  // In a linearizable bucket, all clients prefer the owners in the same order. Changes are fastest
-  // if the same node coordinates all changes of a partition key.
-  const std::size_t first = bucket.is_linearizable() ? 0 : random_.below(owners.size());
-  for (std::size_t i = 0; i < owners.size(); ++i) {
-    const NodeId owner = owners[(first + i) % owners.size()];
-    const Ring::Node* node = ring.node(owner);
-    const auto target = node == nullptr ? std::nullopt : node->target(partition);
-    if (!target) continue;
-    const auto prospect = links_.prospect(*target, now);
-    const int doubt = prospect.is_overdue
-                          ? NodeHealth::doubt_most
-                          : health_.doubt(owner, node->liveness, prospect.is_usable, now);
-    const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
-    const std::tuple rank{doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
-    if (best && rank >= best_rank) continue;
-    best = target;
-    best_rank = rank;
-  }
-  const bool is_hopeless = !best || std::get<0>(best_rank) == NodeHealth::doubt_most;
-  if (!is_hopeless || !bucket.sloppy) return best;
-  for (const NodeId id : ring.epoch->preference_list(partition, 2 * owners.size())) {
-    const Ring::Node* node = ring.node(id);
-    const auto target = node == nullptr ? std::nullopt : node->target(partition);
-    if (!target || std::ranges::find(owners, id) != owners.end()) continue;
-    const int doubt =
-        health_.doubt(id, node->liveness, links_.prospect(*target, now).is_usable, now);
-    if (doubt < NodeHealth::doubt_most) return target;
-  }
-  return best;
+TargetChoice ClientCore::choice() {
+  return {options_, source_.ring(), links_, health_, env_.clock.now()};
 }
 
 void ClientCore::wait_for(Call& call, const Target& target) {
@@ -650,6 +615,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
     }
     if (!reply) return finish(*call, std::move(reply).error());
     ++counters_.succeeded;
+    if (!options_.site.empty()) note_other_site(*reply, choice().other_site_of(sent.target.node));
     return succeed(take_out(*call), std::move(*reply));
   }
   ++counters_.replies_malformed;
@@ -742,7 +708,7 @@ void ClientCore::look_for_other(Call& call, Instant now) {
   const auto* bucket = epoch.bucket(bucket_of(call.request));
   if (bucket == nullptr) return;
   const PartitionId partition = partition_of(call.request, epoch, bucket->id);
-  const auto other = choose(call, *bucket, partition);
+  const auto other = choice().choose(call, *bucket, partition, random_);
   if (!other || *other == call.target || is_silent(*other, now)) return;
   links_.withdraw(call.target, call.id);
   wait_for(call, *other);

@@ -25,6 +25,7 @@
 #include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
 #include "client/core/ring_source.h"
+#include "client/core/target_choice.h"
 #include "client/options.h"
 #include "client/requests.h"
 
@@ -136,8 +137,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
 
   // The following functions handle the individual attempts of a call.
   void route(Call& call);
-  [[nodiscard]] std::optional<Target> choose(const Call& call, const Bucket& bucket,
-                                             PartitionId partition);
+  [[nodiscard]] TargetChoice choice();
   [[nodiscard]] Bytes frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now);
   [[nodiscard]] bool is_owner(const Call& call) const;
   [[nodiscard]] static Error reason(const Call& call);

@@ -34,10 +34,10 @@ Result<void> validate(const Key& key) {
 
 Result<void> validate(Quorum quorum) {
   const std::uint8_t count = quorum.count;
-  if (count <= limits::replicas_most || count == Quorum::quorum || count == Quorum::all) return {};
+  if (count <= limits::copies_most || !quorum.is_number()) return {};
   return fail(ErrorCode::invalid_argument,
-              "R and W must be 1 to " + std::to_string(limits::replicas_most) +
-                  ", Quorum::quorum or Quorum::all, not " + std::to_string(count));
+              "R and W must be 1 to " + std::to_string(limits::copies_most) +
+                  ", or Quorum::quorum, all, local or each, not " + std::to_string(count));
 }
 
 Result<void> validate(const Write& write) {
@@ -474,6 +474,15 @@ Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesVie
   }
   if (kind == wire::Kind::apply_reply) return read_applied(request, body);
   return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
+}
+
+void note_other_site(Reply& reply, const std::string& site) {
+  if (site.empty()) return;
+  std::visit(
+      [&site](auto& result) {
+        if constexpr (requires { result.other_site; }) result.other_site = site;
+      },
+      reply);
 }
 
 void succeed(Call::Request request, Reply reply) {

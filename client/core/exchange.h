@@ -48,6 +48,9 @@ using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes>;
 [[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,
                                        BytesView body, std::uint32_t partitions);
 
+/// Names the site that has answered in the results that have room for it.
+void note_other_site(Reply& reply, const std::string& site);
+
 /// Calls the request's callback with the reply.
 void succeed(Call::Request request, Reply reply);
 /// Calls the request's callback with the error.

@@ -72,15 +72,18 @@ void RingSource::begin_round() {
       if (std::ranges::find(untried_, address) == untried_.end()) untried_.push_back(address);
     }
   };
-  const auto nodes = [this](bool alive) {
+  const auto nodes = [this](bool alive, std::string_view site = {}) {
     std::vector<Address> group;
     for (const auto& node : ring_.nodes) {
+      const Member* member = ring_.epoch->member(node.id);
+      if (!site.empty() && (member == nullptr || member->site != site)) continue;
       if (node.address && (node.liveness == wire::Liveness::alive) == alive) {
         group.push_back(*node.address);
       }
     }
     return group;
   };
+  if (!env_.site.empty()) add(nodes(true, env_.site));
   add(nodes(true));
   add(seeds_);
   add(nodes(false));

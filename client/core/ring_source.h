@@ -24,6 +24,7 @@ class RingSource {
     const Clock& clock;
     Timers& timers;
     Counters& counters;
+    std::string site = {};  ///< the client's site, whose nodes are asked first
   };
   struct Events {
     std::function<void(const Ring& before)> on_ring;

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "ring/sites.h"
+
 namespace coterie::client::feed {
 namespace {
 
@@ -16,12 +18,14 @@ std::uint64_t sum_of_configurations(const FeedCursor& cursor, const Epoch& epoch
 }
 
 /// Returns the lowest W of the writes that the reader may not have got yet.
-std::uint32_t lowest_w_since(const FeedCursor& cursor, const Bucket& bucket) {
+std::uint32_t lowest_w_since(const FeedCursor& cursor, const Epoch& epoch, const Bucket& bucket) {
   const bool was_resized = bucket.feed.resized_in > cursor.settled_epoch;
-  return std::min(bucket.lowest_w(), was_resized ? bucket.feed.former_w : UINT32_MAX);
+  return std::min(fewest_holders(epoch.contents(), bucket),
+                  was_resized ? bucket.feed.former_w : UINT32_MAX);
 }
 
-/// Returns the highest number of owners of one partition whose notes are not covered.
+/// Returns the highest number of owners of one partition whose notes are not covered. If writes are
+/// local, it counts in each site on its own.
 std::uint64_t most_uncovered(const FeedCursor& cursor, const Epoch& epoch,
                              const std::function<bool(const FeedCursor::Node&)>& is_covered) {
   std::vector<NodeId> uncovered;
@@ -34,10 +38,17 @@ std::uint64_t most_uncovered(const FeedCursor& cursor, const Epoch& epoch,
     return uncovered.size() + (epoch.contents().departures - cursor.departures);
   }
   const auto is_uncovered = [&](NodeId id) { return std::ranges::binary_search(uncovered, id); };
+  const bool is_local =
+      epoch.bucket(cursor.bucket_id)->w_sites == SiteQuorum::local && epoch.sites().size() > 1;
   std::ptrdiff_t most = 0;
   for (PartitionId at{cursor.first_partition};
        !uncovered.empty() && at.value < cursor.end_partition; ++at.value) {
-    most = std::max(most, std::ranges::count_if(epoch.holders(at), is_uncovered));
+    auto lacking = epoch.holders(at);
+    std::erase_if(lacking, std::not_fn(is_uncovered));
+    for (const NodeId one : lacking) {
+      const auto counts = [&](NodeId other) { return !is_local || !are_apart(epoch, one, other); };
+      most = std::max(most, std::ranges::count_if(lacking, counts));
+    }
   }
   return static_cast<std::uint64_t>(most);
 }
@@ -66,7 +77,7 @@ void follow_members(FeedCursor& cursor, const Epoch& epoch,
 bool has_all_notes(const FeedCursor& cursor, const Epoch& epoch,
                    const std::function<bool(const FeedCursor::Node&)>& is_covered) {
   const Bucket& bucket = *epoch.bucket(cursor.bucket_id);
-  return most_uncovered(cursor, epoch, is_covered) < lowest_w_since(cursor, bucket);
+  return most_uncovered(cursor, epoch, is_covered) < lowest_w_since(cursor, epoch, bucket);
 }
 
 std::optional<std::string> gap_in(const FeedCursor& cursor, const Epoch& epoch) {

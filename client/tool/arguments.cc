@@ -14,6 +14,7 @@
 #include "base/base64.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
+#include "client/cli/quorum_option.h"
 #include "client/cli/seed_list.h"
 #include "client/tool/exit_codes.h"
 #include "client/tool/file_options.h"
@@ -54,17 +55,6 @@ struct Raw {
   bool is_strict = false;
   std::string progress = "auto";
 };
-
-Result<client::Quorum> parse_quorum(const std::string& text) {
-  if (text.empty()) return client::Quorum{};
-  if (text == "quorum") return client::Quorum{client::Quorum::quorum};
-  if (text == "all") return client::Quorum{client::Quorum::all};
-  if (text.size() == 1 && text[0] >= '1' && text[0] <= '7') {
-    return client::Quorum{static_cast<std::uint8_t>(text[0] - '0')};
-  }
-  return fail(ErrorCode::invalid_argument,
-              "\"" + text + "\" is not a number of owners; give 1 to 7, quorum or all");
-}
 
 Result<ProgressMode> parse_progress(const std::string& text) {
   if (text == "none") return ProgressMode::none;
@@ -151,13 +141,21 @@ void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool wr
                        "is milliseconds")
            ->default_str("5s"),
       {.unit = 1ms, .least = 1ms, .most = 1min});
+  command
+      .add_option("--site", out.site,
+                  "site of this client; only nodes in this site get its reads and writes")
+      ->envname("COTERIE_SITE");
+  command.add_flag("--any-site", out.may_leave_site,
+                   "turn to another site if this client's site cannot serve a request");
   add_profile_option(command, raw.profile);
   add_access_options(command, out.access);
   if (reads)
-    command.add_option("--r", raw.r, "number of owners that must answer: 1 to 7, quorum or all");
+    command.add_option("--r", raw.r,
+                       "number of owners that must answer: 1 to 9, quorum, all, local or each");
   if (writes)
-    command.add_option("--w", raw.w,
-                       "number of owners that must store the write: 1 to 7, quorum or all");
+    command.add_option(
+        "--w", raw.w,
+        "number of owners that must store the write: 1 to 9, quorum, all, local or each");
 }
 
 void add_names(CLI::App& command, Arguments& out) {
@@ -419,7 +417,9 @@ client::Options client_options(const Arguments& arguments) {
   return {.seeds = arguments.seeds,
           .deadline = std::chrono::milliseconds(arguments.deadline_ms),
           .tls = arguments.access.tls,
-          .account = arguments.access.account};
+          .account = arguments.access.account,
+          .site = arguments.site,
+          .may_leave_site = arguments.may_leave_site};
 }
 
 std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) {

@@ -52,6 +52,8 @@ struct Arguments {
   bool names_bucket = false;  // true if --bucket is given
   bool json = false;
   std::int64_t deadline_ms = 5000;
+  std::string site;
+  bool may_leave_site = false;
   client::Quorum r;
   client::Quorum w;
   client::Sloppy sloppy = client::Sloppy::bucket_default;

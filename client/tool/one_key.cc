@@ -29,12 +29,22 @@ client::PutOptions put_options(const Arguments& arguments) {
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
   if (arguments.is_blind) return client::Context();
-  auto read = client.get(key_of(arguments), {.r = arguments.r, .sloppy = arguments.sloppy});
+  // A local write must not wait for other sites to read its context.
+  const bool is_local =
+      arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
+  auto read = client.get(key_of(arguments),
+                         {.r = is_local ? arguments.w : arguments.r, .sloppy = arguments.sloppy});
   if (!read) return std::unexpected(read.error());
   if (arguments.command == Command::remove && !read->is_found()) {
     return fail(ErrorCode::not_found, "not found");
   }
   return std::move(read->context);
+}
+
+void tell_of_site(const std::string& other_site) {
+  if (other_site.empty()) return;
+  std::fprintf(stderr, "coterie: site %s has answered, because this client's site could not\n",
+               other_site.c_str());
 }
 
 Exit report_write(const Arguments& arguments, const Result<client::PutResult>& result) {
@@ -43,6 +53,7 @@ Exit report_write(const Arguments& arguments, const Result<client::PutResult>& r
     std::printf("%s\n", to_json(key_of(arguments), *result).c_str());
     return Exit::success;
   }
+  tell_of_site(result->other_site);
   if (result->stand_ins > 0) {
     std::fprintf(stderr,
                  "coterie: owners are away; %u other nodes store the write until they are back\n",
@@ -87,6 +98,7 @@ Exit run_get(const Arguments& arguments, client::Client& client) {
     std::printf("%s\n", to_json(key_of(arguments), *result).c_str());
     return result->is_found() ? Exit::success : Exit::not_found;
   }
+  tell_of_site(result->other_site);
   if (result->stand_ins > 0) {
     std::fprintf(stderr,
                  "coterie: owners are away, and %u other nodes answered for them; values that only "

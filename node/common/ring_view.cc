@@ -68,6 +68,9 @@ Bytes encode_meta(const MemberMeta& meta) {
     writer.sized(encode_unreached(meta.unreached));
   }
   if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
+  if (meta.unconfirmed_since) {
+    writer.u64(static_cast<std::uint64_t>(meta.unconfirmed_since->time_since_epoch().count()));
+  }
   return out;
 }
 
@@ -97,6 +100,11 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
     meta.unreached = decode_unreached(reader.sized());
   }
   if ((meta.features & wire::vote_marks_feature) != 0) meta.without_votes = reader.sized();
+  if ((meta.features & wire::sites_feature) != 0 && reader.left() > 0) {
+    // 0 means none, so that a later version can append fields.
+    const std::chrono::milliseconds since(static_cast<std::int64_t>(reader.u64() & 0xFFFFFFFFFFFF));
+    if (since.count() != 0) meta.unconfirmed_since = WallTime(since);
+  }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");

@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "base/clock_bounds.h"
 #include "base/ids.h"
+#include "base/instant.h"
 #include "base/wire/messages.h"
 #include "ring/epoch.h"
 #include "ring/partition_marks.h"
@@ -54,6 +55,9 @@ struct MemberMeta {
   /// The partitions whose copy on this member does not vote in linearizable buckets, although it is
   /// not unsure. Encoded by mark_partitions(). Empty without wire::vote_marks_feature.
   Bytes without_votes = {};
+  /// The time of the oldest write that this member has coordinated and that no other site has
+  /// confirmed. A write of the last second or two is not announced.
+  std::optional<WallTime> unconfirmed_since = {};
 
   bool operator==(const MemberMeta&) const = default;
 };

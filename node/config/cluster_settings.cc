@@ -1,5 +1,6 @@
 #include "node/config/cluster_settings.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "node/config/settings.h"
@@ -50,7 +51,10 @@ void add_ignored(const Bucket& wanted, const Config& config, const Epoch& epoch,
 }  // namespace
 
 Config with_cluster(Config config, const Epoch& epoch) {
-  config.cluster.replicas = epoch.replicas();
+  // With sites, the setting counts for each site, and small sites have fewer copies.
+  const auto sites = epoch.sites();
+  config.cluster.replicas =
+      sites.empty() ? epoch.replicas() : std::ranges::max(sites, {}, &Site::copies).copies;
   config.cluster.partitions = epoch.partitions();
   config.buckets.assign(epoch.buckets().begin(), epoch.buckets().end());
   return config;

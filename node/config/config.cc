@@ -16,6 +16,7 @@
 #include "base/env/uv/look_up.h"
 #include "node/config/address_checks.h"
 #include "node/config/settings.h"
+#include "ring/bucket_entries.h"
 #include "ring/epoch_check.h"
 
 namespace coterie {
@@ -165,6 +166,7 @@ void read_buckets(const toml::node& node, Config& config, Complaints& complaints
     Bucket bucket;
     bucket.r = bucket.w = config.cluster.replicas / 2 + 1;
     read_table(*element.as_table(), "bucket.", bucket_settings(), bucket, complaints);
+    complete_quorums(bucket, element.as_table()->contains("r"), element.as_table()->contains("w"));
     if (bucket.name.empty()) {
       complaints.add(line_of(element), "bucket.name", "is missing; give the bucket a name");
     } else if (!names.insert(bucket.name).second) {
@@ -172,15 +174,18 @@ void read_buckets(const toml::node& node, Config& config, Complaints& complaints
                      "there are two buckets with the name \"" + bucket.name + "\"");
     }
     const std::uint32_t n = config.cluster.replicas;
+    const bool counts_sites = bucket.has_site_quorums() || bucket.r_sites != SiteQuorum::none;
     if (bucket.r > n || bucket.w > n || bucket.r + bucket.w <= n) {
       complaints.add(line_of(element), "bucket.r, bucket.w",
                      "r and w must not exceed cluster.replicas (" + std::to_string(n) +
                          "), and their sum must be greater than it, so that every read meets every "
                          "write; r and w are " +
                          std::to_string(bucket.r) + " and " + std::to_string(bucket.w));
-    } else if (bucket.is_linearizable() && !bucket.name.empty()) {
+    } else if ((bucket.is_linearizable() || counts_sites) && !bucket.name.empty()) {
       const auto fine = check_bucket(bucket, n);
-      if (!fine) complaints.add(line_of(element), "bucket.kind", fine.error().message);
+      if (!fine)
+        complaints.add(line_of(element), counts_sites ? "bucket.r, bucket.w" : "bucket.kind",
+                       fine.error().message);
     }
     config.buckets.push_back(std::move(bucket));
   }

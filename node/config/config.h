@@ -16,6 +16,7 @@
 #include "base/s3_limits.h"
 #include "base/security_modes.h"
 #include "base/wire/feed_limits.h"
+#include "base/wire/site_limits.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "ring/bucket.h"
 
@@ -31,6 +32,8 @@ struct Config {
     std::string zone = "default";
     std::uint32_t weight = 1;
     std::string name;  // empty means the host name
+    std::string site = {};
+    bool is_witness = false;
   } node;
   struct Doors {
     Address client{.host = "127.0.0.1", .port = 7400};
@@ -106,6 +109,9 @@ struct Config {
   struct Streams {
     std::uint64_t bytes_a_second = limits::stream_rate_bytes;
   } streams;
+  struct Sites {
+    std::uint64_t bytes_a_second = limits::site_link_rate_bytes;
+  } sites;
   struct Purge {
     bool enabled = true;
     std::uint32_t interval_seconds = static_cast<std::uint32_t>(

@@ -72,6 +72,20 @@ void add_node(std::vector<Setting>& out) {
                  set_with(
                      zone, [](Config & c) -> auto& { return c.node.zone; }),
                  [](const Config& c) { return quoted(c.node.zone); }});
+  out.push_back({"node", "site", "name",
+                 "The site of this node, such as its data centre. Each site holds its own copies "
+                 "of all data, "
+                 "spread over its zones. The cluster reads this when the node becomes a member.",
+                 set_with(
+                     node_name, [](Config & c) -> auto& { return c.node.site; }),
+                 [](const Config& c) { return quoted(c.node.site); }});
+  out.push_back(
+      {"node", "witness", "",
+       "If true, this node holds no data and only votes on changes of the ring. The cluster reads "
+       "this when the node becomes a member.",
+       set_with(
+           truth, [](Config & c) -> auto& { return c.node.is_witness; }),
+       [](const Config& c) -> std::string { return c.node.is_witness ? "true" : "false"; }});
   out.push_back(
       {"node", "weight", "share",
        "How much data this node holds, compared with the other nodes. A node with weight 2 holds "
@@ -248,7 +262,8 @@ void add_cluster(std::vector<Setting>& out) {
        [](const Config& c) { return list_of(c.cluster.initial_members); }});
   out.push_back(
       {"cluster", "replicas", "copies",
-       "N, the number of nodes that hold a copy of each record in a new cluster. Later, "
+       "N, the number of nodes that hold a copy of each record in a new cluster, or in each of its "
+       "sites. Later, "
        "`cluster-admin replicas` changes it.",
        set_with(
            whole(1, limits::replicas_most), [](Config & c) -> auto& { return c.cluster.replicas; }),
@@ -315,6 +330,14 @@ void add_streams(std::vector<Setting>& out) {
                      whole(1 << 10, std::int64_t{1} << 40),
                      [](Config & c) -> auto& { return c.streams.bytes_a_second; }),
                  [](const Config& c) { return std::to_string(c.streams.bytes_a_second); }});
+  out.push_back(
+      {"sites", "bytes_per_second", "bytes per second",
+       "The most data that this node's hints, anti-entropy and streams exchange with other "
+       "sites in a second, before compression. The requests of clients are not limited.",
+       set_with(
+           whole(1 << 10, std::int64_t{1} << 40),
+           [](Config & c) -> auto& { return c.sites.bytes_a_second; }),
+       [](const Config& c) { return std::to_string(c.sites.bytes_a_second); }});
 }
 
 void add_rest(std::vector<Setting>& out) {
@@ -418,16 +441,25 @@ auto choose(std::vector<std::pair<std::string_view, Choice>> choices, Choice Buc
   };
 }
 
-BucketSetting copies(std::string_view key, std::string_view meaning,
-                     std::uint32_t Bucket::*member) {
+BucketSetting copies(std::string_view key, std::string_view meaning, std::uint32_t Bucket::*member,
+                     SiteQuorum Bucket::*sites) {
   return {key, "copies", meaning,
-          [member](Bucket& bucket, const SettingValue& value) -> Result<void> {
-            const auto number = integer(value, 1, limits::replicas_most);
-            if (!number) return std::unexpected(number.error());
+          [member, sites](Bucket& bucket, const SettingValue& value) -> Result<void> {
+            const auto* text = std::get_if<std::string>(&value);
+            if (text != nullptr && (*text == "local" || *text == "each")) {
+              bucket.*sites = *text == "local" ? SiteQuorum::local : SiteQuorum::each;
+              return {};
+            }
+            const auto number = integer(value, 1, limits::copies_most);
+            if (!number)
+              return fail(number.error().code, number.error().message + ", \"local\" or \"each\"");
             bucket.*member = static_cast<std::uint32_t>(*number);
             return {};
           },
-          [member](const Bucket& b) { return std::to_string(b.*member); }};
+          [member, sites](const Bucket& b) {
+            const std::string text = quorum_text(b.*sites, b.*member);
+            return b.*sites == SiteQuorum::none ? text : quoted(text);
+          }};
 }
 
 Result<void> set_ttl(Bucket& bucket, const SettingValue& value) {
@@ -490,10 +522,14 @@ const std::vector<BucketSetting>& bucket_settings() {
          return {};
        },
        [](const Bucket& b) { return quoted(b.name); }},
-      copies("r", "R, the number of owners that must answer a read.", &Bucket::r),
+      copies("r",
+             "R, the number of owners that must answer a read. \"local\" is a majority in the "
+             "client's site, and \"each\" a majority in every site.",
+             &Bucket::r, &Bucket::r_sites),
       copies("w",
-             "W, the number of owners that must store a write before the client gets its answer.",
-             &Bucket::w),
+             "W, the number of owners that must store a write before the client gets its answer. "
+             "It can be \"local\" or \"each\", too.",
+             &Bucket::w, &Bucket::w_sites),
       {"sloppy", "", "Let fallbacks take the place of owners that cannot be reached.", set_sloppy,
        [](const Bucket& b) { return b.sloppy ? "true" : "false"; }},
       {"durability", "",

@@ -1,5 +1,7 @@
 #include "node/control/control.h"
 
+#include <algorithm>
+#include <chrono>
 #include <set>
 #include <utility>
 
@@ -12,6 +14,17 @@
 
 namespace coterie {
 namespace {
+
+/// The least timeout of a call in a cluster with several sites. The first call to a node also opens
+/// the connection, which makes it up to four round trips.
+constexpr auto wide_area_call_timeout = std::chrono::seconds(2);
+
+/// Returns true if the members are in different places. A witness is always in a place of its own.
+bool spans_sites(const Epoch& epoch) {
+  return std::ranges::any_of(epoch.members(), [&epoch](const Member& member) {
+    return member.is_witness || member.site != epoch.members().front().site;
+  });
+}
 
 std::optional<TlsMode> tls_mode_of(const Config& config) {
   if (config.tls.certificate.empty()) return std::nullopt;
@@ -72,6 +85,8 @@ NodeFacts facts_of(const Control::Options& options) {
   out.cluster_name = config.cluster.name;
   out.gossip_address = announced(config).gossip.text();
   out.zone = config.node.zone;
+  out.site = config.node.site;
+  out.is_witness = config.node.is_witness;
   out.weight = config.node.weight;
   out.shards = options.identity.shards;
   out.build = options.build;
@@ -200,6 +215,7 @@ Result<void> Control::open() {
   keys_.open();
   names_.open();
   if (auto opened = epochs_.open(); !opened) return opened;
+  choose_times();
   if (auto opened = voting_.open(); !opened) return opened;
   if (auto opened = orders_.open(); !opened) return opened;
   if (auto opened = restore_.open(); !opened) return opened;
@@ -238,6 +254,16 @@ void Control::begin() {
     founding_.begin();
   }
   gossip_.join(initial_members);
+}
+
+/// Gives gossip and calls longer times if other nodes may be far away. A node without an epoch can
+/// only tell that from its own configuration.
+void Control::choose_times() {
+  const auto& own = options_.config.node;
+  const auto& epoch = epochs_.newest();
+  const bool is_wide = epoch != nullptr ? spans_sites(*epoch) : !own.site.empty() || own.is_witness;
+  gossip_.set_wide_area(is_wide);
+  calls_.set_least_timeout(is_wide ? Duration{wide_area_call_timeout} : Duration{0});
 }
 
 void Control::leave(std::function<void()> done) {
@@ -302,6 +328,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
     return;
   }
   const auto& newest = *epochs_.newest();
+  choose_times();
   voting_.on_epoch();
   std::set<NodeId> members;
   for (const Member& member : newest.members()) members.insert(member.id);

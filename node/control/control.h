@@ -158,6 +158,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
   /// Tells the other nodes which live nodes this node cannot reach on their peer ports.
   void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
+  void note_unconfirmed(std::optional<WallTime> since) { gossip_.note_unconfirmed(since); }
   /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
   /// asks for a fence for those that do not vote. The node must have an epoch.
   void note_copies(const WeakCopies& copies);
@@ -173,8 +174,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// not an old copy. Other nodes remember how far its logs and votes had come, so it asks them. If
   /// the directory holds less than they remember, the node must not serve.
   ///
-  /// The node waits at most limits::marks_patience for the answers, but still checks any that
-  /// arrive later.
+  /// The node waits at most limits::marks_patience for the answers, or longer with several
+  /// sites. It still checks any that arrive later.
   [[nodiscard]] bool is_compared() const { return restore_.is_compared(); }
   /// If the data directory is an old copy or is in use by another process, returns a message that
   /// explains why this node must not serve and what to do. Otherwise returns nullopt.
@@ -233,6 +234,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] Orders::Seams orders_seams();
 
   void begin();
+  void choose_times();
   void on_interval();
   void on_unheard(const Address& door, std::optional<Silence> why);
   void adopt(const std::shared_ptr<const Epoch>& epoch);

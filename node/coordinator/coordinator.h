@@ -97,11 +97,16 @@ class Coordinator {
   void on_reply(Tag tag, NodeId from, const wire::ReplicaScanReply& reply, const Now& now);
   void on_reply(Tag tag, NodeId from, const wire::RegisterPrepareReply& reply, const Now& now);
   void on_error(Tag tag, NodeId from, const Error& error, const Now& now);
+  /// Handles a relay's news that an owner cannot be reached, and that the relay has a hint for it.
+  void on_hinted(Tag tag, Puts::Hinted hinted, const Now& now) {
+    puts_.on_hinted(split(tag), hinted, now);
+  }
   /// Treats the unanswered requests on a lost connection to `peer` as failed. `carried` says which
   /// partitions used that connection.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
-  /// Stops counting on `peer` in the Paxos rounds that another owner has refused.
+  /// Stops counting on `peer` in the Paxos rounds that another owner has refused, and as a relay.
   void on_peer_silent(NodeId peer, const Carried& carried, const Now& now) {
+    puts_.bypass(peer, carried);
     applies_.on_peer_silent(peer, carried, now);
   }
 
@@ -129,6 +134,9 @@ class Coordinator {
   /// Returns the number of operations in memory, including those that have already answered the
   /// client but are still waiting for slow owners.
   [[nodiscard]] std::size_t operations() const;
+  /// Returns the time of the oldest answered put that still waits for its first vote from another
+  /// site, or Instant::max().
+  [[nodiscard]] Instant oldest_unconfirmed() const { return puts_.oldest_unconfirmed(); }
 
  private:
   Parts parts_;

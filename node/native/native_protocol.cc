@@ -1,21 +1,14 @@
 #include "node/native/native_protocol.h"
 
 #include <algorithm>
-#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/batch.h"
 #include "base/wire/codec.h"
-#include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
-#include "node/control/orders/deletion_support.h"
-#include "ring/bucket_kinds.h"
-#include "ring/epoch_codec.h"
-#include "ring/feeds.h"
 #include "ring/file_store.h"
 
 namespace coterie {
@@ -34,44 +27,6 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
               "the key has " + std::to_string(siblings) +
                   " concurrent values, but an answer can hold at most " +
                   std::to_string(limits::siblings_a_frame));
-}
-
-/// Returns the epoch without the information on deleted buckets, on Redis, on compression, on feeds
-/// and on any resize in progress, which older clients cannot decode. Clients need not know about a
-/// resize, because the old owners serve requests until it finishes.
-std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
-  const bool hides_changes = epoch->is_resizing() || needs_deletion_support(epoch->contents());
-  const bool has_more = has_redis_settings(epoch->buckets()) || has_compression(epoch->buckets()) ||
-                        epoch->contents().has_transactions || has_feeds(epoch->buckets());
-  if (!hides_changes && !has_more) return epoch;
-  EpochContents contents = epoch->contents();
-  contents.has_transactions = false;
-  contents.highest_deleted_bucket = {};
-  contents.next_revision_base = 0;
-  contents.departures = 0;
-  for (Bucket& bucket : contents.buckets) {
-    bucket.revision_base = 0;
-    bucket.redis_layout = RedisLayout::none;
-    bucket.redis_database.reset();
-    bucket.compression = Compression::none;
-    bucket.feed = {};
-  }
-  if (hides_changes) {
-    contents.changes.clear();
-    contents.stages.assign(contents.partitions, Stage::stable);
-  }
-  auto plain = Epoch::make(std::move(contents));
-  check(plain.has_value(), "an epoch without its changes is valid");
-  return std::make_shared<const Epoch>(*std::move(plain));
-}
-
-std::shared_ptr<const Epoch> without_system_bucket(const std::shared_ptr<const Epoch>& epoch) {
-  if (epoch->bucket(system_bucket_name) == nullptr) return epoch;
-  EpochContents contents = epoch->contents();
-  std::erase_if(contents.buckets, std::mem_fn(&Bucket::is_system));
-  auto shown = Epoch::make(std::move(contents));
-  check(shown.has_value(), "an epoch with fewer buckets is valid");
-  return std::make_shared<const Epoch>(*std::move(shown));
 }
 
 BucketId bucket_asked(const wire::Scan& scan) {
@@ -108,23 +63,6 @@ bool meddles_with_files(const Request& /*request*/) {
   return std::is_same_v<Request, wire::Put>;
 }
 
-/// Encodes the epoch without its linearizable buckets. Returns no bytes if the epoch has no such
-/// buckets.
-Bytes encode_eventual(const Epoch& epoch) {
-  if (!has_linearizable(epoch.buckets())) return {};
-  EpochContents contents = epoch.contents();
-  std::erase_if(contents.buckets, std::mem_fn(&Bucket::is_linearizable));
-  const auto eventual = Epoch::make(std::move(contents));
-  check(eventual.has_value(), "an epoch with fewer buckets is valid");
-  return encode_epoch(*eventual);
-}
-
-Bytes without_staging_buckets(BytesView encoded) {
-  EpochContents contents = decode_epoch(encoded)->contents();
-  std::erase_if(contents.buckets, std::mem_fn(&Bucket::is_staging));
-  return encode_epoch(*Epoch::make(std::move(contents)));
-}
-
 }  // namespace
 
 NativeProtocol::NativeProtocol(const Parts& parts)
@@ -134,13 +72,7 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) {
     const Bucket* hidden = view->epoch->bucket(system_bucket_name);
     system_bucket_ = hidden == nullptr ? BucketId{} : hidden->id;
-    const auto epoch = without_system_bucket(for_clients(view->epoch));
-    epoch_bytes_ = encode_epoch(*epoch);
-    epoch_of_eventual_ = encode_eventual(*epoch);
-    epoch_with_feeds_.clear();
-    if (has_feeds(view->epoch->buckets())) {
-      epoch_with_feeds_ = encode_epoch(*without_system_bucket(view->epoch));
-    }
+    epochs_.set(view->epoch);
   }
   view_ = std::move(view);
 }
@@ -200,29 +132,17 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
   }
 }
 
-const Bytes& NativeProtocol::epoch_for(ConnectionId connection) const {
-  const auto* client = parts_.connections.find(connection);
-  const std::uint64_t features = client == nullptr ? 0 : client->features;
-  if (!epoch_with_feeds_.empty() && (features & wire::feeds_feature) != 0) return epoch_with_feeds_;
-  const bool knows_all = epoch_of_eventual_.empty() || wire::knows_linearizable_buckets(features);
-  return knows_all ? epoch_bytes_ : epoch_of_eventual_;
-}
-
 Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingRequest& request,
-                                 std::uint64_t request_id) const {
+                                 std::uint64_t request_id) {
   const auto& epoch = *view_->epoch;
   wire::RingReply reply{.number = epoch.number(), .self = parts_.self};
   // Another node asks only to see that this shard answers (PeerLinks).
   if (parts_.connections.peer(connection) != nullptr) {
     return wire::encode(reply, {.request_id = request_id});
   }
-  if (request.have != epoch.number()) reply.epoch = epoch_for(connection);
-  // Older clients get the epoch without staging buckets, whose names they would reject as invalid.
-  Bytes for_older_client;
-  const auto* client = parts_.connections.find(connection);
-  if (!reply.epoch.empty() && std::ranges::any_of(epoch.buckets(), &Bucket::is_staging) &&
-      (client == nullptr || (client->features & wire::bucket_deletion_feature) == 0)) {
-    reply.epoch = for_older_client = without_staging_buckets(reply.epoch);
+  if (request.have != epoch.number()) {
+    const auto* client = parts_.connections.find(connection);
+    reply.epoch = epochs_.encoded_for(client == nullptr ? 0 : client->features);
   }
   std::vector<std::string> texts;
   // The reply holds views of the strings in `texts`, so the vector must never reallocate.

@@ -6,6 +6,7 @@
 #include "base/env/turns.h"
 #include "base/ids.h"
 #include "node/common/ring_view.h"
+#include "node/native/client_epochs.h"
 #include "node/peers/connections.h"
 #include "node/service/client_protocol.h"
 #include "node/service/service.h"
@@ -45,19 +46,13 @@ class NativeProtocol final : public service::ClientProtocol {
 
  private:
   [[nodiscard]] Bytes ring_reply(ConnectionId connection, const wire::RingRequest& request,
-                                 std::uint64_t request_id) const;
-  [[nodiscard]] const Bytes& epoch_for(ConnectionId connection) const;
+                                 std::uint64_t request_id);
 
   Parts parts_;
   service::ProtocolId id_;
   std::shared_ptr<const RingView> view_;
   BucketId system_bucket_;  // the id of the system bucket, or 0 if the epoch has none
-  Bytes epoch_bytes_;       // the epoch of view_, encoded for clients
-  // The epoch without its linearizable buckets, for clients that cannot read such buckets. Empty if
-  // the epoch has no linearizable bucket.
-  Bytes epoch_of_eventual_;
-  // The whole epoch, for clients that know feeds. Empty if no bucket has a feed.
-  Bytes epoch_with_feeds_;
+  ClientEpochs epochs_;
 };
 
 }  // namespace coterie

@@ -9,6 +9,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "ring/bucket_kinds.h"
+#include "ring/sites.h"
 #include "storage/records/key.h"
 
 namespace coterie {
@@ -73,11 +74,15 @@ void PackingTransport::set_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
   has_compression_ = has_compression(epoch_->buckets());
   requests_.resize(has_compression_ ? limits::packed_requests : 0);
+  for (const auto& [connection, node] : able_) {
+    if (are_apart(*epoch_, self_, node)) bundles_.add(connection);
+  }
 }
 
 void PackingTransport::on_open(ConnectionId connection, const wire::Hello& theirs) {
   if (theirs.role == wire::Role::peer && (theirs.features & wire::packing_feature) != 0) {
-    able_.insert(connection);
+    able_[connection] = theirs.node;
+    if (are_apart(*epoch_, self_, theirs.node)) bundles_.add(connection);
   }
 }
 
@@ -98,6 +103,7 @@ void PackingTransport::note_request(ConnectionId connection, const wire::FrameHe
 }
 
 bool PackingTransport::send(ConnectionId connection, Bytes frame) {
+  if (bundles_.has(connection)) return bundles_.send(connection, std::move(frame));
   const std::size_t plain_bytes = frame.size();
   if (!has_compression_ || plain_bytes < limits::packed_frame_bytes_least ||
       !able_.contains(connection)) {

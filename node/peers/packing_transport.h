@@ -2,18 +2,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <unordered_set>
 #include <vector>
 
 #include "base/env/transport.h"
+#include "node/peers/bundles.h"
 #include "ring/epoch.h"
 
 namespace coterie {
 
 /// Lies between a shard and its transport, and compresses the frames that carry records of
-/// compressed buckets to other nodes (wire::Packed). The rest of the shard sees only plain frames.
-/// Used by one thread.
+/// compressed buckets to other nodes (wire::Packed). All frames for other sites go into Bundles
+/// instead. The rest of the shard sees only plain frames. Used by one thread.
 class PackingTransport final : public Transport {
  public:
   struct Frame {
@@ -21,13 +22,24 @@ class PackingTransport final : public Transport {
     Bytes body;
   };
 
-  void attach(Transport& transport) { transport_ = &transport; }
+  PackingTransport(NodeId self, const Clock& clock, Timers& timers)
+      : self_(self), bundles_(clock, timers) {}
+
+  void attach(Transport& transport) {
+    transport_ = &transport;
+    bundles_.attach(transport);
+  }
   void set_epoch(std::shared_ptr<const Epoch> epoch);
   void on_open(ConnectionId connection, const wire::Hello& theirs);
-  void on_closed(ConnectionId connection) { able_.erase(connection); }
+  void on_closed(ConnectionId connection) {
+    able_.erase(connection);
+    bundles_.remove(connection);
+  }
+  [[nodiscard]] bool is_node(ConnectionId connection) const { return able_.contains(connection); }
   /// Call this for each plain frame that arrives. Most answers do not name their bucket, so this
   /// notes the compression of the bucket that a request asks for.
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+    bundles_.on_frame(connection, header.kind);
     if (has_compression_) note_request(connection, header, body);
   }
   /// Returns the plain frame that a frame of kind `packed` stands for. Errors: refused if the other
@@ -35,7 +47,7 @@ class PackingTransport final : public Transport {
   [[nodiscard]] Result<Frame> unpack(ConnectionId connection, const wire::FrameHeader& header,
                                      BytesView body) const;
   /// Returns how many bytes less were sent because of compression.
-  [[nodiscard]] std::uint64_t saved_bytes() const { return saved_bytes_; }
+  [[nodiscard]] std::uint64_t saved_bytes() const { return saved_bytes_ + bundles_.saved_bytes(); }
 
   [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
   void close(ConnectionId connection) override {
@@ -73,10 +85,12 @@ class PackingTransport final : public Transport {
   /// Returns the frame to send in place of `frame`, which may be `frame` itself.
   [[nodiscard]] Bytes pack(ConnectionId connection, Bytes frame);
 
+  NodeId self_;
+  Bundles bundles_;
   Transport* transport_ = nullptr;
   std::shared_ptr<const Epoch> epoch_;
   bool has_compression_ = false;
-  std::unordered_set<ConnectionId> able_;  // the connections to nodes that read compressed frames
+  std::map<ConnectionId, NodeId> able_;  // the connections to nodes that read compressed frames
   // Recent requests for compressed buckets. If a request loses its slot to another one, its answer
   // is sent plain.
   std::vector<Request> requests_;

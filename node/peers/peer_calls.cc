@@ -1,5 +1,6 @@
 #include "node/peers/peer_calls.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,15 @@ std::uint64_t ask_id(std::uint64_t serial) {
 
 }  // namespace
 
+PeerCalls::PeerCalls(const Parts& parts, std::uint64_t far_bytes_a_second)
+    : clock_(parts.clock),
+      timers_(parts.timers),
+      links_(parts.links),
+      relays_(parts.self, parts.links),
+      far_bytes_(std::max<std::uint64_t>(far_bytes_a_second, 1),
+                 far_bytes_a_second / transfer::burst_part),
+      held_due_(clock_, timers_, [this] { send_held(); }) {}
+
 PeerCalls::~PeerCalls() {
   for (auto& [id, pending] : pending_) timers_.cancel(pending.timer);
 }
@@ -40,23 +50,88 @@ bool PeerCalls::send(NodeId to, PartitionId partition, Bytes frame, Duration pat
   const bool ends_at_silence =
       question->kind == wire::Kind::broadcast && frame.size() <= small_broadcast_bytes;
   const auto asked = links_.shard_of(to, partition);
-  if (!asked || !links_.send(*asked, std::move(frame))) return false;
-  const std::uint64_t id = ask_id(next_++);
-  const TimerId timer = timers_.start(patience, [this, id] {
-    settle(id, fail(ErrorCode::unavailable, "it did not answer in time"));
-  });
+  if (!asked) return false;
+  const bool is_limited = question->kind != wire::Kind::broadcast &&
+                          question->kind != wire::Kind::replica_inspect && relays_.is_far(to);
   const auto reply = static_cast<wire::Kind>(static_cast<std::uint16_t>(question->kind) + 1);
-  pending_.emplace(id, Pending{.asked = *asked,
-                               .reply = reply,
-                               .ends_at_silence = ends_at_silence,
-                               .timer = timer,
-                               .settle = std::move(settled)});
+  pending_.emplace(ask_id(next_), Pending{.asked = *asked,
+                                          .reply = reply,
+                                          .ends_at_silence = ends_at_silence,
+                                          .is_limited = is_limited,
+                                          .settle = std::move(settled)});
+  return send_or_hold({*asked, std::move(frame), patience, next_++}, is_limited);
+}
+
+bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
+                      Duration patience, const Stored& stored) {
+  std::vector<wire::Recipient> recipients;
+  for (const NodeId node : to) recipients.push_back({node, ask_id(next_ + recipients.size())});
+  const auto via = relays_.choose(recipients, message.scope.partition);
+  if (!via) return false;
+  for (const wire::Recipient& each : recipients) {
+    const auto settled = [stored, node = each.node](const Answer& answer) {
+      stored(node, answer ? Result<void>() : std::unexpected(answer.error()));
+    };
+    pending_.emplace(
+        each.request_id,
+        Pending{.asked = *via, .reply = wire::Kind::replica_write_reply, .settle = settled});
+  }
+  Bytes frame =
+      Relays::wrap(std::move(recipients), wire::encode(message, envelope(patience)), true);
+  const std::uint64_t first = std::exchange(next_, next_ + to.size());
+  return send_or_hold({*via, std::move(frame), patience, first, to.size()}, true);
+}
+
+/// Forgets the request's calls if it returns false.
+bool PeerCalls::send_or_hold(Request request, bool is_limited) {
+  const Instant now = is_limited ? clock_.now() : Instant();
+  const bool must_wait = is_limited && (!held_.empty() || far_bytes_.ready(now) > now);
+  const std::size_t bytes = request.frame.size();
+  // Half of the calls stay free for relayed writes and broadcasts, for which clients wait.
+  const bool is_crowded = is_limited && pending_.size() > limits::peer_calls_a_shard / 2;
+  if (is_crowded || (must_wait ? !links_.can_send(request.to) : !transmit(request))) {
+    for (std::size_t i = 0; i < request.answers; ++i) pending_.erase(ask_id(request.first + i));
+    return false;
+  }
+  if (must_wait) {
+    held_.push_back(std::move(request));
+    held_due_.set(far_bytes_.ready(now));
+  } else if (is_limited) {
+    far_bytes_.take(now, bytes);
+  }
   return true;
+}
+
+bool PeerCalls::transmit(Request& request) {
+  if (!links_.send(request.to, std::move(request.frame), request.answers)) return false;
+  for (std::size_t i = 0; i < request.answers; ++i) {
+    const std::uint64_t id = ask_id(request.first + i);
+    pending_.at(id).timer = timers_.start(request.patience, [this, id] {
+      settle(id, fail(ErrorCode::unavailable, "it did not answer in time"));
+    });
+  }
+  return true;
+}
+
+void PeerCalls::send_held() {
+  const Instant now = clock_.now();
+  while (!held_.empty() && far_bytes_.ready(now) <= now) {
+    Request request = std::move(held_.front());
+    held_.pop_front();
+    if (!pending_.contains(ask_id(request.first))) continue;  // the link was lost meanwhile
+    far_bytes_.take(now, request.frame.size());
+    if (transmit(request)) continue;
+    for (std::size_t i = 0; i < request.answers; ++i) {
+      settle(ask_id(request.first + i), fail(ErrorCode::unavailable, "it cannot be reached"));
+    }
+  }
+  if (!held_.empty()) held_due_.set(far_bytes_.ready(now));
 }
 
 bool PeerCalls::on_frame(const wire::FrameHeader& header, BytesView body) {
   const auto found = pending_.find(header.request_id);
   if (found == pending_.end()) return false;
+  if (found->second.is_limited) far_bytes_.take(clock_.now(), wire::header_bytes + body.size());
   if (header.kind == found->second.reply) {
     settle(header.request_id, body);
   } else if (header.kind != wire::Kind::error) {

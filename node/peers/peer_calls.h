@@ -1,25 +1,41 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
+#include <span>
 
 #include "base/env/timers.h"
 #include "base/wire/codec.h"
+#include "base/wire/site_limits.h"
+#include "node/common/alarm.h"
 #include "node/peers/peer_links.h"
+#include "node/peers/relays.h"
+#include "node/transfer/throttle.h"
 
 namespace coterie {
 
 /// Sends a shard's own requests to the shards of other nodes: for example inspections, missed
 /// writes, comparisons of copies, and purges. It does not send clients' requests. Each call ends
-/// exactly once: with a reply, an error, the loss of the connection, or a timeout. Used by one
-/// thread.
+/// exactly once: with a reply, an error, the loss of the connection, or a timeout.
+///
+/// The calls that repair or fill copies in other sites share one rate limit. They wait here for
+/// their turn, and their timeouts begin when they leave. Used by one thread.
 class PeerCalls {
  public:
   template <class Reply>
   using Done = std::move_only_function<void(Result<Reply>)>;
 
-  PeerCalls(Timers& timers, PeerLinks& links) : timers_(timers), links_(links) {}
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    PeerLinks& links;
+    NodeId self;
+  };
+
+  explicit PeerCalls(const Parts& parts,
+                     std::uint64_t far_bytes_a_second = limits::site_link_rate_bytes);
   PeerCalls(const PeerCalls&) = delete;
   PeerCalls& operator=(const PeerCalls&) = delete;
   ~PeerCalls();
@@ -60,6 +76,12 @@ class PeerCalls {
     return is_sent;
   }
 
+  using Stored = std::function<void(NodeId, const Result<void>&)>;
+  /// Sends a write to owners in one other site, through a relay. Returns false as ask() does.
+  /// Otherwise `stored` is called later, once for each of them.
+  [[nodiscard]] bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
+                           Duration patience, const Stored& stored);
+
   /// If the frame is the reply to a pending call, completes that call and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
@@ -68,6 +90,7 @@ class PeerCalls {
   void on_peer_silent(const PeerLinks::Target& peer);
   /// Returns true if the link to the shard that would hold `partition` is silent.
   [[nodiscard]] bool is_silent(NodeId node, PartitionId partition) const;
+  [[nodiscard]] Relays& relays() { return relays_; }
   [[nodiscard]] std::size_t in_progress() const { return pending_.size(); }
 
  private:
@@ -77,16 +100,33 @@ class PeerCalls {
     PeerLinks::Target asked;
     wire::Kind reply;
     bool ends_at_silence = false;
-    TimerId timer;
+    bool is_limited = false;
+    TimerId timer = {};
     Settle settle;
+  };
+  /// A frame that gets the answers of `answers` calls, from the call `first` on.
+  struct Request {
+    PeerLinks::Target to;
+    Bytes frame;
+    Duration patience;
+    std::uint64_t first = 0;
+    std::size_t answers = 1;
   };
 
   [[nodiscard]] wire::Envelope envelope(Duration patience) const;
   bool send(NodeId to, PartitionId partition, Bytes frame, Duration patience, Settle settle);
+  [[nodiscard]] bool send_or_hold(Request request, bool is_limited);
+  [[nodiscard]] bool transmit(Request& request);
+  void send_held();
   void settle(std::uint64_t id, Answer answer);
 
+  const Clock& clock_;
   Timers& timers_;
   PeerLinks& links_;
+  Relays relays_;
+  transfer::Throttle far_bytes_;
+  std::deque<Request> held_;
+  Alarm held_due_;
   std::uint64_t next_ = 1;
   std::map<std::uint64_t, Pending> pending_;
 };

@@ -114,7 +114,7 @@ const PeerLinks::Link* PeerLinks::find(const Target& target) const {
   return known != nullptr && shard < known->links.size() ? known->links[shard] : nullptr;
 }
 
-bool PeerLinks::send(const Target& to, Bytes frame) {
+bool PeerLinks::send(const Target& to, Bytes frame, std::size_t answers) {
   const Peer* known = peer(to.node);
   // The receiver of an oversized frame would close the connection, and all other requests on that
   // connection would fail.
@@ -134,7 +134,7 @@ bool PeerLinks::send(const Target& to, Bytes frame) {
     link.unheard_since = clock_.now();
     look_by(*link.unheard_since + probe_after);
   }
-  ++link.unanswered;
+  link.unanswered += static_cast<std::uint32_t>(answers);
   if (link.watch == Link::Watch::calm) link.unheard_bytes += frame.size();
   return transport_->send(link.connection, std::move(frame));
 }

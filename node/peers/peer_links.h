@@ -55,7 +55,9 @@ class PeerLinks {
   /// - It is dead and not connected.
   /// - It has announced that it is stopping.
   /// - The connection was lost a short time ago.
-  [[nodiscard]] bool send(const Target& to, Bytes frame);
+  ///
+  /// `answers` says how many answers the frame will get.
+  [[nodiscard]] bool send(const Target& to, Bytes frame, std::size_t answers = 1);
   /// Returns true if send() would accept a frame now, assuming that the queue has room. Like
   /// send(), it closes the link if the link has stopped responding.
   [[nodiscard]] bool can_send(const Target& to);

@@ -24,6 +24,7 @@ Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
   out.handoff.bytes_a_second = config.handoff.bytes_a_second / shards;
   out.handoff.window = config.handoff.window;
   out.stream_bytes_a_second = config.streams.bytes_a_second / shards;
+  out.far_bytes_a_second = config.sites.bytes_a_second / shards;
   out.anti_entropy = options_of(config.anti_entropy);
   out.scrub = {.interval = std::chrono::seconds(config.scrub.interval_s),
                .bytes_a_second = config.scrub.bytes_a_second / shards};
@@ -166,6 +167,30 @@ void Lifecycle::look_at_logs() {
   });
   look_at_copies();
   look_at_links();
+  look_at_unconfirmed();
+}
+
+void Lifecycle::look_at_unconfirmed() {
+  for_each_shard([this](ShardIndex shard) {
+    (void)post(shard, [this, shard, known = unconfirmed_[shard]](const Shard& running) {
+      WallTime since = running.unconfirmed_since().value_or(WallTime::max());
+      const WallTime now = running.clock().wall_now();
+      if (since > now - limits::unconfirmed_announced_after) since = {};
+      since = std::chrono::floor<std::chrono::seconds>(since);
+      // Each announcement reaches all nodes, so small steps forward are left out.
+      if (since == known ||
+          (known != WallTime() && since > known && since - known < (now - known) / 10))
+        return;
+      (void)parts_.mailbox.post([this, shard, since] {
+        unconfirmed_[shard] = since;
+        std::optional<WallTime> oldest;
+        for (const auto& [at, time] : unconfirmed_) {
+          if (time != WallTime()) oldest = std::min(time, oldest.value_or(time));
+        }
+        if (!is_stopping_) control_.note_unconfirmed(oldest);
+      });
+    });
+  });
 }
 
 void Lifecycle::look_at_links() {

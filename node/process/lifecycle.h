@@ -105,6 +105,7 @@ class Lifecycle final : public Mesh {
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
+  void look_at_unconfirmed();
   void note_unreached(ShardIndex shard, std::vector<Unreached> nodes);
   void collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done);
   void retire(const std::shared_ptr<const RingView>& view);
@@ -130,6 +131,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, WeakCopies> weak_;
   /// For each shard, the live nodes that it cannot reach.
   std::map<ShardIndex, std::vector<Unreached>> unreached_;
+  std::map<ShardIndex, WallTime> unconfirmed_;  // zero if the shard has nothing to announce
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;
   bool is_finished_ = false;  // shutdown has ended everything except the shards

@@ -37,7 +37,8 @@ namespace coterie::service {
   const transition::Resize resize{.from = epoch.replicas(),
                                   .to = asks_new_owners ? epoch.new_replicas() : epoch.replicas()};
   return *std::ranges::max_element(epoch.buckets(), {}, [resize](const Bucket& bucket) {
-    if (bucket.is_system() || bucket.is_staging()) return std::uint32_t{0};
+    if (bucket.is_system() || bucket.is_staging() || bucket.has_site_quorums())
+      return std::uint32_t{0};
     return transition::resized(transition::Quorums{.r = bucket.r, .w = bucket.w}, resize).r;
   });
 }

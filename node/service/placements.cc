@@ -11,6 +11,7 @@ namespace coterie::service {
 void Placements::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) lists_.clear();
   view_ = std::move(view);
+  if (const Member* member = view_->epoch->member(self_)) site_ = member->site;
   broken_ends_.clear();
   for (const BrokenLink& link : view_->broken_links()) {
     broken_ends_.insert(broken_ends_.end(), {link.from->node, link.to->node});
@@ -35,6 +36,15 @@ bool Placements::coordinates(PartitionId partition, bool was_forwarded) {
     if (broken == 0) break;
   }
   return best == self_;
+}
+
+bool Placements::has_reader_in_own_site(PartitionId partition) const {
+  return !std::ranges::all_of(view_->epoch->readers(partition),
+                              [this](NodeId node) { return is_elsewhere(node); });
+}
+
+bool Placements::is_elsewhere(NodeId node) const {
+  return view_->epoch->member(node)->site != site_;
 }
 
 bool Placements::has_ready_owner(PartitionId partition) {
@@ -81,9 +91,9 @@ coordinator::Placement Placements::of(const Asked& asked) {
   coordinator::Placement out{.partition = asked.partition,
                              .configuration = epoch.configuration(asked.partition),
                              .is_sloppy = asked.is_sloppy};
-  if (epoch.stage(asked.partition) != Stage::stable) {
+  if (epoch.stage(asked.partition) != Stage::stable || !epoch.sites().empty()) {
     const auto change = epoch.at(asked.partition);
-    out.groups = transition::groups_of(change);
+    out.groups = transition::groups_of(change, site_);
     for (const auto node : change.new_owners) {
       if (!epoch.owns(node, asked.partition)) add(node);
     }
@@ -96,16 +106,19 @@ coordinator::Placement Placements::of(const Asked& asked) {
   return out;
 }
 
-std::vector<PeerLinks::Target> Placements::others(const Asked& asked) {
+std::vector<PeerLinks::Target> Placements::others(const Asked& asked, bool prefers_own_site) {
   std::vector<PeerLinks::Target> near;
   std::vector<PeerLinks::Target> far;
   for (const auto node : view_->epoch->readers(asked.partition)) {
     const auto target = links_.shard_of(node, asked.partition);
-    if (!target) continue;
+    if (!target || (asked.is_local && is_elsewhere(node))) continue;
     (reach_of(node, asked.partition) == coordinator::Reach::good ? near : far).push_back(*target);
   }
   if (!broken_ends_.empty()) {
     std::ranges::stable_sort(near, {}, [this](const auto& to) { return broken_links_of(to.node); });
+  }
+  if (prefers_own_site && !site_.empty()) {
+    std::ranges::stable_sort(near, {}, [&](const auto& to) { return is_elsewhere(to.node); });
   }
   near.insert(near.end(), far.begin(), far.end());
   if (!asked.is_sloppy) return near;

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/env/clock.h"
@@ -21,6 +22,7 @@ class Placements {
     PartitionId partition;
     bool is_sloppy = false;
     bool is_put = false;
+    bool is_local = false;  ///< only owners in this node's site may coordinate the request
   };
 
   Placements(NodeId self, const Clock& clock, PeerLinks& links, const transfer::RecordHints& hints)
@@ -37,6 +39,7 @@ class Placements {
   /// the request on. With this rule a register nearly always has a single coordinator, so ballots
   /// rarely compete.
   [[nodiscard]] bool coordinates(PartitionId partition, bool was_forwarded);
+  [[nodiscard]] bool has_reader_in_own_site(PartitionId partition) const;
   /// Returns true if this node is an owner, or if another owner is likely to answer.
   [[nodiscard]] bool has_ready_owner(PartitionId partition);
   /// Returns true if an owner runs a release that does not know registers::Outcomes::pin().
@@ -50,13 +53,14 @@ class Placements {
   [[nodiscard]] coordinator::Placement of(const Asked& asked);
   /// Returns the nodes to forward a request to if this node does not own the request's partition,
   /// in order of preference.
-  [[nodiscard]] std::vector<PeerLinks::Target> others(const Asked& asked);
+  [[nodiscard]] std::vector<PeerLinks::Target> others(const Asked& asked, bool prefers_own_site);
   /// Stops sending writes to `fallback` for a while. Call this when the fallback has refused a
   /// write because it cannot keep more hints.
   void note_hints_full(NodeId fallback);
 
  private:
   [[nodiscard]] coordinator::Reach reach_of(NodeId node, PartitionId partition);
+  [[nodiscard]] bool is_elsewhere(NodeId node) const;
   [[nodiscard]] bool is_ready(NodeId node, PartitionId partition);
   [[nodiscard]] std::ptrdiff_t broken_links_of(NodeId node) const;
   [[nodiscard]] const std::vector<NodeId>& fallbacks_of(PartitionId partition);
@@ -67,6 +71,7 @@ class Placements {
   PeerLinks& links_;
   const transfer::RecordHints& hints_;
   std::shared_ptr<const RingView> view_;
+  std::string site_;                 // this node's site
   std::vector<NodeId> broken_ends_;  // both ends of each broken link, sorted
   // The owners in the placement that was returned last.
   std::vector<coordinator::Owner> owners_;

@@ -8,6 +8,7 @@
 #include "base/spare_buffers.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/service/backup_range.h"
+#include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
 
 namespace coterie::service {
@@ -121,7 +122,7 @@ void Service::refuse(const Call& call, const Error& error) {
 
 void Service::execute(const Incoming& in, const wire::Get& get) {
   const ClampedClock::Hold hold(parts_.clock);
-  const auto place = find(get.key, get.sloppy);
+  const auto place = find(get.key, get.sloppy, {.asked = get.r, .is_for_feed = get.for_feed});
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, get)) return;
   auto key = stored_key(place->token, get.key);
@@ -140,7 +141,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
 
 void Service::execute(const Incoming& in, const wire::Put& put) {
   const ClampedClock::Hold hold(parts_.clock);
-  auto place = find(put.key, put.sloppy);
+  auto place = find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
   if (!place) return refuse(in, place.error());
   place->asked.is_put = true;
   if (put.value.size() > options_.value_bytes) {
@@ -176,7 +177,10 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
   auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
-                    scan.sloppy, bucket != nullptr ? bucket->kind : BucketKind::eventual);
+                    scan.sloppy,
+                    {.asked = scan.backup.empty() ? scan.r : wire::Quorum{wire::Quorum::all},
+                     .is_for_feed = scan.for_feed},
+                    bucket != nullptr ? bucket->kind : BucketKind::eventual);
   if (!place) return refuse(in, place.error());
   const std::uint32_t partitions = view_->epoch->partitions();
   if (scan.partition_key.empty()) place->asked.partition = scan.partition;
@@ -195,7 +199,10 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!client) return;
   if (!is_at_hand(in, {})) return park(in, scan, *client, {page_wanted(*range, placed)});
   ++counters_.scans;
-  if (!scan.backup.empty()) place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
+  if (!scan.backup.empty()) {
+    place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
+    if (has_site_quorums(view_->epoch->buckets())) placed.r = {wire::Quorum::each};
+  }
   parts_.coordinator.scan(
       {.client = *client,
        .deadline = deadline_of(in.call),
@@ -207,7 +214,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
 
 void Service::execute(const Incoming& in, const wire::Apply& apply) {
   const ClampedClock::Hold hold(parts_.clock);
-  const auto place = find(apply.key, wire::Sloppy::bucket_default, BucketKind::linearizable);
+  const auto place = find(apply.key, wire::Sloppy::bucket_default, {}, BucketKind::linearizable);
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, apply)) return;
   auto key = stored_key(place->token, apply.key);
@@ -313,7 +320,7 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
   send(handle, *client, protocol_of(*client).translate(header, body), {});
 }
 
-Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy,
+Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
                                      BucketKind kind) const {
   const auto& epoch = *view_->epoch;
   const auto* bucket = epoch.bucket(key.bucket);
@@ -334,10 +341,17 @@ Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy,
             : "the bucket is eventual; conditions, counters and locks need a linearizable one");
   }
   const Token token = epoch.token(*bucket, key.partition_key);
+  const std::uint8_t asked = counted.asked.count;
+  const bool counts_sites = asked == wire::Quorum::local || asked == wire::Quorum::each;
+  const bool is_local =
+      asked == wire::Quorum::bucket_default
+          ? transition::quorums_of(*bucket).*counted.of_bucket == SiteQuorum::local
+          : asked == wire::Quorum::local && !bucket->is_linearizable();
   return Place{.bucket = bucket,
                .token = token,
                .asked = {.partition = epoch.partition(token),
-                         .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no}};
+                         .is_sloppy = bucket->sloppy && sloppy != wire::Sloppy::no && !counts_sites,
+                         .is_local = is_local && !counted.is_for_feed}};
 }
 
 template <class Request>
@@ -366,11 +380,36 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
     refuse(in,
            {.code = ErrorCode::not_owner,
             .message = "this node does not own the key; fetch the ring again and ask an owner"});
-  } else if (const auto client = admit(in, place, request, activity::Route::other_node)) {
-    forwards_.pass_on(*client, request, parts_.placements.others(place.asked),
-                      deadline_of(in.call));
+  } else {
+    forward(in, place, request);
   }
   return false;
+}
+
+/// Forwards a request to another node. A local request stays in this node's site.
+template <class Request>
+void Service::forward(const Incoming& in, Place place, Request request) {
+  const PartitionId partition = place.asked.partition;
+  if (place.asked.is_local && !parts_.placements.has_reader_in_own_site(partition)) {
+    bool is_retry = false;
+    if constexpr (std::is_same_v<Request, wire::Put>)
+      is_retry = forwards_.has_passed_on(request.id);
+    if (!is_retry && !view_->epoch->at(partition).reading_sites().empty()) {
+      return refuse(in, {.code = ErrorCode::unavailable,
+                         .message = "a local quorum is not possible at this node, because its site "
+                                    "holds no copies now"});
+    }
+    // The ring is getting its first sites. An owner in another site would count its own site.
+    place.asked.is_local = false;
+    if constexpr (requires { request.w; }) request.w = {wire::Quorum::each};
+    if constexpr (requires { request.r; }) request.r = {wire::Quorum::each};
+  }
+  const auto client = admit(in, place, request, activity::Route::other_node);
+  if (!client) return;
+  // A register is fastest if all its requests go to the same owner.
+  forwards_.pass_on(*client, request,
+                    parts_.placements.others(place.asked, !std::is_same_v<Request, wire::Apply>),
+                    deadline_of(in.call));
 }
 
 /// Forwards a request to another shard of this node. Both shards apply admission control to it.

@@ -190,6 +190,12 @@ class Service {
     Token token;
     Placements::Asked asked;
   };
+  /// The R or W of a request, and the bucket's setting that applies if the request has none.
+  struct Counted {
+    wire::Quorum asked;
+    SiteQuorum transition::Quorums::*of_bucket = &transition::Quorums::r_sites;
+    bool is_for_feed = false;  // such a read counts all sites
+  };
 
   [[nodiscard]] Incoming from_here(const Call& call) const;
   void execute(const Incoming& in, const wire::Get& get);
@@ -203,12 +209,14 @@ class Service {
   [[nodiscard]] bool start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline);
   void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 
-  [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy,
+  [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
                                    BucketKind kind = BucketKind::eventual) const;
   /// Returns true if this shard must execute the request, and false if the request was forwarded or
   /// refused.
   template <class Request>
   [[nodiscard]] bool is_ours(const Incoming& in, const Place& place, const Request& request);
+  template <class Request>
+  void forward(const Incoming& in, Place place, Request request);
   template <class Request>
   void pass_to(ShardIndex shard, const Incoming& in, const Place& place, const Request& request);
   template <class Request>

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/spare_buffers.h"
+#include "base/wire/site_limits.h"
+#include "ring/sites.h"
 
 namespace coterie {
 
@@ -77,15 +79,52 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
   }
 }
 
+wire::Envelope CoordinatorPort::envelope(Instant deadline) const {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - parts_.clock.now());
+  return {.deadline_ms = static_cast<std::uint32_t>(
+              std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31))};
+}
+
+std::uint32_t CoordinatorPort::send_by_site(std::span<const coordinator::Target> targets,
+                                            const wire::ReplicaWrite& message, Instant deadline,
+                                            bool may_wait) {
+  if (message.record.size() > limits::bundled_frame_bytes) return send(targets, message, deadline);
+  Bytes frame = wire::encode(message, envelope(deadline));
+  std::uint32_t done = 0;
+  std::uint32_t not_sent = 0;
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    if ((done >> i & 1) != 0) continue;
+    if (!parts_.relays.is_far(targets[i].node)) {
+      wire::set_request_id(targets[i].tag.value, frame.data());
+      const auto to = parts_.links.shard_of(targets[i].node, message.scope.partition);
+      if (!to || !parts_.links.send(*to, spare_copy(frame))) not_sent |= 1U << i;
+      continue;
+    }
+    std::uint32_t site = 0;
+    std::vector<wire::Recipient> recipients;
+    for (std::size_t other = i; other < targets.size(); ++other) {
+      if (are_apart(*view_->epoch, targets[i].node, targets[other].node)) continue;
+      site |= 1U << other;
+      recipients.push_back({targets[other].node, targets[other].tag.value});
+    }
+    done |= site;
+    const std::size_t answers = recipients.size();
+    const auto via = parts_.relays.choose(recipients, message.scope.partition);
+    if (!via ||
+        !parts_.links.send(*via, Relays::wrap(std::move(recipients), frame, may_wait), answers)) {
+      not_sent |= site;
+    }
+  }
+  give_back(std::move(frame));
+  return not_sent;
+}
+
 /// Encodes the message once and sends it to all targets. Bit i of the result is set if targets[i]
 /// will not get the message.
 template <class Message>
 std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> targets,
                                         const Message& message, Instant deadline) {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - parts_.clock.now());
-  const auto deadline_ms =
-      static_cast<std::uint32_t>(std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31));
-  Bytes frame = wire::encode(message, {.deadline_ms = deadline_ms});
+  Bytes frame = wire::encode(message, envelope(deadline));
   std::uint32_t not_sent = 0;
   for (std::size_t i = 0; i < targets.size(); ++i) {
     wire::set_request_id(targets[i].tag.value, frame.data());
@@ -100,7 +139,19 @@ std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> tar
 
 std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
                                     const wire::ReplicaWrite& message, Instant deadline) {
-  return send_all(targets, message, deadline);
+  const std::uint32_t not_sent = send_all(targets, message, deadline);
+  if (view_->epoch->sites().size() < 2 || targets.size() < 2) return not_sent;
+  // A site with most of the copies changes registers alone. These changes are then at risk.
+  const PartitionId partition = message.scope.partition;
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    if (!parts_.relays.is_far(targets[i].node) || (not_sent >> i & 1) != 0) continue;
+    if (!parts_.links.is_silent(*parts_.links.shard_of(targets[i].node, partition)))
+      return not_sent;
+  }
+  for (const auto& target : targets) {
+    if (parts_.relays.is_far(target.node)) parts_.mark(partition, target.node);
+  }
+  return not_sent;
 }
 std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
                                     const wire::ReplicaRead& message, Instant deadline) {
@@ -131,9 +182,12 @@ void CoordinatorPort::fail(coordinator::ClientHandle client, const Error& error)
   parts_.service.fail(client, error);
 }
 
-void CoordinatorPort::leave_hint(PartitionId partition, BytesView key, NodeId target) {
+void CoordinatorPort::leave_hint(PartitionId partition, BytesView key, NodeId target,
+                                 Instant written) {
   ++hints_left_;
-  parts_.leave_hint(partition, key, target);
+  // The age of hints for other sites tells how many seconds of writes are at risk.
+  const bool is_far = parts_.relays.is_far(target);
+  parts_.leave_hint(partition, key, target, is_far ? parts_.clock.now() - written : Duration());
 }
 
 void CoordinatorPort::seek_epoch(NodeId from, EpochNumber epoch) {
@@ -153,7 +207,7 @@ bool CoordinatorPort::is_first_choice(PartitionId partition) {
 transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
   if (known == nullptr) return {};
-  return {known->r, known->w};
+  return transition::quorums_of(*known);
 }
 
 coordinator::Now CoordinatorPort::now() const {

@@ -14,6 +14,7 @@
 #include "node/coordinator/common/outbox.h"
 #include "node/coordinator/coordinator.h"
 #include "node/peers/peer_links.h"
+#include "node/peers/relays.h"
 #include "node/service/local_client.h"
 #include "node/service/mesh.h"
 #include "node/service/placements.h"
@@ -30,10 +31,13 @@ class CoordinatorPort final : public coordinator::Outbox {
     ClampedClock& clock;
     Mesh& mesh;
     PeerLinks& links;
+    Relays& relays;
     service::Placements& placements;
     service::Service& service;
-    /// Notes that `target` may lack the current record of `key`.
-    std::function<void(PartitionId, BytesView key, NodeId target)> leave_hint;
+    /// Notes that `target` may lack the current record of `key`, since a write `age` ago.
+    std::function<void(PartitionId, BytesView key, NodeId target, Duration age)> leave_hint;
+    /// Notes that `target` has missed a write to the partition, for which there is no hint.
+    std::function<void(PartitionId, NodeId target)> mark;
     coordinator::Coordinator& coordinator;
     Timers& timers;
     /// Makes the calls of transactions on other registers.
@@ -57,13 +61,16 @@ class CoordinatorPort final : public coordinator::Outbox {
                      Instant deadline) override;
   std::uint32_t send(std::span<const coordinator::Target> targets,
                      const wire::RegisterPrepare& message, Instant deadline) override;
+  std::uint32_t send_by_site(std::span<const coordinator::Target> targets,
+                             const wire::ReplicaWrite& message, Instant deadline,
+                             bool may_wait) override;
   void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) override;
   void reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::PutReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::ScanReply& reply) override;
   void fail(coordinator::ClientHandle client, const Error& error) override;
-  void leave_hint(PartitionId partition, BytesView key, NodeId target) override;
+  void leave_hint(PartitionId partition, BytesView key, NodeId target, Instant written) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId partition, bool is_sloppy, bool is_put) override;
   bool is_first_choice(PartitionId partition) override;
@@ -77,6 +84,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   };
 
   void run_errands();
+  [[nodiscard]] wire::Envelope envelope(Instant deadline) const;
   template <class Message>
   std::uint32_t send_all(std::span<const coordinator::Target> targets, const Message& message,
                          Instant deadline);

@@ -7,6 +7,7 @@
 #include "node/service/retrying_client.h"
 #include "node/shard/copies/key_bucket.h"
 #include "node/shard/packing_rules.h"
+#include "node/shard/relay_requests.h"
 
 namespace coterie {
 
@@ -21,6 +22,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
            .log = environment.log,
            .on_evidence = environment.on_evidence},
       options_(std::move(options)),
+      transport_(options_.node, env_.clock, env_.timers),
       links_(env_.clock, random.fork(), [this](ShardIndex theirs) { return hello(theirs); }),
       gate_(
           env_.store,
@@ -31,7 +33,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock),
-      calls_(env_.timers, links_),
+      calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
       service_(service_parts(), {.shard = options_.shard,
                                  .shards = options_.shards,
@@ -108,16 +110,20 @@ CoordinatorPort::Parts Shard::port_parts() {
   return {.clock = clock_,
           .mesh = env_.mesh,
           .links = links_,
+          .relays = calls_.relays(),
           .placements = placements_,
           .service = service_,
-          .leave_hint =
-              [this](PartitionId partition, BytesView key, NodeId target) {
-                if (is_of_deleted_bucket(*view_->epoch, key)) return;
-                upkeep_.handoff().leave(partition, key, target);
-              },
+          .leave_hint = std::bind_front(&Shard::leave_hint, this),
+          .mark = [this](PartitionId partition,
+                         NodeId target) { upkeep_.handoff().mark(partition, target, true); },
           .coordinator = coordinator_,
           .timers = env_.timers,
           .errands = make_local_client("", 0)};
+}
+
+void Shard::leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age) {
+  if (is_of_deleted_bucket(*view_->epoch, key)) return;
+  upkeep_.handoff().leave(partition, key, target, age);
 }
 
 Upkeep::Parts Shard::upkeep_parts() {
@@ -187,6 +193,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   clock_.set_bounds(view_->clock);
   if (has_new_epoch) transport_.set_epoch(view_->epoch);
   links_.set_view(view_);
+  calls_.relays().set_view(view_);
   placements_.set_view(view_);
   service_.set_view(view_);
   native_.set_view(view_);
@@ -240,6 +247,11 @@ void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
 
 void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   if (connections_.holds_back(connection, header, body)) return;
+  if (header.kind == wire::Kind::bundle && transport_.is_node(connection)) {
+    const auto take = std::bind_front(&Shard::on_plain_frame, this, connection);
+    if (!Bundles::open(body, take)) ++frames_undecodable_;
+    return;
+  }
   if (header.kind != wire::Kind::packed) return on_plain_frame(connection, header, body);
   const auto plain = transport_.unpack(connection, header, body);
   if (plain) return on_plain_frame(connection, plain->header, plain->body);
@@ -253,6 +265,16 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     native_.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
+  } else if (header.kind == wire::Kind::relay || header.kind == wire::Kind::relay_later) {
+    const RelayParts parts{options_.node, connections_, calls_, peer_requests_,
+                           [this](PartitionId partition, BytesView key, NodeId target) {
+                             const Epoch& epoch = *view_->epoch;
+                             const bool is_owner = partition.value < epoch.partitions() &&
+                                                   epoch.holds(target, partition);
+                             if (is_owner) leave_hint(partition, key, target, {});
+                             return is_owner;
+                           }};
+    if (!serve_relay(parts, connection, header, body)) ++frames_undecodable_;
   } else if (header.kind == wire::Kind::notes) {
     feeds_.requests().on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
@@ -277,8 +299,27 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
 void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   const auto from = links_.on_heard(connection);
   if (from && header.kind == wire::Kind::ring_reply) return links_.on_probe_answered(connection);
+  if (from && header.kind == wire::Kind::relayed && on_relayed(*from, header, body)) return;
   if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
   if (!from || !port_.on_frame(*from, header, body)) ++frames_undecodable_;
+}
+
+/// Handles the answer as if the recipient had sent it directly. Returns false if it is malformed.
+bool Shard::on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body) {
+  const auto relayed = wire::decode<wire::Relayed>(body);
+  if (!relayed) return false;
+  const bool is_stored = relayed->refusal.empty();
+  const Bytes answer = is_stored
+                           ? wire::encode(wire::ReplicaWriteReply{}, {}).substr(wire::header_bytes)
+                           : Bytes(relayed->refusal);
+  const wire::FrameHeader direct{
+      .kind = is_stored ? wire::Kind::replica_write_reply : wire::Kind::error,
+      .request_id = header.request_id};
+  if (calls_.on_frame(direct, answer)) return true;
+  if (!relayed->is_hinted) return port_.on_frame(relayed->from, direct, answer);
+  coordinator_.on_hinted(coordinator::Tag{header.request_id},
+                         {.owner = relayed->from, .relay = relay}, now());
+  return true;
 }
 
 void Shard::on_store_progress() {
@@ -306,6 +347,16 @@ std::vector<Unreached> Shard::check_links() {
   links_.look_at_idle();
   settle();
   return links_.unreached();
+}
+
+std::optional<WallTime> Shard::unconfirmed_since() const {
+  if (view_->epoch->sites().size() < 2) return std::nullopt;
+  WallTime out = upkeep_.handoff().unconfirmed_since();
+  if (const Instant sent = coordinator_.oldest_unconfirmed(); sent != Instant::max()) {
+    const auto age = std::chrono::ceil<std::chrono::milliseconds>(clock_.now() - sent);
+    out = std::min(out, clock_.wall_now() - age);
+  }
+  return out == WallTime::max() ? std::nullopt : std::optional(out);
 }
 
 void Shard::doubt(NodeId node) {
@@ -421,6 +472,7 @@ ShardStatus Shard::status() const {
   out.coordinator = coordinator_.counters();
   out.clock_readings_clamped = clock_.readings_clamped();
   out.wall = clock_.wall_now();
+  out.unconfirmed_since = unconfirmed_since();
   return out;
 }
 

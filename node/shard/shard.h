@@ -148,6 +148,9 @@ class Shard final : public TransportHandler {
   /// Checks the links that no request uses, and returns the live nodes that this shard cannot
   /// reach. Call this about once a second.
   [[nodiscard]] std::vector<Unreached> check_links();
+  /// Returns the time of the oldest write that this shard has coordinated, and that no other site
+  /// has confirmed.
+  [[nodiscard]] std::optional<WallTime> unconfirmed_since() const;
   /// Avoids `node` until it answers, because another shard has found it silent.
   void doubt(NodeId node);
 
@@ -164,6 +167,8 @@ class Shard final : public TransportHandler {
  private:
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
+  [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
+  void leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age);
   void on_store_progress();
   /// Reports each link lost since the last call to the components that are waiting for answers on
   /// it.

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/env/traffic.h"
@@ -51,6 +52,7 @@ struct ShardStatus {
   std::uint64_t clients_cut_off = 0;
   std::uint64_t clock_readings_clamped = 0;
   WallTime wall;  // the current time on the clock that the shard uses for timestamps
+  std::optional<WallTime> unconfirmed_since;  ///< see Shard::unconfirmed_since()
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;

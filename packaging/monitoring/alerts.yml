@@ -42,7 +42,10 @@ groups:
             `cluster-admin status` says why. Stop no node.
 
       - alert: CoterieQuorumLost
-        expr: max by (job) (coterie_partitions{state="without_quorum"}) > 0
+        # The verdict is only "degraded" if a site is away and local requests go on.
+        expr: >-
+          max by (job) (coterie_partitions{state="without_quorum"}
+          unless on (job, instance) coterie_verdict{level="degraded"} == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -50,6 +53,36 @@ groups:
           description: >-
             Requests for them fail. Run `cluster-admin status`, and start the nodes that it names or
             repair the network.
+
+      - alert: CoterieSiteAway
+        expr: min by (job, site) (coterie_site_nodes_alive) == 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: A node of {{ $labels.job }} reaches no node in the site {{ $labels.site }}.
+          description: >-
+            Start its nodes, or repair the link. `cluster-admin status` says which requests go on.
+
+      - alert: CoterieWritesAtRisk
+        expr: max by (job, site) (coterie_site_at_risk_seconds) > 60
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: If the site {{ $labels.site }} failed now, it could lose {{ $value }} seconds of writes.
+          description: >-
+            No other site has confirmed them. Check the link, and run `cluster-admin handoff`.
+
+      - alert: CoterieSiteMayNotFail
+        expr: >-
+          min by (job, site) (coterie_site_may_fail) == 0
+          and max by (job, site) (max_over_time(coterie_site_may_fail[1d])) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster {{ $labels.job }} no longer survives the loss of the site {{ $labels.site }}.
+          description: >-
+            It did within the last day. Start the nodes that `cluster-admin status` names, or check
+            the quorums of new buckets.
 
       - alert: CoterieNotHealthy
         expr: min by (job) (coterie_verdict{level="ok"}) == 0

@@ -5,7 +5,9 @@
 #include <functional>
 
 #include "base/limits.h"
+#include "ring/bucket_kinds.h"
 #include "ring/shares.h"
+#include "ring/sites.h"
 #include "ring/transition/resize.h"
 
 namespace coterie::plan {
@@ -40,20 +42,18 @@ std::string fewer(const char* thing, std::uint32_t before, std::uint32_t after,
 }  // namespace
 
 FullestNode fullest_node(std::span<const Member> members, std::span<const NodeId> owners,
-                         std::uint32_t replicas) {
-  std::vector<PlacementNode> nodes;
-  for (const Member& member : members) {
-    nodes.push_back({.id = member.id, .zone = member.zone, .weight = member.weight});
-  }
+                         std::uint32_t replicas, std::span<const Site> sites) {
   const auto partitions = static_cast<std::uint32_t>(owners.size() / replicas);
-  const Shares shares = shares_of(nodes, partitions, replicas);
   std::map<NodeId, std::uint32_t> owned;
   for (const NodeId owner : owners) ++owned[owner];
   FullestNode out;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const double load =
-        static_cast<double>(owned[nodes[i].id]) / std::max(1U, shares.loads[i].most);
-    if (load > out.load) out = {.node = nodes[i].id, .load = load};
+  for (const SitePart& part : split_by_site(members, {owners, replicas, sites})) {
+    const Shares shares = shares_of(part.nodes, partitions, part.replicas);
+    for (std::size_t i = 0; i < part.nodes.size(); ++i) {
+      const NodeId node = part.nodes[i].id;
+      const double load = static_cast<double>(owned[node]) / std::max(1U, shares.loads[i].most);
+      if (load > out.load) out = {.node = node, .load = load};
+    }
   }
   return out;
 }
@@ -75,20 +75,22 @@ std::uint32_t zones_to_spare(const std::map<std::string_view, std::uint32_t>& co
 
 Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                        std::span<const NodeId> owners, std::span<const NodeId> lost,
-                       const MarkedCopies& unsure, const MarkedCopies& without_votes) {
+                       const MarkedCopies& unsure, const MarkedCopies& without_votes,
+                       std::span<const Site> sites) {
   // The zone of each member, except for the failed members in `lost`.
-  std::map<NodeId, std::string_view> zone_of;
+  std::map<NodeId, std::string> zone_of;
   for (const Member& member : members) {
-    if (std::ranges::count(lost, member.id) == 0) zone_of[member.id] = member.zone;
+    if (std::ranges::count(lost, member.id) == 0) zone_of[member.id] = member.whole_zone();
   }
   const auto replicas = static_cast<std::uint32_t>(owners.size() / epoch.partitions());
   const std::uint32_t needed = greatest_quorum(epoch, replicas);
   Tolerance out{.nodes = replicas, .zones = static_cast<std::uint32_t>(limits::zones)};
   // Lowers `out` to what a quorum of one partition tolerates. Returns false if the quorum is lost.
-  const auto count = [&](PartitionId partition, std::uint32_t quorum, const MarkedCopies& mute) {
+  const auto count = [&](PartitionId partition, std::span<const NodeId> group, std::uint32_t quorum,
+                         const MarkedCopies& mute) {
     std::map<std::string_view, std::uint32_t> copies;
     std::uint32_t up = 0;
-    for (const NodeId owner : owners.subspan(std::size_t{partition.value} * replicas, replicas)) {
+    for (const NodeId owner : group) {
       const auto zone = zone_of.find(owner);
       const bool is_out = is_marked(unsure, owner, partition, epoch.partitions()) ||
                           is_marked(mute, owner, partition, epoch.partitions());
@@ -101,9 +103,15 @@ Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
     out.zones = std::min(out.zones, zones_to_spare(copies, up - quorum));
     return true;
   };
+  if (!has_site_quorums(epoch.buckets())) sites = {};
   for (PartitionId partition{0}; partition.value < epoch.partitions(); ++partition.value) {
-    if (!count(partition, needed, {})) return {};
-    if (!without_votes.empty() && !count(partition, replicas / 2 + 1, without_votes)) return {};
+    const auto all = owners.subspan(std::size_t{partition.value} * replicas, replicas);
+    if (!count(partition, all, needed, {})) return {};
+    if (!without_votes.empty() && !count(partition, all, replicas / 2 + 1, without_votes))
+      return {};
+    for (const auto site : transition::by_site(all, sites)) {
+      if (!count(partition, site, static_cast<std::uint32_t>(site.size() / 2 + 1), {})) return {};
+    }
   }
   return out;
 }

@@ -25,7 +25,8 @@ struct FullestNode {
 };
 
 [[nodiscard]] FullestNode fullest_node(std::span<const Member> members,
-                                       std::span<const NodeId> owners, std::uint32_t replicas);
+                                       std::span<const NodeId> owners, std::uint32_t replicas,
+                                       std::span<const Site> sites = {});
 
 /// How many nodes, or whole zones, can fail in the worst case without any partition losing a quorum
 /// for any bucket.
@@ -38,11 +39,12 @@ struct Tolerance {
 
 /// Returns how many more nodes and zones can fail before a bucket of `epoch` loses a quorum. `lost`
 /// nodes and `unsure` copies count as already failed. In linearizable buckets, so do the copies
-/// `without_votes`.
+/// `without_votes`. `sites` divide the owners.
 [[nodiscard]] Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                                      std::span<const NodeId> owners, std::span<const NodeId> lost,
                                      const MarkedCopies& unsure,
-                                     const MarkedCopies& without_votes = {});
+                                     const MarkedCopies& without_votes = {},
+                                     std::span<const Site> sites = {});
 
 /// Returns how many zones can fail in the worst case without losing more than `spare` copies.
 /// `copies` maps each zone to its number of copies.

@@ -9,6 +9,7 @@
 
 #include "ring/birth.h"
 #include "ring/plan/under_way.h"
+#include "ring/sites.h"
 
 namespace coterie::plan {
 namespace {
@@ -27,7 +28,24 @@ struct Apply {
   void operator()(const Leave& leave) const { members.erase(leave.node); }
   void operator()(const Remove& remove) const { members.erase(remove.node); }
   void operator()(const Replicas& /*replicas*/) const {}
+  void operator()(const Resite& resite) const { members.at(resite.node).site = resite.site; }
 };
+
+/// Does to the members what a change of the sites implies (see Replicas).
+void follow_sites(std::vector<Member>& members, std::span<const Site> before,
+                  std::vector<Site> after) {
+  std::erase_if(members, [&](const Member& member) {
+    return !member.is_witness && has_site(before, member.site) && !has_site(after, member.site);
+  });
+  for (const Member& member : members) {
+    std::erase_if(after,
+                  [&](const Site& site) { return !member.is_witness && site.name == member.site; });
+  }
+  if (!before.empty() || after.size() != 1) return;
+  for (Member& member : members) {
+    if (member.site.empty() && !member.is_witness) member.site = after.front().name;
+  }
+}
 
 /// Returns why the node must stay a member in the epoch `next`, or an empty string if the node may
 /// leave.
@@ -54,7 +72,39 @@ std::vector<Member> target_members(const Epoch& base, std::span<const StagedChan
   std::vector<Member> out;
   out.reserve(members.size());
   for (const auto& [id, member] : members) out.push_back(member);
+  follow_sites(out, target_sites(base, {}), target_sites(base, staged));
   return out;
+}
+
+Result<void> check_members_fit(std::span<const Member> members, std::span<const Site> sites) {
+  std::map<std::string_view, std::uint32_t> nodes;
+  for (const Member& member : members) {
+    if (member.is_witness) continue;
+    ++nodes[member.site];
+    if (sites.empty() || has_site(sites, member.site)) continue;
+    const auto who = "node " + to_hex(member.id);
+    return fail(
+        ErrorCode::refused,
+        member.site.empty()
+            ? who + " is in no site; set node.site on a new node, or stage `site` for a member"
+            : who + " is in site " + member.site + ", which holds no copies; stage `replicas " +
+                  text_of(sites) + " " + member.site + "=3`, or take the node out");
+  }
+  if (sites.empty() && nodes.size() > 1) {
+    return fail(
+        ErrorCode::refused,
+        "the nodes are in different sites; stage the copies of each site, as in `replicas " +
+            std::string(nodes.begin()->first.empty() ? "NAME" : nodes.begin()->first) + "=3 " +
+            std::string(nodes.rbegin()->first) + "=3`");
+  }
+  for (const Site& site : sites) {
+    if (nodes[site.name] >= site.copies) continue;
+    return fail(ErrorCode::refused,
+                "site " + site.name + " needs " + std::to_string(site.copies) +
+                    " nodes for its copies, but would have " + std::to_string(nodes[site.name]) +
+                    "; stage a `join` for each missing node, or fewer `replicas`");
+  }
+  return {};
 }
 
 std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged) {
@@ -70,7 +120,11 @@ std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged) {
 
 std::vector<NodeId> voters_of(const EpochContents& next) {
   if (next.changes.empty()) return choose_voters(next.members);
-  const std::set<NodeId> owners(next.owners.begin(), next.owners.end());
+  std::set<NodeId> owners(next.owners.begin(), next.owners.end());
+  // A witness needs no data to vote, so it counts like an owner.
+  for (const Member& member : next.members) {
+    if (member.is_witness) owners.insert(member.id);
+  }
   std::set<NodeId> leaving;
   std::set<NodeId> removed;
   for (const Change& change : next.changes) {

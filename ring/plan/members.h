@@ -14,6 +14,11 @@ namespace coterie::plan {
 [[nodiscard]] std::vector<Member> target_members(const Epoch& base,
                                                  std::span<const StagedChange> staged);
 
+/// Checks that each site has enough members for its copies, and that each member can get copies.
+/// The error is `refused`, and says what to stage.
+[[nodiscard]] Result<void> check_members_fit(std::span<const Member> members,
+                                             std::span<const Site> sites);
+
 /// Returns the dead nodes that the staged changes remove, sorted. A change does not wait for the
 /// fences of these nodes, because the operator has made sure that they are dead.
 [[nodiscard]] std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged);

@@ -8,9 +8,9 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "ring/placement.h"
 #include "ring/plan/members.h"
 #include "ring/plan/under_way.h"
+#include "ring/sites.h"
 #include "ring/succession.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
@@ -31,6 +31,8 @@ Result<std::vector<StagedChange>> staged_again(const Epoch& base,
   std::vector<StagedChange> ordered(staged.begin(), staged.end());
   std::ranges::sort(ordered, {}, [](const StagedChange& change) {
     if (std::holds_alternative<Replicas>(change)) return std::pair(std::size_t{1}, NodeId{});
+    if (std::holds_alternative<Resite>(change))
+      return std::pair(std::size_t{0}, nodes_of(change).front());
     return std::pair(change.index(), nodes_of(change).front());
   });
   std::vector<StagedChange> out;
@@ -46,33 +48,36 @@ Result<std::vector<StagedChange>> staged_again(const Epoch& base,
 /// as if it already owned the replaced node's partitions, so that it inherits them.
 Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const StagedChange> staged,
                                           const std::vector<Member>& members) {
-  PlacementInput wanted{.nodes = {},
-                        .partitions = base.partitions(),
-                        .replicas = target_replicas(base, staged),
-                        .previous_owners = owners_when_ended(base),
-                        .fixed = fixed_partitions(base),
-                        .previous_replicas = base.replicas()};
+  const auto sites = target_sites(base, staged);
+  if (auto fine = check_members_fit(members, sites); !fine) return std::unexpected(fine.error());
+  auto previous = owners_when_ended(base);
   for (const StagedChange& change : staged) {
     if (const auto* replace = std::get_if<Replace>(&change)) {
-      std::ranges::replace(wanted.previous_owners, replace->node, replace->by.id);
+      std::ranges::replace(previous, replace->node, replace->by.id);
     }
   }
-  for (const Member& member : members) {
-    wanted.nodes.push_back({.id = member.id, .zone = member.zone, .weight = member.weight});
-  }
-  auto placed = place(wanted);
-  if (!placed) return std::unexpected(std::move(placed.error()));
-  return std::move(placed->owners);
+  return place_in_sites({.members = members,
+                         .partitions = base.partitions(),
+                         .replicas = target_replicas(base, staged),
+                         .sites = sites,
+                         .previous = {previous, base.replicas(), base.sites()},
+                         .fixed = fixed_partitions(base)});
 }
 
-std::vector<Handover> handovers_to(const Epoch& base, std::span<const NodeId> owners) {
+bool changes_sites(const Epoch& base, std::span<const StagedChange> staged) {
+  return !std::ranges::equal(base.sites(), target_sites(base, staged));
+}
+
+std::vector<Handover> handovers_to(const Epoch& base, const Plan& plan) {
+  const std::span<const NodeId> owners = plan.owners;
+  const bool moves_all = changes_sites(base, plan.staged);
   std::vector<Handover> out;
   const std::size_t replicas = owners.size() / base.partitions();
   for (std::uint32_t number = 0; number < base.partitions(); ++number) {
     const PartitionId partition{number};
     const auto target = owners.subspan(number * replicas, replicas);
     if (base.stage(partition) != Stage::stable) continue;
-    if (std::ranges::equal(base.owners(partition), target)) continue;
+    if (!moves_all && std::ranges::equal(base.owners(partition), target)) continue;
     out.push_back({.partition = partition, .new_owners = {target.begin(), target.end()}});
   }
   return out;
@@ -101,6 +106,7 @@ Result<Epoch> next_epoch(const Epoch& base, const Plan& plan) {
     auto opened = transition::open_change(next, plan.handovers, plan.removed, plan.leaving);
     if (!opened) return std::unexpected(std::move(opened.error()));
   }
+  if (changes_sites(base, plan.staged)) next.new_sites = target_sites(base, plan.staged);
   next.voters = voters_of(next);
   auto made = Epoch::make(std::move(next));
   if (!made) return made;
@@ -163,7 +169,8 @@ Result<Plan> make_plan(const Epoch& base, std::span<const StagedChange> staged,
                        std::span<const NodeId> former) {
   auto again = staged_again(base, staged, former);
   if (!again) return std::unexpected(std::move(again.error()));
-  const bool resizes = base.is_resizing() || target_replicas(base, *again) != base.replicas();
+  const bool resizes = base.is_resizing() || changes_sites(base, *again) ||
+                       target_replicas(base, *again) != base.replicas();
   if (resizes && !base.changes().empty()) {
     return no_plan("waits for change " + std::to_string(base.changes().front().id) +
                    ", because no other change can run while the number of copies changes; run "
@@ -185,7 +192,7 @@ Result<Plan> make_plan(const Epoch& base, std::span<const StagedChange> staged,
   auto owners = target_owners(base, plan.staged, plan.members);
   if (!owners) return std::unexpected(std::move(owners.error()));
   plan.owners = std::move(*owners);
-  plan.handovers = handovers_to(base, plan.owners);
+  plan.handovers = handovers_to(base, plan);
   if (!plan.handovers.empty()) {
     const auto already = already_leaving(base);
     std::ranges::set_difference(ids_of(staying_on(base, plan)), already,

@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "ring/bucket_kinds.h"
 #include "ring/transition/joint_quorum.h"
 #include "ring/transition/place_quorum.h"
 #include "ring/transition/resize.h"
@@ -34,10 +35,15 @@ struct Shape {
   // If the partition is part of an earlier change that is still in progress, the stage of that
   // change.
   Stage other = Stage::stable;
+  transition::SiteGroups old_sites = {};
+  transition::SiteGroups new_sites = {};
 
   auto operator<=>(const Shape&) const = default;
   [[nodiscard]] Groups groups() const {
-    return {.old_owners = old_owners, .new_owners = new_owners};
+    return {.old_owners = old_owners,
+            .new_owners = new_owners,
+            .old_sites = old_sites,
+            .new_sites = new_sites};
   }
 };
 
@@ -46,7 +52,8 @@ using Numbers = transition::Quorums;
 /// Returns the groups of owners whose answers count at the given step of a change of owners. `open`
 /// supplies the old and new owners; its stage is ignored.
 Groups groups_at(QuorumStep step, const Groups& open) {
-  const Groups stable{.stage = Stage::stable, .old_owners = open.old_owners};
+  const Groups stable{
+      .stage = Stage::stable, .old_owners = open.old_owners, .old_sites = open.old_sites};
   if (open.new_owners == 0) return stable;
   Groups out = open;
   switch (step) {
@@ -59,7 +66,7 @@ Groups groups_at(QuorumStep step, const Groups& open) {
       out.stage = Stage::cut_over;
       return out;
     case QuorumStep::finished:
-      return {.stage = Stage::stable, .old_owners = open.new_owners};
+      return {.stage = Stage::stable, .old_owners = open.new_owners, .old_sites = open.new_sites};
     case QuorumStep::aborting:
       out.stage = Stage::aborting;
       return out;
@@ -80,8 +87,9 @@ RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) 
   const Numbers after = to == 0 ? numbers : transition::resized(numbers, {from, to});
   if (step == QuorumStep::finished) numbers = after;
   const Groups groups = groups_at(step, open);
-  return {.write = PlaceQuorum::of_write(groups, {numbers.w, after.w}),
-          .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r)};
+  return {.write = PlaceQuorum::of_write(groups, {numbers.w, after.w, numbers.w_sites}),
+          .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r,
+                                       numbers.r_sites)};
 }
 
 /// A write made at `step` of a change of owners must be visible to later reads. Returns the steps
@@ -179,7 +187,10 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
                const MarkedCopies& unsure, const MarkedCopies& without_votes) {
   const auto configuration = next.at(partition);
   const Groups groups = transition::groups_of(configuration);
-  Shape out{.old_owners = groups.old_owners, .new_owners = groups.new_owners};
+  Shape out{.old_owners = groups.old_owners,
+            .new_owners = groups.new_owners,
+            .old_sites = groups.old_sites,
+            .new_sites = groups.new_sites};
   const Change* change = next.change(partition);
   if (change != nullptr && change->id != next.number().number) out.other = change->stage;
   const auto targets = transition::Quorum::of_write(configuration, 1).targets();
@@ -206,7 +217,43 @@ std::set<Numbers> numbers_of(const Epoch& epoch) {
   }
   const auto majority = epoch.replicas() / 2 + 1;
   if (out.empty()) out.insert({majority, majority});
+  // Local quorums must hold in all sites.
+  if (has_site_quorums(epoch.buckets())) {
+    out.insert({majority, majority, SiteQuorum::each, SiteQuorum::each});
+  }
   return out;
+}
+
+/// Returns true if all partitions keep a majority of their copies at `step` without the site.
+bool survives(const Epoch& next, const std::map<Shape, std::uint32_t>& shapes, QuorumStep step,
+              const std::string& site) {
+  const auto places = [&site](std::span<const Site> sites, const transition::SiteGroups& groups) {
+    const auto at = std::ranges::find(sites, site, &Site::name) - sites.begin();
+    return at < groups.count ? groups.owners[static_cast<std::size_t>(at)] : Places{0};
+  };
+  const auto majority = next.replicas() / 2 + 1;
+  Reach reach;
+  for (const auto& [whole, partitions] : shapes) {
+    Shape shape = whole;
+    shape.lost |= places(next.sites(), shape.old_sites) | places(next.new_sites(), shape.new_sites);
+    for (const QuorumStep at : steps_of(shape, step))
+      look_at(reach, shape, at, {Numbers{majority, majority}});
+  }
+  return reach.is_written && reach.is_read;
+}
+
+std::vector<std::string> sites_to_spare(const Epoch& next,
+                                        const std::map<Shape, std::uint32_t>& shapes,
+                                        QuorumStep step) {
+  std::set<std::string> out;
+  if (step != QuorumStep::finished) {
+    for (const Site& site : next.sites()) out.insert(site.name);
+  }
+  if (step != QuorumStep::before) {
+    for (const Site& site : next.new_sites()) out.insert(site.name);
+  }
+  std::erase_if(out, [&](const std::string& site) { return !survives(next, shapes, step, site); });
+  return {out.begin(), out.end()};
 }
 
 }  // namespace
@@ -258,7 +305,8 @@ std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> 
       if (is_new) known->second = all_meet(shape, step, numbers);
       if (!known->second) of.not_met += partitions;
     }
-    out.push_back(of);
+    of.sites_that_may_fail = sites_to_spare(plan.next, shapes, step);
+    out.push_back(std::move(of));
   }
   return out;
 }

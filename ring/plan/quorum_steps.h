@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -41,6 +42,8 @@ struct StepQuorums {
   /// How many more node failures the cluster tolerates in the worst case, with all partitions still
   /// readable and writable.
   std::uint32_t may_fail = 0;
+  /// The sites that may fail, one at a time, while a majority of all copies is left.
+  std::vector<std::string> sites_that_may_fail = {};
 
   [[nodiscard]] bool holds() const {
     return without_writes == 0 && without_reads == 0 && not_met == 0;

@@ -9,6 +9,7 @@
 
 #include "ring/plan/members.h"
 #include "ring/plan/under_way.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
 
@@ -22,22 +23,25 @@ bool has(Owners nodes, NodeId node) {
 }
 
 /// Returns the number of partitions whose owners could be spread over more zones than they are.
-std::uint32_t zones_violated(std::span<const Member> members, Owners owners,
-                             std::uint32_t replicas) {
-  std::map<NodeId, std::string_view> zone_of;
-  std::set<std::string_view> zones;
-  for (const Member& member : members) {
-    zone_of[member.id] = member.zone;
-    zones.insert(member.zone);
+std::uint32_t zones_violated(const std::vector<SitePart>& parts) {
+  std::set<std::size_t> violated;
+  for (const SitePart& part : parts) {
+    std::map<NodeId, std::string_view> zone_of;
+    std::set<std::string_view> zones;
+    for (const PlacementNode& node : part.nodes) {
+      zone_of[node.id] = node.zone;
+      zones.insert(node.zone);
+    }
+    const auto wanted = std::min<std::size_t>(part.replicas, zones.size());
+    for (std::size_t first = 0; first < part.owners.size(); first += part.replicas) {
+      std::set<std::string_view> had;
+      for (const NodeId owner : Owners(part.owners).subspan(first, part.replicas)) {
+        had.insert(zone_of.at(owner));
+      }
+      if (had.size() < wanted) violated.insert(first / part.replicas);
+    }
   }
-  const auto wanted = std::min<std::size_t>(replicas, zones.size());
-  std::uint32_t violated = 0;
-  for (std::size_t first = 0; first < owners.size(); first += replicas) {
-    std::set<std::string_view> had;
-    for (const NodeId owner : owners.subspan(first, replicas)) had.insert(zone_of.at(owner));
-    if (had.size() < wanted) ++violated;
-  }
-  return violated;
+  return static_cast<std::uint32_t>(violated.size());
 }
 
 std::string trouble_of(const StepQuorums& step) {
@@ -67,21 +71,28 @@ class Reporter {
   }
 
   PlanReport report() {
+    const auto before = split_by_site(members_, {owners_, base_.replicas(), base_.sites()});
+    const auto after = split_by_site(
+        plan_.members, {plan_.owners, plan_.next.new_replicas(), plan_.next.new_sites()});
     list_nodes();
+    share_fairly(before, base_.replicas(), &NodeReport::fair_before);
+    share_fairly(after, plan_.next.new_replicas(), &NodeReport::fair_after);
     for (const Handover& handover : plan_.handovers) count_handover(handover.partition);
     for (const Change& change : base_.changes()) count_room(change);
     settle_nodes();
     for (const auto& [between, pair] : pairs_) {
       out_.pairs.push_back(pair);
       out_.bytes += pair.bytes;
+      const bool crosses = nodes_.at(pair.source).site != nodes_.at(pair.new_owner).site;
+      if (crosses) out_.bytes_between_sites += pair.bytes;
     }
     for (const auto& [id, node] : nodes_) out_.nodes.push_back(node);
     out_.changing = static_cast<std::uint32_t>(plan_.handovers.size());
-    out_.zones_violated_before = zones_violated(members_, owners_, base_.replicas());
-    out_.zones_violated_after =
-        zones_violated(plan_.members, plan_.owners, plan_.next.new_replicas());
-    out_.fullest_before = fullest_node(members_, owners_, base_.replicas());
-    out_.fullest_after = fullest_node(plan_.members, plan_.owners, plan_.next.new_replicas());
+    out_.zones_violated_before = zones_violated(before);
+    out_.zones_violated_after = zones_violated(after);
+    out_.fullest_before = fullest_node(members_, owners_, base_.replicas(), base_.sites());
+    out_.fullest_after = fullest_node(plan_.members, plan_.owners, plan_.next.new_replicas(),
+                                      plan_.next.new_sites());
     out_.steps = quorum_steps(plan_, lost_, facts_.unsure, facts_.without_votes);
     estimate_time();
     compare_tolerance();
@@ -91,22 +102,26 @@ class Reporter {
 
  private:
   void list_nodes() {
-    double weight_before = 0;
-    double weight_after = 0;
-    for (const Member& member : members_) weight_before += member.weight;
-    for (const Member& member : plan_.members) weight_after += member.weight;
-    for (const Member& member : members_) {
-      NodeReport& node = nodes_[member.id];
-      node.zone = member.zone;
-      node.fair_before = member.weight / weight_before;
-    }
-    for (const Member& member : plan_.members) {
-      NodeReport& node = nodes_[member.id];
-      node.zone = member.zone;
-      node.fair_after = member.weight / weight_after;
+    for (const auto* members : {&std::as_const(members_), &plan_.members}) {
+      for (const Member& member : *members) {
+        NodeReport& node = nodes_[member.id];
+        node.zone = member.zone;
+        node.site = member.site;
+        node.is_witness = member.is_witness;
+      }
     }
     for (const NodeId owner : owners_) ++nodes_.at(owner).partitions_before;
     for (const NodeId owner : plan_.owners) ++nodes_.at(owner).partitions_after;
+  }
+
+  void share_fairly(const std::vector<SitePart>& parts, std::uint32_t replicas,
+                    double NodeReport::*fair) {
+    for (const SitePart& part : parts) {
+      double weight = 0;
+      for (const PlacementNode& node : part.nodes) weight += node.weight;
+      const double of_site = static_cast<double>(part.replicas) / replicas;
+      for (const auto& node : part.nodes) nodes_.at(node.id).*fair = node.weight / weight * of_site;
+    }
   }
 
   void count_handover(PartitionId partition) {
@@ -149,14 +164,17 @@ class Reporter {
     if (has(configuration.old_owners, new_owner)) asked.push_back(new_owner);
     if (const auto first = transition::first_source(configuration, new_owner))
       asked.push_back(*first);
-    asked.insert(asked.end(), configuration.old_owners.begin(), configuration.old_owners.end());
-    const auto is_whole = [&](NodeId owner) {
-      return !has(lost_, owner) && !is_marked(facts_.unsure, owner, partition, base_.partitions());
-    };
     std::vector<NodeId> sources;
-    for (const NodeId owner : asked) {
-      if (transition::is_covered(configuration, new_owner, sources, {}, smallest)) break;
-      if (is_whole(owner) && !has(sources, owner)) sources.push_back(owner);
+    const auto is_useful = [&](NodeId owner) {
+      return !has(lost_, owner) && !has(sources, owner) &&
+             !is_marked(facts_.unsure, owner, partition, base_.partitions());
+    };
+    while (!transition::is_covered(configuration, new_owner, sources, {}, smallest)) {
+      auto order = transition::sources_in_order(configuration, new_owner, sources, lost_);
+      order.insert(order.begin(), asked.begin(), asked.end());
+      const auto next = std::ranges::find_if(order, is_useful);
+      if (next == order.end()) break;
+      sources.push_back(*next);
     }
     if (!transition::is_covered(configuration, new_owner, sources, {}, smallest))
       ++out_.without_source;
@@ -193,16 +211,24 @@ class Reporter {
   /// themselves.
   void compare_tolerance() {
     const auto after = [this](Owners lost) {
-      return tolerance_of(plan_.next, plan_.members, plan_.owners, lost, {});
+      return tolerance_of(plan_.next, plan_.members, plan_.owners, lost, {}, {},
+                          plan_.next.new_sites());
     };
-    out_.may_fail_before =
-        tolerance_of(base_, members_, owners_, lost_, facts_.unsure, facts_.without_votes);
+    out_.may_fail_before = tolerance_of(base_, members_, owners_, lost_, facts_.unsure,
+                                        facts_.without_votes, base_.sites());
     out_.may_fail_after = after(lost_);
-    const Tolerance before_whole = tolerance_of(base_, members_, owners_, {}, {});
+    const Tolerance before_whole =
+        tolerance_of(base_, members_, owners_, {}, {}, {}, base_.sites());
     out_.warnings = tolerance_warnings({.before = out_.may_fail_before,
                                         .after = out_.may_fail_after,
                                         .before_whole = before_whole,
                                         .after_whole = after({})});
+    const bool gets_second_site = base_.sites().size() <= 1 && plan_.next.new_sites().size() > 1;
+    if (gets_second_site && std::ranges::any_of(base_.buckets(), &Bucket::is_local)) {
+      out_.warnings.emplace_back(
+          "After this change, clients of buckets with a local quorum must name their site; clients "
+          "of older releases cannot use these buckets");
+    }
     for (const auto& [node, marks] : facts_.without_votes) {
       if (has(lost_, node)) continue;
       out_.warnings.push_back("Copies at node " + short_name(node) +

@@ -49,9 +49,10 @@ struct NodeReport {
   std::string zone;  ///< the node's zone after the change; for a leaving node, its current zone
   std::uint32_t partitions_before = 0;
   std::uint32_t partitions_after = 0;
-  /// The node's fair share of the data: its weight divided by the sum of all weights, or 0 if it is
-  /// not a member. A node with a very high weight gets less than its share, because it holds at
-  /// most one copy of each partition.
+  /// The node's fair share of the data: its weight divided by the sum of the weights in its site,
+  /// times the site's share of the copies. It is 0 for a witness, and if the node is not a member.
+  /// A node with a very high weight gets less than its share, because it holds at most one copy of
+  /// each partition.
   double fair_before = 0;
   double fair_after = 0;
   double share_before = 0;  ///< the fraction of all copies that the node owns before the change
@@ -65,6 +66,8 @@ struct NodeReport {
   std::optional<std::uint64_t> bytes_free;  ///< free disk space; empty if unknown
   /// Size of the data that the node holds; empty if unknown.
   std::optional<std::uint64_t> bytes_held;
+  std::string site = {};
+  bool is_witness = false;
 
   [[nodiscard]] bool has_room() const { return !bytes_free || needs.bytes() <= *bytes_free; }
 };
@@ -88,7 +91,8 @@ struct PlanReport {
   /// The number of new copies that will lack acknowledged writes, because too few old owners are
   /// alive.
   std::uint32_t without_source = 0;
-  std::uint64_t bytes = 0;  ///< size of all copies that move
+  std::uint64_t bytes = 0;                ///< size of all copies that move
+  std::uint64_t bytes_between_sites = 0;  ///< the part of `bytes` that goes to another site
   /// The estimated time until all new owners have their copies, at the measured transfer rate.
   std::optional<double> seconds;
   /// The time until all new owners have their copies, at the highest rate that the settings allow.

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "ring/epoch_check.h"
 #include "ring/plan/members.h"
+#include "ring/sites.h"
 
 namespace coterie::plan {
 namespace {
@@ -35,6 +36,14 @@ Result<void> check_zone(std::string_view zone) {
   if (is_zone_name(zone)) return {};
   return wrong("a zone's name is 1 to " + std::to_string(limits::zone_name_bytes) +
                " ASCII characters, without a space at the beginning or end");
+}
+
+std::string copies_text(const Replicas& replicas) {
+  return replicas.sites.empty() ? std::to_string(replicas.count) : text_of(replicas.sites);
+}
+
+std::size_t holders_among(const std::vector<Member>& members) {
+  return static_cast<std::size_t>(std::ranges::count(members, false, &Member::is_witness));
 }
 
 /// Checks whether an operator's request, such as a join, may be added to the staged changes. This
@@ -71,29 +80,48 @@ class Check {
   Result<void> operator()(const Leave& leave) const { return check_member(leave.node); }
   Result<void> operator()(const Remove& remove) const { return check_member(remove.node); }
 
-  Result<void> operator()(const Replicas& replicas) const {
-    if (replicas.count == 0 || replicas.count > limits::replicas_most) {
-      return wrong("the number of copies must be from 1 to " +
-                   std::to_string(limits::replicas_most));
+  Result<void> operator()(const Resite& resite) const {
+    if (auto fine = check_member(resite.node); !fine) return fine;
+    const auto who = "node " + to_hex(resite.node);
+    const std::string& site = base_.member(resite.node)->site;
+    if (site == resite.site) return refuse(who + " is in site " + site + " already");
+    if (has_site(base_.sites(), site) || has_site(base_.new_sites(), site)) {
+      return refuse(who + " belongs to site " + site +
+                    "; to move it, let it leave, empty its data directory, and join it again");
     }
-    const std::string count = std::to_string(replicas.count);
+    return check_site_name(resite.site);
+  }
+
+  Result<void> operator()(const Replicas& replicas) const {
+    if (auto fine = check_counts(replicas); !fine) return fine;
+    const std::string count = copies_text(replicas);
     for (const StagedChange& change : staged_) {
       if (!std::holds_alternative<Replicas>(change)) continue;
       return refuse("\"" + words(change) +
                     "\" is staged already; commit it first, or remove it with `clear`");
     }
-    if (replicas.count == target_replicas(base_, {})) {
-      return refuse(replicas.count == base_.replicas()
+    if (is_target(base_, replicas)) {
+      return refuse(!base_.is_resizing() || base_.changes().front().stage == Stage::aborting
                         ? "the number of copies is " + count + " already"
                         : "a change to " + count + " copies is under way already");
     }
-    const std::size_t members = target_members(base_, staged_).size();
+    const std::size_t members = holders_among(target_members(base_, staged_));
     if (members >= replicas.count) return {};
     return refuse(count + " copies need as many nodes, but the cluster would have " +
                   std::to_string(members) + "; stage a `join` for each missing node first");
   }
 
  private:
+  [[nodiscard]] Result<void> check_counts(const Replicas& replicas) const {
+    if (!replicas.sites.empty()) return check_sites(replicas.sites);
+    if (!base_.new_sites().empty()) {
+      return wrong("this cluster has sites, so state the copies of each, as in: replicas " +
+                   text_of(base_.new_sites()));
+    }
+    if (replicas.count >= 1 && replicas.count <= limits::replicas_most) return {};
+    return wrong("the number of copies must be from 1 to " + std::to_string(limits::replicas_most));
+  }
+
   [[nodiscard]] Result<void> check_member(NodeId node) const {
     if (base_.is_leaving(node)) {
       return refuse("node " + to_hex(node) + " already leaves by a change that is under way");
@@ -190,8 +218,8 @@ Result<void> check_once(std::span<const StagedChange> staged, const StagedChange
 Result<void> check_sizes(const Epoch& base, std::span<const StagedChange> staged) {
   const auto members = target_members(base, staged);
   const std::uint32_t replicas = target_replicas(base, staged);
-  if (members.size() < replicas) {
-    return refuse("only " + std::to_string(members.size()) +
+  if (holders_among(members) < replicas) {
+    return refuse("only " + std::to_string(holders_among(members)) +
                   " members would be left, but each partition needs " + std::to_string(replicas) +
                   " copies on different nodes; stage a `join` first, or use `replace`, or stage "
                   "fewer `replicas`");
@@ -208,8 +236,10 @@ Result<void> check_sizes(const Epoch& base, std::span<const StagedChange> staged
 }
 
 std::string words_of(const Member& member) {
-  return to_hex(member.id) + " (zone " + member.zone + ", weight " + std::to_string(member.weight) +
-         ", " + member.address + ")";
+  if (member.is_witness) return to_hex(member.id) + " (witness, " + member.address + ")";
+  const std::string site = member.site.empty() ? "" : "site " + member.site + ", ";
+  return to_hex(member.id) + " (" + site + "zone " + member.zone + ", weight " +
+         std::to_string(member.weight) + ", " + member.address + ")";
 }
 
 struct Words {
@@ -229,7 +259,10 @@ struct Words {
     return "remove dead " + to_hex(remove.node);
   }
   std::string operator()(const Replicas& replicas) const {
-    return "replicas " + std::to_string(replicas.count);
+    return "replicas " + copies_text(replicas);
+  }
+  std::string operator()(const Resite& resite) const {
+    return "site of " + to_hex(resite.node) + " to " + resite.site;
   }
 };
 
@@ -262,6 +295,7 @@ std::vector<NodeId> nodes_of(const StagedChange& change) {
   if (const auto* replace = std::get_if<Replace>(&change)) return {replace->node, replace->by.id};
   if (const auto* weigh = std::get_if<Weigh>(&change)) return {weigh->node};
   if (const auto* rezone = std::get_if<Rezone>(&change)) return {rezone->node};
+  if (const auto* resite = std::get_if<Resite>(&change)) return {resite->node};
   if (const auto* leave = std::get_if<Leave>(&change)) return {leave->node};
   if (const auto* remove = std::get_if<Remove>(&change)) return {remove->node};
   return {};
@@ -273,6 +307,26 @@ std::uint32_t target_replicas(const Epoch& base, std::span<const StagedChange> s
   }
   const bool is_aborted = base.is_resizing() && base.changes().front().stage == Stage::aborting;
   return is_aborted ? base.replicas() : base.new_replicas();
+}
+
+std::vector<Site> target_sites(const Epoch& base, std::span<const StagedChange> staged) {
+  const bool is_aborted = base.is_resizing() && base.changes().front().stage == Stage::aborting;
+  const auto now = is_aborted ? base.sites() : base.new_sites();
+  for (const StagedChange& change : staged) {
+    const auto* replicas = std::get_if<Replicas>(&change);
+    if (replicas == nullptr) continue;
+    std::vector<Site> out = replicas->sites;
+    std::ranges::stable_sort(out, {}, [now](const Site& site) {
+      return std::ranges::find(now, site.name, &Site::name);
+    });
+    return out;
+  }
+  return {now.begin(), now.end()};
+}
+
+bool is_target(const Epoch& base, const Replicas& replicas) {
+  return replicas.count == target_replicas(base, {}) &&
+         std::ranges::is_permutation(replicas.sites, target_sites(base, {}));
 }
 
 std::string words(const StagedChange& change) {

@@ -57,15 +57,25 @@ struct Remove {
   bool operator==(const Remove&) const = default;
 };
 
-/// Gives every partition `count` copies.
+/// Gives every partition `count` copies. The members of a site that gets no copies any more leave
+/// the cluster. If one of the sites has no members, the members without a site become its members.
 struct Replicas {
   std::uint32_t count = 0;
+  std::vector<Site> sites = {};  ///< how the copies are divided; empty in a ring without sites
 
   bool operator==(const Replicas&) const = default;
 };
 
+/// Puts a member into a site. A member that holds copies for a site cannot get another one.
+struct Resite {
+  NodeId node;
+  std::string site;
+
+  bool operator==(const Resite&) const = default;
+};
+
 /// One change that an operator has staged. Each node has at most one staged change.
-using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas>;
+using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas, Resite>;
 
 /// Adds `change` to `staged`. All changes in `staged` must have been added by this function.
 /// `former` lists the nodes that were members once. If there is an error, `staged` stays as it was,
@@ -88,6 +98,14 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 /// have finished.
 [[nodiscard]] std::uint32_t target_replicas(const Epoch& base,
                                             std::span<const StagedChange> staged);
+
+/// Returns the sites at the same time. Sites that have copies already keep their order, because the
+/// first site coordinates linearizable buckets.
+[[nodiscard]] std::vector<Site> target_sites(const Epoch& base,
+                                             std::span<const StagedChange> staged);
+
+/// Returns true if the ring has these copies once the changes under way have ended.
+[[nodiscard]] bool is_target(const Epoch& base, const Replicas& replicas);
 
 /// Returns a human-readable description of the change, such as "leave 0011...".
 [[nodiscard]] std::string words(const StagedChange& change);

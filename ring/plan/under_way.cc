@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "ring/shares.h"
+#include "ring/sites.h"
 
 namespace coterie::plan {
 namespace {
@@ -41,6 +42,29 @@ std::string way_on(const StagedChange& staged, const Change& change) {
          "(`cluster-admin remove " +
          to_hex(replace->node) + "`) or end it (`cluster-admin abort " + std::to_string(change.id) +
          "`), and run `plan` again after it has ended";
+}
+
+/// Counts the copies that must move to give each node its share and to spread the owners over
+/// zones.
+std::size_t misplaced_in(const SitePart& part, std::uint32_t partitions) {
+  const Shares shares = shares_of(part.nodes, partitions, part.replicas);
+  std::map<NodeId, std::uint32_t> loads;
+  for (const NodeId owner : part.owners) ++loads[owner];
+  std::map<NodeId, std::string_view> zone_of;
+  std::size_t out = 0;
+  for (std::size_t i = 0; i < part.nodes.size(); ++i) {
+    zone_of[part.nodes[i].id] = part.nodes[i].zone;
+    const std::uint32_t least = shares.loads[i].least;
+    out += least - std::min(least, loads[part.nodes[i].id]);
+  }
+  for (std::size_t first = 0; first < part.owners.size(); first += part.replicas) {
+    std::map<std::string_view, std::uint32_t> in_zone;
+    for (const NodeId owner : std::span(part.owners).subspan(first, part.replicas)) {
+      ++in_zone[zone_of.at(owner)];
+    }
+    for (const auto& [zone, count] : in_zone) out += count - std::min(count, shares.zone_most);
+  }
+  return out;
 }
 
 }  // namespace
@@ -77,24 +101,9 @@ std::vector<NodeId> already_removed(const Epoch& base) {
 std::size_t left_for_later(const Epoch& base, const std::vector<Member>& members,
                            std::span<const NodeId> owners) {
   if (base.changes().empty()) return 0;
-  std::vector<PlacementNode> nodes;
-  std::map<NodeId, std::string_view> zone_of;
-  for (const Member& member : members) {
-    nodes.push_back({.id = member.id, .zone = member.zone, .weight = member.weight});
-    zone_of[member.id] = member.zone;
-  }
-  const Shares shares = shares_of(nodes, base.partitions(), base.replicas());
-  std::map<NodeId, std::uint32_t> loads;
-  for (const NodeId owner : owners) ++loads[owner];
   std::size_t out = 0;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const std::uint32_t least = shares.loads[i].least;
-    out += least - std::min(least, loads[nodes[i].id]);
-  }
-  for (std::size_t first = 0; first < owners.size(); first += base.replicas()) {
-    std::map<std::string_view, std::uint32_t> in_zone;
-    for (const NodeId owner : owners.subspan(first, base.replicas())) ++in_zone[zone_of.at(owner)];
-    for (const auto& [zone, count] : in_zone) out += count - std::min(count, shares.zone_most);
+  for (const SitePart& part : split_by_site(members, {owners, base.replicas(), base.sites()})) {
+    out += misplaced_in(part, base.partitions());
   }
   return out;
 }

@@ -4,6 +4,16 @@
 
 namespace coterie::transition {
 
+std::vector<std::span<const NodeId>> by_site(std::span<const NodeId> owners,
+                                             std::span<const Site> sites) {
+  std::vector<std::span<const NodeId>> out;
+  for (const Site& site : sites) {
+    out.push_back(owners.first(site.copies));
+    owners = owners.subspan(site.copies);
+  }
+  return out;
+}
+
 bool may_delete_copy(const Configuration& configuration, NodeId node) {
 #ifdef COTERIE_PLANT_EARLY_DELETE  // a bug planted on purpose, which a test must find
   if (configuration.stage == Stage::cut_over) {

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "base/ids.h"
+#include "ring/site.h"
 #include "ring/stage.h"
 
 namespace coterie::transition {
@@ -27,12 +30,29 @@ struct Configuration {
   /// The owners after the change. Empty if no change is under way. Only a resize changes the number
   /// of owners.
   std::span<const NodeId> new_owners;
+  /// The sites that divide the two lists of owners. Empty for owners without sites.
+  std::span<const Site> old_sites = {};
+  std::span<const Site> new_sites = {};
 
   [[nodiscard]] bool is_changing() const { return stage != Stage::stable; }
   [[nodiscard]] bool is_resizing() const {
-    return is_changing() && new_owners.size() != old_owners.size();
+    return is_changing() &&
+           (new_owners.size() != old_owners.size() || !std::ranges::equal(old_sites, new_sites));
+  }
+  /// Returns the sites of the owners that answer reads.
+  [[nodiscard]] std::span<const Site> reading_sites() const {
+    return stage == Stage::cut_over ? new_sites : old_sites;
   }
 };
+
+/// Returns the owners of each site. The result is empty if there are no sites.
+[[nodiscard]] std::vector<std::span<const NodeId>> by_site(std::span<const NodeId> owners,
+                                                           std::span<const Site> sites);
+
+/// Returns how many of a site's `copies` include an owner of every majority in that site.
+[[nodiscard]] constexpr std::size_t meeting_majority(std::size_t copies) {
+  return copies - copies / 2;
+}
 
 /// Returns true if a replica may accept a request of `configuration`. `fenced` is the configuration
 /// of the replica's latest fence, which need not be durable yet.

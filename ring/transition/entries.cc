@@ -47,6 +47,7 @@ void adopt_replicas(EpochContents& next) {
   const Resize resize{.from = next.replicas, .to = next.new_replicas()};
   for (Bucket& bucket : next.buckets) bucket = resized(bucket, resize);
   next.replicas = resize.to;
+  if (!next.new_sites.empty()) next.sites = next.new_sites;
   next.owners.resize(std::size_t{next.partitions} * resize.to);
 }
 
@@ -174,8 +175,9 @@ Result<void> take_step(EpochContents& next, std::uint64_t change, Step step) {
   }
   moving.stage = stage_after(step);
   if (step == Step::abort) moving.leaving.clear();
-  if (moving.stage == Stage::stable)
-    std::erase_if(next.changes, [change](const Change& one) { return one.id == change; });
+  if (moving.stage != Stage::stable) return {};
+  std::erase_if(next.changes, [change](const Change& one) { return one.id == change; });
+  next.new_sites.clear();
   return {};
 }
 

@@ -28,17 +28,63 @@ struct Union {
   }
   [[nodiscard]] std::span<const NodeId> all() const { return {nodes.data(), count}; }
 
-  std::array<NodeId, 2 * limits::replicas_most> nodes;
+  std::array<NodeId, 2 * limits::copies_most> nodes;
   std::size_t count = 0;
 };
 
+SiteGroups site_groups(const Union& all, std::span<const NodeId> owners,
+                       std::span<const Site> sites, std::string_view own_site) {
+  SiteGroups out;
+  for (const Site& site : sites) {
+    out.owners[out.count++] = places_of(all.all(), owners.first(site.copies));
+    owners = owners.subspan(site.copies);
+  }
+  out.own =
+      static_cast<std::uint8_t>(std::ranges::find(sites, own_site, &Site::name) - sites.begin());
+#ifdef COTERIE_PLANT_FIRST_SITE_FOR_ABSENT  // a bug planted on purpose, which a test must find
+  if (out.own == out.count) out.own = 0;
+#endif
+  return out;
+}
+
+/// Applies `count` to the old and to the new owners.
+Needed for_both(const Groups& groups, SiteQuorum sites, const auto& count) {
+  const auto of = [&](Places owners, const SiteGroups& by_site) -> std::uint32_t {
+    return by_site.count == 0 ? majority_among(owners) : count(owners, by_site.asked_by(sites));
+  };
+  const std::uint32_t of_old = of(groups.old_owners, groups.old_sites);
+  return {of_old, groups.new_owners == 0 ? of_old : of(groups.new_owners, groups.new_sites), sites};
+}
+
 }  // namespace
 
-Groups groups_of(const Configuration& configuration) {
+Needed Groups::needed_for(SiteQuorum sites) const {
+  return for_both(*this, sites, [](Places /*owners*/, std::span<const Places> asked) {
+    std::uint32_t out = 0;
+    for (const Places site : asked) out += majority_among(site);
+    return out;
+  });
+}
+
+Needed Groups::sure_of_each() const {
+  return for_both(*this, SiteQuorum::each, [](Places owners, std::span<const Places> asked) {
+    std::uint32_t out = 0;
+    for (const Places site : asked) {
+      const auto elsewhere = static_cast<std::uint32_t>(std::popcount(owners & ~site));
+      out = std::max(out, elsewhere + majority_among(site));
+    }
+    return out;
+  });
+}
+
+Groups groups_of(const Configuration& configuration, std::string_view own_site) {
   const Union both(configuration.old_owners, configuration.new_owners);
-  return {.stage = configuration.stage,
-          .old_owners = places_of(both.all(), configuration.old_owners),
-          .new_owners = places_of(both.all(), configuration.new_owners)};
+  return {
+      .stage = configuration.stage,
+      .old_owners = places_of(both.all(), configuration.old_owners),
+      .new_owners = places_of(both.all(), configuration.new_owners),
+      .old_sites = site_groups(both, configuration.old_owners, configuration.old_sites, own_site),
+      .new_sites = site_groups(both, configuration.new_owners, configuration.new_sites, own_site)};
 }
 
 Quorum Quorum::of_write(const Configuration& configuration, Needed w) {

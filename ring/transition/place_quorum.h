@@ -1,10 +1,15 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <span>
+#include <string_view>
 
+#include "base/limits.h"
+#include "base/policy.h"
 #include "ring/stage.h"
 #include "ring/transition/configuration.h"
 
@@ -14,17 +19,52 @@ namespace coterie::transition {
 /// write, Quorum::targets() uses the same order.
 using Places = std::uint32_t;
 
-/// How many of the old and of the new owners must answer. The numbers differ only in a resize.
+/// How many of the old and of the new owners must answer, and in which sites these must include a
+/// majority. The numbers differ only in a resize.
 struct Needed {
   std::uint32_t of_old = 0;
   std::uint32_t of_new = 0;
+  SiteQuorum sites = SiteQuorum::none;
 
   [[nodiscard]] std::uint32_t of_readers(Stage stage) const {
     return stage == Stage::cut_over ? of_new : of_old;
   }
   [[nodiscard]] bool is_below(Needed other) const {
-    return of_old < other.of_old || of_new < other.of_new;
+    return of_old < other.of_old || of_new < other.of_new || sites < other.sites;
   }
+  /// Returns the least quorum that is below neither this one nor `other`.
+  [[nodiscard]] Needed and_also(Needed other) const {
+    return {std::max(of_old, other.of_old), std::max(of_new, other.of_new),
+            std::max(sites, other.sites)};
+  }
+};
+
+/// The old or the new owners of a partition, divided by site.
+struct SiteGroups {
+  std::array<Places, limits::sites_most> owners{};
+  std::uint8_t count = 0;  ///< 0 if these owners have no sites
+  std::uint8_t own = 0;    ///< the index of the coordinator's site, or `count` if it is not there
+
+  /// Returns the owners of each site in which a request needs a majority. If the coordinator's site
+  /// is being added or taken away, it has no owners in one of the groups. There, `local` is `each`.
+  [[nodiscard]] std::span<const Places> asked_by(SiteQuorum sites) const {
+    if (sites == SiteQuorum::local && own < count) return {&owners[own], 1};
+    return {owners.data(), sites == SiteQuorum::none ? std::size_t{0} : count};
+  }
+  [[nodiscard]] Places near() const { return own < count ? owners[own] : 0; }
+  [[nodiscard]] Places far() const {
+    Places out = 0;
+    for (const Places site : asked_by(SiteQuorum::each)) out |= site;
+    return out & ~near();
+  }
+  [[nodiscard]] Places beside(std::size_t place) const {
+    for (const Places site : asked_by(SiteQuorum::each)) {
+      if ((site >> place & 1) != 0) return site;
+    }
+    return 0;
+  }
+
+  auto operator<=>(const SiteGroups&) const = default;
 };
 
 /// The old and the new owners of a partition, as bit masks.
@@ -32,13 +72,34 @@ struct Groups {
   Stage stage = Stage::stable;
   Places old_owners = 0;
   Places new_owners = 0;  ///< the owners after the change; 0 if the owners are not changing
+  SiteGroups old_sites = {};
+  SiteGroups new_sites = {};
 
   [[nodiscard]] Places readers() const {
     return stage == Stage::cut_over ? new_owners : old_owners;
   }
+  [[nodiscard]] const SiteGroups& reading_sites() const {
+    return stage == Stage::cut_over ? new_sites : old_sites;
+  }
+  /// Returns the owners in other sites than the coordinator's.
+  [[nodiscard]] Places far() const { return old_sites.far() | new_sites.far(); }
+  /// Returns the owners in the same site as the owner at `place`.
+  [[nodiscard]] Places beside(std::size_t place) const {
+    return old_sites.beside(place) | new_sites.beside(place);
+  }
+  /// Returns the quorum `local` or `each`, with the fewest owners that can form it. Owners without
+  /// sites count as one site.
+  [[nodiscard]] Needed needed_for(SiteQuorum sites) const;
+  /// Returns the fewest owners that include a majority in each site, whichever owners they are.
+  [[nodiscard]] Needed sure_of_each() const;
 };
 
-[[nodiscard]] Groups groups_of(const Configuration& configuration);
+/// `own_site` is the site of the coordinator.
+[[nodiscard]] Groups groups_of(const Configuration& configuration, std::string_view own_site = {});
+
+[[nodiscard]] inline std::uint32_t majority_among(Places owners) {
+  return static_cast<std::uint32_t>(std::popcount(owners)) / 2 + 1;
+}
 
 /// A faster, copyable variant of `Quorum` that uses bit masks instead of node ids.
 class PlaceQuorum {
@@ -49,10 +110,16 @@ class PlaceQuorum {
   PlaceQuorum(Needed needed, Places first, Places second)
       : needed_(needed), first_(first), second_(second) {}
   [[nodiscard]] static PlaceQuorum of_write(const Groups& groups, Needed w) {
-    return {w, groups.old_owners, groups.new_owners};
+    PlaceQuorum out(w, groups.old_owners, groups.new_owners);
+    out.need_majorities(groups.old_sites.asked_by(w.sites));
+    if (groups.new_owners != 0) out.need_majorities(groups.new_sites.asked_by(w.sites));
+    return out;
   }
-  [[nodiscard]] static PlaceQuorum of_read(const Groups& groups, std::uint32_t r) {
-    return {{r, r}, groups.readers(), 0};
+  [[nodiscard]] static PlaceQuorum of_read(const Groups& groups, std::uint32_t r,
+                                           SiteQuorum sites = SiteQuorum::none) {
+    PlaceQuorum out({r, r}, groups.readers(), 0);
+    out.need_majorities(groups.reading_sites().asked_by(sites));
+    return out;
   }
 
   /// Lets a fallback's answer count in place of an owner's, in each group (old or new owners) that
@@ -76,7 +143,8 @@ class PlaceQuorum {
            needed_.of_old + pending;
 #else
     return has(needed_.of_old, answered & first_) &&
-           (second_ == 0 || has(needed_.of_new, answered & second_));
+           (second_ == 0 || has(needed_.of_new, answered & second_)) &&
+           lacking_in_sites(answered) == 0;
 #endif
   }
   [[nodiscard]] bool is_reachable_without(Places lost) const {
@@ -85,9 +153,13 @@ class PlaceQuorum {
   /// Returns how many answers can be removed from `answered`, in the worst case, without losing the
   /// quorum. A negative result says how many more answers are needed.
   [[nodiscard]] int spare(Places answered) const {
-    const int of_first = std::popcount(answered & first_) - static_cast<int>(needed_.of_old);
-    if (second_ == 0) return of_first;
-    return std::min(of_first, std::popcount(answered & second_) - static_cast<int>(needed_.of_new));
+    const auto over = [answered](Places owners, std::uint32_t needed) {
+      return std::popcount(answered & owners) - static_cast<int>(needed);
+    };
+    int out = over(first_, needed_.of_old);
+    if (second_ != 0) out = std::min(out, over(second_, needed_.of_new));
+    for (const Places site : sites()) out = std::min(out, over(site, majority_among(site)));
+    return out;
   }
   /// Returns a bit mask of the owners whose group (the old or the new owners) has too few answers
   /// for the quorum.
@@ -95,8 +167,29 @@ class PlaceQuorum {
     return (has(needed_.of_old, answered & first_) ? 0 : first_) |
            (has(needed_.of_new, answered & second_) ? 0 : second_);
   }
+  /// Returns the owners that are worth asking next. While a site lacks its majority, these are only
+  /// the owners in such sites.
+  [[nodiscard]] Places worth_asking(Places answered) const {
+    const Places in_sites = lacking_in_sites(answered);
+    return in_sites != 0 ? in_sites : ~Places{0};
+  }
+  [[nodiscard]] bool counts_sites() const {
+    return site_count_ != 0;
+  }
 
  private:
+  [[nodiscard]] std::span<const Places> sites() const {
+    return {sites_.data(), site_count_};
+  }
+  void need_majorities(std::span<const Places> sites) {
+    for (const Places site : sites) sites_[site_count_++] = site;
+  }
+  [[nodiscard]] Places lacking_in_sites(Places answered) const {
+    Places out = 0;
+    for (const Places site : sites()) out |= has(majority_among(site), answered & site) ? 0 : site;
+    return out;
+  }
+
   /// Returns true if at least `needed` bits are set. It avoids std::popcount, which is a slow
   /// function call in builds without the processor's popcount instruction.
   [[nodiscard]] static bool has(std::uint32_t needed, Places places) {
@@ -107,6 +200,9 @@ class PlaceQuorum {
   Needed needed_;
   Places first_ = 0;
   Places second_ = 0;
+  // The quorum also needs a majority in each of these groups of owners.
+  std::uint8_t site_count_ = 0;
+  std::array<Places, 2 * limits::sites_most> sites_{};
 };
 
 }  // namespace coterie::transition

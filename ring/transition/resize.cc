@@ -10,7 +10,9 @@ Quorums resized(Quorums before, Resize resize) {
   const std::uint32_t new_majority = resize.to / 2 + 1;
   // With one or two copies, "a majority" and "all owners" are the same number. If both R and W
   // equal that number, assume that a majority was meant, because that is the default.
-  if (before.r == old_majority && before.w == old_majority) return {new_majority, new_majority};
+  if (before.r == old_majority && before.w == old_majority) {
+    return {new_majority, new_majority, before.r_sites, before.w_sites};
+  }
   const auto scaled = [&](std::uint32_t count) {
     if (count == resize.from) return resize.to;
     return count == old_majority ? new_majority : std::min(count, resize.to);

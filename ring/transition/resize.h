@@ -11,9 +11,20 @@ namespace coterie::transition {
 struct Quorums {
   std::uint32_t r = 1;
   std::uint32_t w = 1;
+  SiteQuorum r_sites = SiteQuorum::none;  ///< as in Bucket
+  SiteQuorum w_sites = SiteQuorum::none;
 
   auto operator<=>(const Quorums&) const = default;
 };
+
+/// Returns the quorums of a bucket's requests. A restore is meant for all sites, so in a staging
+/// bucket `local` is `each`.
+[[nodiscard]] inline Quorums quorums_of(const Bucket& bucket) {
+  if (bucket.has_site_quorums() && bucket.is_staging()) {
+    return {bucket.r, bucket.w, SiteQuorum::each, SiteQuorum::each};
+  }
+  return {bucket.r, bucket.w, bucket.r_sites, bucket.w_sites};
+}
 
 /// The number of copies before and after a change. The two are equal unless the change is a resize.
 struct Resize {

@@ -32,9 +32,14 @@ struct SmallestQuorums {
 [[nodiscard]] std::optional<NodeId> displaced_by(const Configuration& configuration,
                                                  NodeId new_owner);
 /// Returns the old owner that the new owner `receiver` first asks for a stream. It is one of the
-/// owners that give up the partition. Returns nullopt if all old owners stay.
+/// owners in its site that give up the partition. Returns nullopt if all of them stay.
 [[nodiscard]] std::optional<NodeId> first_source(const Configuration& configuration,
                                                  NodeId receiver);
+/// Returns the old owners in the order in which `receiver` asks them if the first source is not
+/// enough. Sites that still lack sources come first, and the receiver's own site before others.
+[[nodiscard]] std::vector<NodeId> sources_in_order(const Configuration& configuration,
+                                                   NodeId receiver, std::span<const NodeId> covered,
+                                                   std::span<const NodeId> removed);
 
 /// Returns true if an old owner may send its copy to a new owner. It must first have promised
 /// durably (its fence, `fenced`) to refuse requests from before the change of owners, which began
@@ -49,6 +54,7 @@ struct SmallestQuorums {
 /// - `covered` has the owner that the node replaces. Any other single owner may have missed a
 ///   write.
 /// - `covered` has at least N-W+1 old owners. Each write reached W owners, so one of these has it.
+///   It must also meet every majority of each site, because only one site may hold a local write.
 ///
 /// In a resize, only the last condition counts. An owner that stays is then one of its own sources,
 /// if its copy is not unsure.

@@ -24,6 +24,19 @@ std::size_t lacking(std::span<const NodeId> group, const Evidence& evidence, std
   return fenced >= needed ? 0 : needed - fenced;
 }
 
+/// Returns how many more owners need a fence, so that no site has a majority of owners without one.
+std::size_t lacking_in_sites(std::span<const NodeId> group, std::span<const Site> sites,
+                             const Evidence& evidence, std::vector<NodeId>& unfenced) {
+  std::size_t out = 0;
+  for (const auto site : by_site(group, sites)) {
+#ifdef COTERIE_PLANT_FENCES_OF_ANY_SITE  // a deliberate bug that a test must detect
+    continue;
+#endif
+    out += lacking(site, evidence, meeting_majority(site.size()), unfenced);
+  }
+  return out;
+}
+
 void require_coverage(const Configuration& configuration, const Evidence& evidence,
                       SmallestQuorums smallest, Missing& out) {
   for (const NodeId owner : receivers(configuration)) {
@@ -40,7 +53,9 @@ void require_fences(const Configuration& configuration, const Evidence& evidence
                     SmallestQuorums smallest, Missing& out) {
 #ifndef COTERIE_PLANT_SKIPPED_FENCE  // a deliberate bug that a test must detect
   const auto needed = fences_needed(configuration.old_owners.size(), smallest);
-  out.old_fences = lacking(configuration.old_owners, evidence, needed, out.unfenced);
+  out.old_fences = std::max(
+      lacking(configuration.old_owners, evidence, needed, out.unfenced),
+      lacking_in_sites(configuration.old_owners, configuration.old_sites, evidence, out.unfenced));
 #endif
   // An aborted resize does not wait for fences of the new owners, because their failure may be the
   // reason for the abort. This is safe: before a cut-over, every request also needs a quorum of the
@@ -48,7 +63,9 @@ void require_fences(const Configuration& configuration, const Evidence& evidence
   if (configuration.is_resizing() && configuration.stage == Stage::aborting) return;
   const auto of_new =
       fences_needed(configuration.new_owners.size(), {.r = smallest.new_r, .w = smallest.new_w});
-  out.new_fences = lacking(configuration.new_owners, evidence, of_new, out.unfenced);
+  out.new_fences = std::max(
+      lacking(configuration.new_owners, evidence, of_new, out.unfenced),
+      lacking_in_sites(configuration.new_owners, configuration.new_sites, evidence, out.unfenced));
 }
 
 }  // namespace

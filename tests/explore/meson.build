@@ -63,6 +63,10 @@ foreach plant : [
   ['fences by w', '../../ring/transition/step.cc'],
   ['skipped fence', '../../ring/transition/step.cc'],
   ['early delete', '../../ring/transition/configuration.cc'],
+  ['source by id', '../../ring/transition/sources.cc'],
+  ['sources of any site', '../../ring/transition/sources.cc'],
+  ['fences of any site', '../../ring/transition/step.cc'],
+  ['first site for absent', '../../ring/transition/joint_quorum.cc'],
   ['inferred cut over', 'stages/world.cc'],
 ]
   name = plant[0].underscorify()

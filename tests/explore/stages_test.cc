@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "ring/sites.h"
 #include "tests/explore/explorer.h"
 #include "tests/explore/stages/world.h"
 #include "tests/scale.h"
@@ -70,7 +71,50 @@ std::string explore_resize(stages::Scope scope) {
   return {};
 }
 
+/// Explores a change with a local write in each site, and with a write to each site. The sites are
+/// lists such as "a=1 b=2", or empty. Returns the first violation.
+std::string explore_sites(const Nodes& from, const std::string& from_sites, const Nodes& to,
+                          const std::string& to_sites,
+                          stages::Mistake mistake = stages::Mistake::none) {
+  stages::Scope scope{.from = ids_of(from), .to = ids_of(to), .mistake = mistake};
+  scope.from_sites = parse_sites(from_sites).value_or(std::vector<Site>());
+  scope.to_sites = *parse_sites(to_sites);
+  scope.r = scope.w = static_cast<std::uint32_t>(from.size() / 2 + 1);
+  const auto majority = static_cast<std::uint32_t>(to.size() / 2 + 1);
+  scope.smallest = {.r = scope.r, .w = scope.w, .new_r = majority, .new_w = majority};
+  std::size_t states = 0;
+  for (const std::string writer : {"", "a", "b", "c"}) {
+    if (!writer.empty() && !(from_sites + to_sites).contains(writer)) continue;
+    scope.writer = writer;
+    scope.w_sites = writer.empty() ? SiteQuorum::each : SiteQuorum::local;
+    const Explored explored = Explorer(stages::World(scope)).run();
+    if (!explored.violation.empty()) return explored.violation;
+    states += explored.states;
+  }
+  MESSAGE(from_sites << " to " << to_sites << ": " << states << " states");
+  return {};
+}
+
 }  // namespace
+
+TEST_CASE("with sites, local reads see what their site or each site acknowledged") {
+  CHECK(explore_sites({0, 1}, "a=1 b=1", {2, 1}, "a=1 b=1") == "");
+  CHECK(explore_sites({0}, "", {0, 1}, "a=1 b=1") == "");
+  CHECK(explore_sites({0}, "a=1", {0, 1}, "a=1 b=1") == "");
+  CHECK(explore_sites({0, 1}, "a=1 b=1", {0}, "a=1") == "");
+  if (coterie::test::is_small()) return;
+  CHECK(explore_sites({0, 1}, "a=1 b=1", {0, 2}, "a=1 c=1") == "");
+  CHECK(explore_sites({0, 1}, "a=1 b=1", {3, 2}, "a=1 b=1") == "");
+  CHECK(explore_sites({0, 1, 2}, "a=1 b=1 c=1", {0, 1}, "a=1 b=1") == "");
+  CHECK(explore_sites({0, 1, 2}, "a=2 b=1", {0, 3, 2}, "a=2 b=1") == "");
+  if (coterie::test::scale() != "long") return;
+  CHECK(explore_sites({0, 1, 2, 3}, "a=3 b=1", {0, 1, 4, 3}, "a=3 b=1") == "");
+}
+
+TEST_CASE("a change of the sites that is not a resize loses writes") {
+  CHECK(explore_sites({0, 1}, "a=1 b=1", {0, 2}, "a=1 c=1", stages::Mistake::resize_by_totals)
+            .contains("is not read"));
+}
 
 TEST_CASE("at every stage of a change, whoever reads sees what was acknowledged") {
   explore_all("N=2, one of two replaced, crashes",

@@ -27,7 +27,7 @@ fuzz_targets = [
   ['key', [storage]],
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],
-  ['packing', [packing]],
+  ['packing', [packing, wire, declare_dependency(sources: files('../../node/peers/bundles.cc'))]],
   ['record', [storage]],
   ['redis', [redis]],
   ['redis_dump', [redis_dump]],

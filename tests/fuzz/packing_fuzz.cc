@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "base/packing/compression.h"
 #include "base/packing/key_file.h"
+#include "base/wire/codec.h"
+#include "node/peers/bundles.h"
 
 using namespace coterie;
 
@@ -18,6 +20,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (!compress(method, input, packed)) continue;
     plain.clear();
     check(decompress(method, packed, size, plain) && plain == input, "compressed bytes come back");
+  }
+  const auto take = [](const wire::FrameHeader& header, BytesView body) {
+    check(header.body_bytes == body.size(), "a frame of a bundle is whole");
+  };
+  if (size > 0) {
+    const Bytes bundle = wire::encode(wire::Bundle{.frames = input}, {});
+    (void)Bundles::open(BytesView(bundle).substr(wire::header_bytes), take);
   }
   const auto keys = parse_key_file(input);
   check(!keys || !keys->empty(), "a key file has a key");

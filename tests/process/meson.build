@@ -25,6 +25,10 @@ test('process local', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'local_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 300)
+test('process sites', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'sites_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 300)
 test('process sdk', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'sdk_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
@@ -57,7 +61,7 @@ foreach name, suites : {
     'accounts': ['process', 'tsan'],
     'certificate_faults': ['process'],
     'election_faults': ['process'], 'lock_guard': ['process'],
-    'links': ['process'], 'disk': ['process'],
+    'links': ['process'], 'site_links': ['process'], 'disk': ['process'],
     'certificates': ['process'], 'gossip_keys': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),

@@ -20,6 +20,7 @@ from ports import free_ports
 
 FILES = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring"
 ALERTS = (FILES / "alerts.yml").read_text()
+METRICS_PAGE = FILES.parents[1] / "docs/reference/metrics.md"
 LATENCY = "coterie_client_request_duration_seconds"
 
 # For each alert: a series, its values while all is well, and values that must raise the alert.
@@ -30,6 +31,9 @@ CAUSES = {
     "CopiesMissing": ('coterie_partitions{state="short"}', "0+0", "1+0"),
     "VotesMissing": ("coterie_partitions_without_votes{}", "0+0", "1+0"),
     "QuorumLost": ('coterie_partitions{state="without_quorum"}', "0+0", "1+0"),
+    "SiteAway": ('coterie_site_nodes_alive{site="s"}', "1+0", "0+0"),
+    "WritesAtRisk": ('coterie_site_at_risk_seconds{site="s"}', "60+0", "61+0"),
+    "SiteMayNotFail": ('coterie_site_may_fail{site="s"}', "0+0", "1 0+0"),
     "NotHealthy": ('coterie_verdict{level="ok"}', "1+0", "0+0"),
     "ShardStuck": ("coterie_shards_answering{}", "100+0", "99+0"),
     "DiskFilling": ("coterie_disk_free_bytes{}", "11+0", "60-1"),
@@ -136,6 +140,8 @@ class Monitoring(unittest.TestCase):
                  for alert, (series, _, bad) in CAUSES.items()]
         gap = 'coterie_feed_reader_state{bucket="b",reader="r",state="gap_ahead"}'
         tests.append(rule_test({**HEALTHY, gap: "1+0"}, "FeedReaderBehind", 1))
+        cut = {CAUSES["QuorumLost"][0]: "1+0", 'coterie_verdict{level="degraded"}': "1+0"}
+        tests.append(rule_test({**HEALTHY, **cut}, "QuorumLost", 0))
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"rule_files": [str(FILES / "alerts.yml")], "evaluation_interval": "5m",
                        "tests": [rule_test(HEALTHY, ".*", 0), *tests]}, file)
@@ -161,7 +167,9 @@ class Monitoring(unittest.TestCase):
         for rule in prometheus.get("rules")["groups"][0]["rules"]:
             self.assertEqual(rule["health"], "ok", rule)
             for selector in re.findall(r"(?:coterie|process)_\w+(?:{.*?})?", rule["query"]):
-                if selector.startswith("coterie_tls_"):  # these nodes have no certificates
+                if selector.startswith("coterie_site_"):  # these nodes have no sites
+                    self.assertIn(f"`{selector}`", METRICS_PAGE.read_text())
+                elif selector.startswith("coterie_tls_"):  # these nodes have no certificates
                     self.assertIn(f"# TYPE {selector} ", metrics)
                 elif "gap_ahead" not in selector:  # watching_test.py has a reader in this state
                     wait_until(lambda: prometheus.query(selector), selector)

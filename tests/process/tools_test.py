@@ -225,7 +225,7 @@ class Tools(unittest.TestCase):
                 ("--wrong", "get", "k"): "--wrong\nSee: coterie get --help",
                 ("put", "k"): "value is required\nSee: coterie put --help",
                 ("get", "k", "--wrong"): "See: coterie get --help",
-                ("get", "--r", "9", "k"): '"9" is not a number of owners; give 1 to 7',
+                ("get", "--r", "10", "k"): '"10" is not a number of owners; give 1 to 9',
                 ("get", "--deadline", "0", "k"): "0 is not between 1ms and 1m",
                 ("put", "", "v"): "the key is empty",
                 ("put", "k" * 401, "v"): "the key has 401 bytes; at most 400 are allowed",

@@ -133,6 +133,20 @@ test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
   link_whole: sim_feed_lib, link_with: sim_cluster_lib, dependencies: [client, node, redis_commands, sim_env]),
   args: ['--first', '5', '--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
+# Several sites.
+sim_sites_lib = static_library('coterie_sim_sites', 'sites/at_risk.cc', 'sites/run.cc',
+  'programs/sites_main.cc',
+  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
+  dependencies: [client, node, sim_env])
+test('sim sites', executable('sim_sites', link_whole: sim_sites_lib, link_with: sim_cluster_lib,
+  dependencies: [client, node, sim_env]),
+  args: ['--seeds', '21', '--small', '1'], suite: 'sim', timeout: 300)
+test('sim sites sees sources of any site', executable('sim_sites_sources_of_any_site',
+  files('../../ring/transition/sources.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_SOURCES_OF_ANY_SITE',
+  implicit_include_directories: false, override_options: unhurried,
+  link_whole: sim_sites_lib, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),
+  args: ['--seeds', '100', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
+
 test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),
   args: ['--seeds', '2', '--small', '1'], suite: 'sim', timeout: 300)

@@ -97,6 +97,14 @@ class Workload {
   [[nodiscard]] const std::vector<OperationIndex>& unanswered() const { return unanswered_; }
   [[nodiscard]] const History& history() const { return history_; }
 
+  /// Returns the put that has written this value.
+  [[nodiscard]] std::optional<OperationIndex> put_of(BytesView value) const {
+    for (const auto& [index, written] : values_) {
+      if (written == value) return index;
+    }
+    return std::nullopt;
+  }
+
  private:
   /// One try of an operation. All tries of an operation share its request id.
   struct Try {

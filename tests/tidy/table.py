@@ -73,7 +73,7 @@ ARROWS = {
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
     "node/feed": (*SEAMS, "ring/*", *STORE),
     "node/native": (*SHARD, "node/accounts", "node/control/orders", "node/service"),
-    "node/peers": (*NODE, "base/packing", "node/coordinator/*"),
+    "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
                      "node/native", "node/service/*", "node/shard"),
     "node/redis": (*REDIS, "node/registers"),

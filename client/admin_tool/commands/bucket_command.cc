@@ -232,8 +232,10 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
       "fence: forget that buckets had a lower R, and let refilled copies vote",
       {.choices = {"list", "create", "set", "delete", "fence"}});
   list.add("NAME", own.name, "name of the bucket to create, set or delete");
-  list.add("--r", own.r, "number of owners that must answer a read");
-  list.add("--w", own.w, "number of owners that must hold a write before it is acknowledged");
+  list.add("--r", own.r, "number of owners that must answer a read, or local or each");
+  list.add("--w", own.w,
+           "number of owners that must hold a write before it is acknowledged, or local (a "
+           "majority in the client's site) or each (a majority in every site)");
   tool::take_time(list.add("--time-to-live", own.time_to_live,
                            "time after which values expire that have no time to live of their own: "
                            "5s, 10m, 1h, 7d; 0 means never"),

@@ -28,7 +28,7 @@ struct Losses {
 /// Returns the lowest W that the bucket has ever had. An old write may still be on only this many
 /// nodes.
 std::uint64_t lowest_w(const Json& bucket) {
-  return bucket.value("w_least", bucket.at("w").get<std::uint64_t>());
+  return bucket.at(bucket.contains("w_least") ? "w_least" : "w").get<std::uint64_t>();
 }
 
 Losses losses_of(const Json& ring, const std::set<std::string>& alive, const std::string& node,
@@ -50,6 +50,26 @@ Losses losses_of(const Json& ring, const std::set<std::string>& alive, const std
   return out;
 }
 
+/// Says which local writes may be lost with the site `name`. Returns an empty string unless that
+/// site is away.
+std::string lost_site_lines(const Json& status, const std::string& name) {
+  const Json sites = status.at("cluster").value("sites", Json::array());
+  for (const auto& site : sites) {
+    if (site.at("name") != name || site.value("nodes_alive", -1) != 0) continue;
+    const auto seconds = site.at("seconds_at_risk").get<std::uint64_t>();
+    if (seconds == 0) {
+      return "    Site " + name +
+             " has announced no write that the other sites lack. But its local writes\n"
+             "    from about 2 s before it was last heard, and all later ones, may be lost.\n";
+    }
+    return "    The local writes of site " + name + " from at least the last " +
+           seconds_text(seconds) +
+           " may be lost.\n"
+           "    When it was last heard, no other site had confirmed the oldest of them.\n";
+  }
+  return "";
+}
+
 std::string state_in(const std::string& status, const std::string& node) {
   const Json document = Json::parse(status, nullptr, false);
   if (!document.is_object() || !document.contains("nodes")) return "";
@@ -68,10 +88,13 @@ Result<std::string> removal_text(const std::string& status, const std::string& r
     const Json document = Json::parse(ring);
     std::set<std::string> alive;
     std::string zone;
+    std::string site;
     for (const auto& each : seen.at("nodes")) {
       const auto id = each.at("id").get<std::string>();
       if (each.at("state") == "alive") alive.insert(id);
-      if (id == node) zone = each.at("zone").get<std::string>();
+      if (id != node) continue;
+      zone = each.at("zone").get<std::string>();
+      site = each.value("site", "");
     }
     std::uint64_t smallest_w = document.at("cluster").at("replicas").get<std::uint64_t>();
     std::string buckets;
@@ -93,7 +116,8 @@ Result<std::string> removal_text(const std::string& status, const std::string& r
     if (losses.endangered > 0) {
       out += "  - acknowledged writes, in up to " + partitions_text(losses.endangered) +
              ": those that no live owner holds in a\n    complete copy (bucket " + buckets +
-             ", w=" + std::to_string(smallest_w) + "). They are LOST.\n";
+             ", w=" + std::to_string(smallest_w) + "). They are LOST.\n" +
+             lost_site_lines(seen, site);
     } else {
       out += "No acknowledged write is lost, because a live owner holds each of them.\n";
     }

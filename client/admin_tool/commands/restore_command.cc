@@ -320,14 +320,18 @@ class RestoreSteps {
 
   [[nodiscard]] Json staging_order(std::size_t index, std::uint32_t replicas) const {
     const Json& bucket = buckets_[index];
-    const auto fitted =
-        transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
-                            {.from = description_.at("cluster").at("replicas"), .to = replicas});
     Json order = {{"action", "stage_bucket"},
                   {"name", run_ + std::to_string(index)},
-                  {"r", fitted.r},
-                  {"w", fitted.w},
+                  {"r", bucket.at("r")},
+                  {"w", bucket.at("w")},
                   {"revision_base", revision_base_}};
+    if (bucket.at("r").is_number()) {
+      const auto fitted =
+          transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
+                              {.from = description_.at("cluster").at("replicas"), .to = replicas});
+      order["r"] = fitted.r;
+      order["w"] = fitted.w;
+    }
     for (const char* setting : {"kind", "sloppy", "durability", "resolver", "time_to_live_s"}) {
       order[setting] = bucket.at(setting);
     }

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -140,7 +141,7 @@ int run_replace(const Options& options, const ReplaceOptions& own) {
   return stage(options, *std::move(order), {.is_committed = own.is_sure});
 }
 
-/// The options of the `weight` and `zone` commands, which set a node's weight or zone.
+/// The options of the commands `weight`, `zone` and `site`.
 struct ValueOptions {
   std::string node;
   std::string value;
@@ -155,13 +156,15 @@ int run_value(const Options& options, const ValueOptions& own) {
 }
 
 struct ReplicasOptions {
-  std::string count;
+  std::vector<std::string> counts;
   bool is_sure = false;
 };
 
 int run_replicas(const Options& options, const ReplicasOptions& own) {
   Json order = stage_order(options);
-  order["replicas"] = own.count;
+  std::string text;
+  for (const std::string& count : own.counts) text += (text.empty() ? "" : " ") + count;
+  order["replicas"] = text;
   return stage(options, std::move(order), {.is_committed = own.is_sure});
 }
 
@@ -265,6 +268,20 @@ Command zone_command() {
       run_value);
 }
 
+Command site_command() {
+  return command_with<ValueOptions>(
+      {.name = "site",
+       .summary = "Stage a change: a member gets a site",
+       .details = "This divides a cluster that has no sites yet. A new node gets its site from its "
+                  "setting node.site."},
+      [](OptionList& list, ValueOptions& own) {
+        list.add("NODE", own.node, node_help, {.is_required = true});
+        list.add("SITE", own.value, "name of the site", {.is_required = true});
+        list.add_flag("--yes", own.is_sure, yes_help);
+      },
+      run_value);
+}
+
 Command replicas_command() {
   return command_with<ReplicasOptions>(
       {.name = "replicas",
@@ -273,9 +290,12 @@ Command replicas_command() {
                   "number; the plan shows how. You can stage joins before it and leaves after it, "
                   "and commit all together.",
        .examples = R"(
-  cluster-admin replicas 3 --yes              keep three copies of each record)"},
+  cluster-admin replicas 3 --yes              keep three copies of each record
+  cluster-admin replicas east=3 west=3        keep three copies in each of two sites)"},
       [](OptionList& list, ReplicasOptions& own) {
-        list.add("N", own.count, "the new number of copies, 1 to 7; each needs a node of its own",
+        list.add("N", own.counts,
+                 "the new number of copies, 1 to 7, or SITE=N for each site, up to 9 in all; each "
+                 "copy needs a node of its own",
                  {.is_required = true});
         list.add_flag("--yes", own.is_sure, yes_help);
       },

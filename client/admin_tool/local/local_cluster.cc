@@ -69,7 +69,8 @@ void LocalCluster::read_next_node() {
                     .process = LocalProcess::find(folder)});
 }
 
-Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports) {
+Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports,
+                                std::span<const std::string> sites) {
   std::vector<LocalConfig> configs;
   for (const auto& node : nodes_) {
     if (!node.config) return std::unexpected(node.config.error());
@@ -81,6 +82,7 @@ Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports) {
     std::error_code error;
     std::filesystem::create_directory(folder, error);
     if (error) return directory_failure(folder, error);
+    if (!sites.empty()) configs[nodes_.size()].site = sites[nodes_.size()];
     if (auto written = write_local_config(folder, configs[nodes_.size()]); !written) return written;
     read_next_node();
   }

@@ -38,7 +38,9 @@ class LocalCluster {
   [[nodiscard]] std::span<LocalNode> nodes() { return nodes_; }
 
   /// Creates the files for additional nodes until the cluster has `count` nodes, and the profile.
-  [[nodiscard]] Result<void> grow(std::size_t count, bool wants_free_ports);
+  /// `sites` is empty, or has the site of each node.
+  [[nodiscard]] Result<void> grow(std::size_t count, bool wants_free_ports,
+                                  std::span<const std::string> sites);
   /// Kills all nodes and deletes their folders. Other files in the directory stay.
   [[nodiscard]] Result<void> erase();
 

@@ -13,6 +13,7 @@
 #include "client/admin_tool/local/local_readiness.h"
 #include "client/admin_tool/views/table.h"
 #include "client/cli/profile.h"
+#include "ring/sites.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -23,6 +24,7 @@ struct LocalOptions {
   std::string action;
   std::string node;
   std::string count;
+  std::string sites;
   std::string directory = "coterie-local";
   bool wants_free_ports = false;
 };
@@ -35,6 +37,27 @@ std::size_t local_number(std::string_view text) {
   return is_number && value <= local_nodes_most ? value : 0;
 }
 
+/// Returns the site of each node that --sites asks for.
+Result<std::vector<std::string>> sites_of_nodes(const std::string& text) {
+  std::vector<std::string> out;
+  if (text.empty()) return out;
+  const auto sites = parse_sites(text);
+  if (!sites) return std::unexpected(sites.error());
+  std::vector<Site> copies;
+  for (const Site& site : *sites) {
+    if (site.copies > local_nodes_most - out.size()) {
+      return fail(ErrorCode::invalid_argument,
+                  "a local cluster has at most " + std::to_string(local_nodes_most) + " nodes");
+    }
+    out.insert(out.end(), site.copies, site.name);
+    if (site.name != local_witness_site) copies.push_back({site.name, std::min(site.copies, 3U)});
+  }
+  if (copies.empty())
+    return fail(ErrorCode::invalid_argument, "name at least one site that holds data");
+  if (auto fine = check_sites(copies); !fine) return std::unexpected(fine.error());
+  return out;
+}
+
 /// Returns what is wrong with the command line, or an empty string.
 std::string local_mistake(const LocalOptions& own) {
   const auto range = " must be a number from 1 to " + std::to_string(local_nodes_most);
@@ -45,6 +68,11 @@ std::string local_mistake(const LocalOptions& own) {
   if ((!own.count.empty() || own.wants_free_ports) && (own.action != "start" || has_node)) {
     return "--nodes and --free-ports are only for `local start` without a NUMBER";
   }
+  if (!own.sites.empty() && (!own.count.empty() || own.action != "start" || has_node)) {
+    return "--sites is only for `local start` without a NUMBER and without --nodes";
+  }
+  if (const auto sites = sites_of_nodes(own.sites); !sites)
+    return "--sites: " + sites.error().message;
   if (own.action == "kill" && !has_node) return "name the node: cluster-admin local kill 3";
   if (own.action == "delete" && has_node) return "local delete takes no NUMBER";
   return "";
@@ -130,21 +158,25 @@ Result<void> start_and_wait(const Options& options, LocalCluster& cluster,
 Result<void> start_local_cluster(const Options& options, const LocalOptions& own,
                                  LocalCluster& cluster) {
   const std::size_t before = cluster.nodes().size();
-  const std::size_t unstated = before == 0 ? usual_local_nodes : before;
+  const auto sites = *sites_of_nodes(own.sites);
+  const std::size_t unstated = !sites.empty() ? sites.size()
+                               : before == 0  ? usual_local_nodes
+                                              : before;
   const std::size_t count = own.count.empty() ? unstated : local_number(own.count);
   if (count < before) {
     return fail(ErrorCode::refused,
                 cluster.directory().string() + " has " + std::to_string(before) +
                     " nodes. Leave out --nodes, or begin anew after `cluster-admin local delete`");
   }
-  if (auto grown = cluster.grow(count, own.wants_free_ports); !grown) return grown;
+  if (auto grown = cluster.grow(count, own.wants_free_ports, sites); !grown) return grown;
   const auto nodes = cluster.nodes();
   if (auto started = start_and_wait(options, cluster, nodes); !started) return started;
   if (before == 0) return {};
   for (const auto& node : nodes.subspan(before)) {
-    std::fprintf(stderr, "to make %s a member: cluster-admin join %s --yes --node %s\n",
+    // The nodes of a new site join in one change, together with their copies.
+    std::fprintf(stderr, "to make %s a member: cluster-admin join %s%s --node %s\n",
                  node.name().c_str(), node.config->gossip.text().c_str(),
-                 nodes[0].config->admin.text().c_str());
+                 sites.empty() ? " --yes" : "", nodes[0].config->admin.text().c_str());
   }
   return {};
 }
@@ -215,6 +247,9 @@ void declare_local(OptionList& list, LocalOptions& own) {
   list.add("NUMBER", own.node, "the node to act on, as 3 or node3; without it, all nodes");
   list.add("--nodes", own.count,
            "for start: the number of nodes; the default for a new cluster is 3");
+  list.add(
+      "--sites", own.sites,
+      "for start: the number of nodes in each site, as east=3,west=3; witness=1 adds a witness");
   list.add_flag("--free-ports", own.wants_free_ports,
                 "for start: give new nodes any free ports, so that several clusters can run");
   list.add("--directory", own.directory, "where the nodes keep their settings, data and logs");
@@ -231,6 +266,7 @@ Command local_command() {
                   "the JSON.",
        .examples = R"(
   cluster-admin local start --nodes 5         clients at port 7400, Redis at 6379, S3 at 9000
+  cluster-admin local start --sites east=3,west=3   nodes 1 to 3 in the east, 4 to 6 in the west
   cluster-admin local kill 3                  node 3 crashes
   cluster-admin local restart 3
   cluster-admin local stop

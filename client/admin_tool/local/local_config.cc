@@ -154,7 +154,13 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
        << "# Every setting: coterie-node --print-settings\n\n"
        << "[node]\ndata_directory = 'data'\nshards = 1\n"
        << "name = " << toml::value(directory.filename().string()) << "\n"
-       << "zone = " << toml::value(directory.filename().string()) << "\n\n[listen]\n";
+       << "zone = " << toml::value(directory.filename().string()) << "\n";
+  if (config.site == local_witness_site) {
+    file << "witness = true\n";
+  } else if (!config.site.empty()) {
+    file << "site = " << toml::value(config.site) << "\n";
+  }
+  file << "\n[listen]\n";
   for (const auto& [name, door] : local_doors) {
     file << name << " = " << toml::value((config.*door).text()) << "\n";
   }

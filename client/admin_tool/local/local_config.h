@@ -22,8 +22,11 @@ struct LocalConfig {
   std::optional<Address> s3;
   /// The cluster's first members. Empty if this node was added to an existing cluster.
   std::vector<std::string> initial_members;
-  bool has_tls = false;  ///< true if the node's configuration names a TLS certificate
+  bool has_tls = false;   ///< true if the node's configuration names a TLS certificate
+  std::string site = {};  ///< empty for none; local_witness_site makes the node a witness
 };
+
+inline constexpr const char* local_witness_site = "witness";
 
 /// Appends node configurations to `nodes` until it has `count` entries. If `nodes` was empty, the
 /// new nodes form a new cluster. Otherwise they wait until the user joins them to the existing one.

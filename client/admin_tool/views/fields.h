@@ -66,4 +66,13 @@ template <class Json>
   return std::to_string(lineage) + "." + std::to_string(count);
 }
 
+/// Returns a node's zone, after its site if it has one. For a witness, the zone is "(witness)".
+template <class Json>
+std::string zone_text(const Json& node) {
+  const std::string site = node.value("site", "");
+  const std::string zone =
+      node.value("witness", false) ? "(witness)" : node.at("zone").template get<std::string>();
+  return site.empty() ? zone : site + "/" + zone;
+}
+
 }  // namespace coterie::admin_tool

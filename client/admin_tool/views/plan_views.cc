@@ -54,6 +54,7 @@ bool contains(const Json& list, const Json& value) {
 /// string.
 std::string fate_of(const Json& plan, const Json& node) {
   if (contains(plan.at("removed"), node.at("id"))) return "dead";
+  if (node.value("witness", false)) return "";
   if (node.at("fair_before") == 0.0) return "joins";
   return node.at("fair_after") == 0.0 ? "leaves" : "";
 }
@@ -75,7 +76,7 @@ std::string nodes_table(const Json& plan, bool use_color) {
     const auto needed = number(node, "bytes_needed");
     const bool has_room = node.at("has_room").get<bool>();
     table.add({{node.at("name").get<std::string>()},
-               {node.at("zone").get<std::string>()},
+               {zone_text(node)},
                {with_commas(number(node, "partitions_before"))},
                {with_commas(number(node, "partitions_after"))},
                {signed_count(node, "gained", "+")},
@@ -141,6 +142,9 @@ std::string summary(const Json& plan) {
   out += "\nto move: " + (copies == 1 ? std::string("1 copy") : with_commas(copies) + " copies");
   const auto bytes = number(plan, "bytes");
   if (bytes > 0) out += ", " + bytes_text(bytes);
+  if (plan.contains("bytes_between_sites")) {
+    out += " (" + bytes_text(number(plan, "bytes_between_sites")) + " between sites)";
+  }
   const auto time = [&plan](const char* field) {
     return seconds_text(static_cast<std::uint64_t>(plan.at(field).get<double>()) + 1);
   };
@@ -246,6 +250,22 @@ std::string quorums(const Json& plan, bool use_color) {
                bad(number(step, "not_met"))});
   }
   return "\n" + table.text(use_color);
+}
+
+/// Says for each step which sites may fail. Returns an empty string for a cluster without sites.
+std::string site_lines(const Json& plan) {
+  std::string out;
+  for (const auto& step : plan.at("steps")) {
+    if (!step.contains("sites_that_may_fail")) return "";
+    std::string names;
+    for (const auto& site : step.at("sites_that_may_fail")) {
+      names += (names.empty() ? "" : " or ") + site.get<std::string>();
+    }
+    out +=
+        "  " + step.at("step").get<std::string>() + ": " + (names.empty() ? "none" : names) + "\n";
+  }
+  return out.empty() ? ""
+                     : "the site that may fail while a majority of all copies is left:\n" + out;
 }
 
 /// Returns a warning if the cluster keeps only one copy of its data, and otherwise an empty string.
@@ -367,7 +387,8 @@ Rendered with_plan(const Json& document, const PlanLook& look) {
   out.text += staged_lines(document) + beside(document) + "\n";
   out.text += nodes_table(plan, look.use_color) + disk_needed(plan) + pairs_table(plan, look) +
               summary(plan) + left_for_later(plan) + balance(plan) + quorums(plan, look.use_color) +
-              copies_line(plan, look.use_color) + problem_lines(plan, look.use_color) + "\n";
+              site_lines(plan) + copies_line(plan, look.use_color) +
+              problem_lines(plan, look.use_color) + "\n";
   if (!is_staged) out.text += without_data(plan, look.again);
   const std::string commit = "cluster-admin commit " + hash;
   if (out.is_well && look.is_begun_now) return out;
@@ -420,6 +441,7 @@ std::string without_data_text(const std::string& ring, const std::string& again)
   }
   std::string out;
   for (const auto& member : json["members"]) {
+    if (member.value("witness", false)) continue;
     if (number(member, "partitions") > 0 || given.contains(member.at("id"))) continue;
     const auto name = member.at("name").get<std::string>();
     out += "\nnode ";

@@ -14,8 +14,11 @@ template <class Json>
 std::string resize_lines(const Json& plan) {
   const Json resize = plan.value("resize", Json());
   if (resize.is_null()) return "";
-  std::string out = "\ncopies of each record: " + resize.at("replicas_before").dump() + " now, " +
-                    resize.at("replicas_after").dump() + " after\n";
+  const auto copies = [&resize](const std::string& when) {
+    return resize.value("sites_" + when, resize.at("replicas_" + when).dump());
+  };
+  std::string out =
+      "\ncopies of each record: " + copies("before") + " now, " + copies("after") + " after\n";
   for (const auto& bucket : resize.at("buckets")) {
     out += "  bucket " + bucket.at("name").template get<std::string>() +
            ": R=" + bucket.at("r_before").dump() + " W=" + bucket.at("w_before").dump() +

@@ -103,9 +103,20 @@ std::string cluster_lines(const Json& status) {
   std::string out = "cluster " + cluster.at("name").get<std::string>();
   if (cluster.at("epoch").is_null()) return out + ", no epoch yet\n";
   const auto copies = cluster.at("replicas").get<std::uint64_t>();
-  const std::string resize = cluster.contains("new_replicas")
-                                 ? " (changing to " + cluster.at("new_replicas").dump() + ")"
-                                 : "";
+  const auto sites_in = [&cluster](const char* field) {
+    std::string text;
+    for (const auto& site : cluster.value(field, Json::array())) {
+      text += " " + site.at("name").get<std::string>() + "=" + site.at("copies").dump();
+    }
+    return text;
+  };
+  std::string resize = cluster.contains("sites") ? " (" + sites_in("sites").substr(1) + ")" : "";
+  if (cluster.contains("new_replicas")) {
+    resize += " (changing to" +
+              (cluster.contains("new_sites") ? sites_in("new_sites")
+                                             : " " + cluster.at("new_replicas").dump()) +
+              ")";
+  }
   out += ", epoch " + epoch_text(cluster) +
          (cluster.at("epoch_agreed").get<bool>() ? " (all agree)" : " (NOT all agree)") + ", " +
          std::to_string(copies) + (copies == 1 ? " copy" : " copies") + resize + ", quorum " +
@@ -296,7 +307,7 @@ std::string node_table(const Json& status, bool use_color) {
     table.add(
         {{short_id_of(node)},
          {node_name_of(node)},
-         {node.at("zone").get<std::string>()},
+         {zone_text(node)},
          {client_address(node)},
          state_cell(node),
          seen_cell(node),
@@ -315,6 +326,40 @@ std::string node_table(const Json& status, bool use_color) {
          {with_build && !node.at("build").is_null() ? node.at("build").get<std::string>() : ""}});
   }
   return table.text(use_color);
+}
+
+Cell at_risk_cell(const Json& site) {
+  const auto seconds = number(site, "seconds_at_risk");
+  if (site.at("at_risk_is_complete").get<bool>()) return {seconds_text(seconds)};
+  return {seconds == 0 ? "unknown" : "at least " + seconds_text(seconds), Color::warning};
+}
+
+/// Returns a table of the sites and an empty line, or nothing if there are fewer than two sites.
+std::string site_table(const Json& status, bool use_color) {
+  const Json sites = status.at("cluster").value("sites", Json::array());
+  if (sites.empty() || !sites.front().contains("may_fail")) return "";
+  Table table({{"site"},
+               {"copies", true},
+               {"alive", true},
+               {"may fail"},
+               {"local quorums without it"},
+               {"voters without it"},
+               {"writes at risk", true}});
+  for (const auto& site : sites) {
+    const auto answer = [&site](const char* field, const char* yes, const char* no) {
+      return site.at(field).get<bool>() ? Cell{yes} : Cell{no, Color::warning};
+    };
+    const auto alive = number(site, "nodes_alive");
+    table.add({{site.at("name").get<std::string>()},
+               {with_commas(number(site, "copies"))},
+               {with_commas(alive) + "/" + with_commas(number(site, "nodes")),
+                alive == 0 ? Color::bad : Color::none},
+               answer("may_fail", "yes", "no"),
+               answer("local_quorums_survive", "go on", "stop"),
+               answer("voters_survive", "majority", "no majority"),
+               at_risk_cell(site)});
+  }
+  return table.text(use_color) + "\n";
 }
 
 /// Returns a line on encryption at rest, if any node uses it.
@@ -353,8 +398,9 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
                background_lines(status) + contention_line(status) + tls_lines(status) +
-               encryption_line(status) + "\n" + node_table(status, use_color) +
-               file_lines(document, use_color) + feed_lines(document, use_color);
+               encryption_line(status) + "\n" + site_table(status, use_color) +
+               node_table(status, use_color) + file_lines(document, use_color) +
+               feed_lines(document, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;

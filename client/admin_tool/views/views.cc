@@ -57,7 +57,7 @@ std::string members_text(const Json& document, bool use_color) {
                {state == "left" ? "stopped" : state, state == "alive"     ? Color::good
                                                      : state == "suspect" ? Color::warning
                                                                           : Color::bad},
-               {text_or_dash(node.at("zone"))},
+               {node.at("zone").is_string() ? zone_text(node) : "-"},
                {text_or_dash(node.at("weight"))},
                {text_or_dash(node.at("partitions"))},
                {node.value("voter", false) ? "yes" : ""},
@@ -95,7 +95,7 @@ std::string ring_text(const Json& document, bool use_color) {
     const auto tenths = std::lround(share);
     members.add({{short_id_of(member)},
                  {node_name_of(member)},
-                 {member.at("zone").get<std::string>()},
+                 {zone_text(member)},
                  {text_or_dash(member.at("weight"))},
                  {with_commas(member.at("partitions").get<std::uint64_t>())},
                  {std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " %"}});

@@ -121,6 +121,7 @@ std::string to_json(const client::Key& key, const client::GetResult& result) {
     out["siblings"].push_back(std::move(entry));
   }
   out["revision"] = result.revision;
+  if (!result.other_site.empty()) out["other_site"] = result.other_site;
   return out.dump();
 }
 
@@ -131,6 +132,7 @@ std::string to_json(const client::Key& key, const client::PutResult& result) {
   out["weak"] = result.is_weak;
   out["stand_ins"] = result.stand_ins;
   out["revision"] = result.revision;
+  if (!result.other_site.empty()) out["other_site"] = result.other_site;
   return out.dump();
 }
 

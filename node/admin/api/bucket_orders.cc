@@ -61,6 +61,9 @@ Result<Bucket> bucket_of(const Order& order, std::uint32_t replicas) {
       return wrong("\"" + key + "\" " + fine.error().message);
     }
   }
+  if (field(order, "action") != "set_bucket") {
+    complete_quorums(bucket, order.contains("r"), order.contains("w"));
+  }
   if (bucket.name.empty()) return wrong("name the bucket in \"name\"");
   return bucket;
 }
@@ -81,6 +84,8 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   topology::SetBucket out{.name = bucket->name, .settings = {}};
   if (order.contains("r")) out.settings.r = bucket->r;
   if (order.contains("w")) out.settings.w = bucket->w;
+  out.settings.r_sites = bucket->r_sites;
+  out.settings.w_sites = bucket->w_sites;
   if (order.contains("time_to_live_s")) out.settings.default_ttl = bucket->default_ttl;
   if (order.contains("redis_layout")) out.settings.redis_layout = bucket->redis_layout;
   if (order.contains("compression")) out.settings.compression = bucket->compression;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/admin/health/verdict.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::admin {
@@ -65,6 +66,7 @@ const char* kind_of(const plan::StagedChange& change) {
     const char* operator()(const plan::Leave&) const { return "leave"; }
     const char* operator()(const plan::Remove&) const { return "remove"; }
     const char* operator()(const plan::Replicas&) const { return "replicas"; }
+    const char* operator()(const plan::Resite&) const { return "site"; }
   };
   return std::visit(Kind{}, change);
 }
@@ -89,6 +91,8 @@ Json nodes_of(const plan::PlanReport& report) {
   for (const auto& node : report.nodes) {
     Json entry = node_of(node.node);
     entry["zone"] = node.zone;
+    if (!node.site.empty()) entry["site"] = node.site;
+    if (node.is_witness) entry["witness"] = true;
     entry["partitions_before"] = node.partitions_before;
     entry["partitions_after"] = node.partitions_after;
     entry["gained"] = node.gained;
@@ -119,7 +123,7 @@ Json pairs_of(const plan::PlanReport& report) {
   return out;
 }
 
-Json steps_of(const plan::PlanReport& report) {
+Json steps_of(const plan::PlanReport& report, bool has_sites) {
   Json out = Json::array();
   for (const auto& step : report.steps) {
     out.push_back({{"step", plan::name(step.step)},
@@ -128,6 +132,7 @@ Json steps_of(const plan::PlanReport& report) {
                    {"without_writes", step.without_writes},
                    {"without_reads", step.without_reads},
                    {"not_met", step.not_met}});
+    if (has_sites) out.back()["sites_that_may_fail"] = step.sites_that_may_fail;
   }
   return out;
 }
@@ -141,6 +146,7 @@ Json resize_of(const Epoch& next) {
   if (!next.is_resizing()) return {};
   Json buckets = Json::array();
   for (const Bucket& bucket : next.buckets()) {
+    if (bucket.has_site_quorums()) continue;
     const Bucket after = transition::among_new(next, bucket);
     buckets.push_back({{"name", bucket.name},
                        {"r_before", bucket.r},
@@ -148,39 +154,45 @@ Json resize_of(const Epoch& next) {
                        {"r_after", after.r},
                        {"w_after", after.w}});
   }
-  return {{"replicas_before", next.replicas()},
-          {"replicas_after", next.new_replicas()},
-          {"buckets", std::move(buckets)}};
+  Json out = {{"replicas_before", next.replicas()},
+              {"replicas_after", next.new_replicas()},
+              {"buckets", std::move(buckets)}};
+  if (!next.sites().empty()) out["sites_before"] = text_of(next.sites());
+  if (!next.new_sites().empty()) out["sites_after"] = text_of(next.new_sites());
+  return out;
 }
 
 Json plan_of(const plan::Plan& plan, const plan::PlanReport& report) {
-  return {{"hash", to_hex(plan.hash)},
-          {"partitions", plan.next.partitions()},
-          {"changing", report.changing},
-          {"reordered", report.reordered},
-          {"bytes", report.bytes},
-          {"seconds", report.seconds ? Json(*report.seconds) : Json()},
-          {"seconds_least", report.seconds_least ? Json(*report.seconds_least) : Json()},
-          {"skew_before", report.fullest_before.load},
-          {"skew_after", report.fullest_after.load},
-          {"fullest_before", to_hex(report.fullest_before.node)},
-          {"fullest_after", to_hex(report.fullest_after.node)},
-          {"zones_violated_before", report.zones_violated_before},
-          {"zones_violated_after", report.zones_violated_after},
-          {"without_source", report.without_source},
-          {"left_for_later", plan.left_for_later},
-          {"leaving", ids_of(plan.leaving)},
-          {"removed", ids_of(plan.removed)},
-          {"nodes", nodes_of(report)},
-          {"pairs", pairs_of(report)},
-          {"steps", steps_of(report)},
-          {"resize", resize_of(plan.next)},
-          {"one_copy", one_copy(plan.next)},
-          {"may_fail_before", may_fail_of(report.may_fail_before)},
-          {"may_fail_after", may_fail_of(report.may_fail_after)},
-          {"warnings", report.warnings},
-          {"problems", report.problems},
-          {"why_never", report.why_never}};
+  const bool has_sites = !plan.next.new_sites().empty();
+  Json out = {{"hash", to_hex(plan.hash)},
+              {"partitions", plan.next.partitions()},
+              {"changing", report.changing},
+              {"reordered", report.reordered},
+              {"bytes", report.bytes},
+              {"seconds", report.seconds ? Json(*report.seconds) : Json()},
+              {"seconds_least", report.seconds_least ? Json(*report.seconds_least) : Json()},
+              {"skew_before", report.fullest_before.load},
+              {"skew_after", report.fullest_after.load},
+              {"fullest_before", to_hex(report.fullest_before.node)},
+              {"fullest_after", to_hex(report.fullest_after.node)},
+              {"zones_violated_before", report.zones_violated_before},
+              {"zones_violated_after", report.zones_violated_after},
+              {"without_source", report.without_source},
+              {"left_for_later", plan.left_for_later},
+              {"leaving", ids_of(plan.leaving)},
+              {"removed", ids_of(plan.removed)},
+              {"nodes", nodes_of(report)},
+              {"pairs", pairs_of(report)},
+              {"steps", steps_of(report, has_sites)},
+              {"resize", resize_of(plan.next)},
+              {"one_copy", one_copy(plan.next)},
+              {"may_fail_before", may_fail_of(report.may_fail_before)},
+              {"may_fail_after", may_fail_of(report.may_fail_after)},
+              {"warnings", report.warnings},
+              {"problems", report.problems},
+              {"why_never", report.why_never}};
+  if (has_sites) out["bytes_between_sites"] = report.bytes_between_sites;
+  return out;
 }
 
 }  // namespace

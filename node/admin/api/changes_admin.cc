@@ -15,6 +15,7 @@
 #include "node/admin/api/orders.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/facts.h"
+#include "ring/sites.h"
 
 namespace coterie::admin {
 namespace {
@@ -143,6 +144,11 @@ Result<topology::Order> weigh(const Order& order, NodeId node) {
 }
 
 Result<topology::Order> replicas_order(const Order& order) {
+  if (const std::string text = field(order, "replicas"); text.contains('=')) {
+    const auto sites = parse_sites(text);
+    if (!sites) return std::unexpected(sites.error());
+    return topology::Stage{plan::StagedChange{plan::Replicas{copies_in(*sites), *sites}}};
+  }
   const auto count = number_in(order, "replicas");
   if (!count) return std::unexpected(count.error());
   const auto clamped = static_cast<std::uint32_t>(std::min<std::uint64_t>(*count, UINT32_MAX));
@@ -153,9 +159,10 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
   const std::string what = field(order, "what");
   if (what == "join") return join(order);
   if (what == "replicas") return replicas_order(order);
-  constexpr std::array of_members = {"leave", "replace", "weight", "zone", "remove"};
+  constexpr std::array of_members = {"leave", "replace", "weight", "zone", "site", "remove"};
   if (std::ranges::find(of_members, what) == of_members.end()) {
-    return wrong_order("\"what\" should be join, leave, replace, weight, zone, replicas or remove");
+    return wrong_order(
+        "\"what\" should be join, leave, replace, weight, zone, site, replicas or remove");
   }
   const auto node = node_in(order, "node");
   if (!node) return std::unexpected(node.error());
@@ -164,6 +171,10 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
   if (what == "zone") {
     return topology::Stage{
         plan::StagedChange{plan::Rezone{.node = *node, .zone = field(order, "zone")}}};
+  }
+  if (what == "site") {
+    return topology::Stage{
+        plan::StagedChange{plan::Resite{.node = *node, .site = field(order, "site")}}};
   }
   if (what == "remove") {
     if (const auto fine = check_dead(status, *node); !fine) return std::unexpected(fine.error());

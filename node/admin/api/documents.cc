@@ -10,6 +10,7 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
 #include "node/config/settings.h"
+#include "ring/sites.h"
 
 namespace coterie::admin {
 namespace {
@@ -253,6 +254,27 @@ std::size_t owned_by(const Owned& owned, NodeId node) {
   return found == owned.end() ? 0 : found->second;
 }
 
+void add_site(Json& out, const Member& member) {
+  if (!member.site.empty()) out["site"] = member.site;
+  if (member.is_witness) out["witness"] = true;
+}
+
+Json sites_of(std::span<const Site> sites) {
+  Json out = Json::array();
+  for (const Site& site : sites) out.push_back({{"name", site.name}, {"copies", site.copies}});
+  return out;
+}
+
+void add_site_health(Json& out, const SiteHealth& site) {
+  out["nodes"] = site.nodes;
+  out["nodes_alive"] = site.nodes_alive;
+  out["may_fail"] = site.may_fail;
+  out["local_quorums_survive"] = site.local_quorums_survive;
+  out["voters_survive"] = site.voters_survive;
+  out["seconds_at_risk"] = site.at_risk.count();
+  out["at_risk_is_complete"] = site.is_at_risk_complete();
+}
+
 /// Returns the JSON for one node: a cluster member, or a non-member known through gossip.
 Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned) {
   const auto& epoch = *status.view->epoch;
@@ -280,6 +302,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"build", is_heard ? Json(peer.meta.build) : Json()},
               {"clock_ahead_ms", is_self ? Json(0) : Json()},
               {"clock_error_ms", is_self ? Json(0) : Json()}};
+  if (member != nullptr) add_site(out, *member);
   const auto& clocks = status.clock.peers;
   if (const auto read = std::ranges::find(clocks, peer.node, &ClockStatus::Peer::node);
       read != clocks.end()) {
@@ -348,6 +371,8 @@ Json cluster_of(const NodeStatus& status) {
   out["epoch_agreed"] = is_epoch_agreed(status);
   out["replicas"] = epoch.replicas();
   if (epoch.is_resizing()) out["new_replicas"] = epoch.new_replicas();
+  if (!epoch.sites().empty()) out["sites"] = sites_of(epoch.sites());
+  if (!epoch.contents().new_sites.empty()) out["new_sites"] = sites_of(epoch.new_sites());
   return out;
 }
 
@@ -397,6 +422,9 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
   out["verdict"] = {{"level", name(verdict.level)}, {"text", status.names.added_to(verdict.text)}};
   out["problems"] = std::move(problems);
   out["cluster"] = cluster_of(status);
+  for (std::size_t i = 0; i < verdict.sites.size(); ++i) {
+    add_site_health(out["cluster"]["sites"][i], verdict.sites[i]);
+  }
   if (status.view != nullptr) {
     out["partitions"] = partitions_of(verdict.availability);
     out["may_fail"] = {{"nodes", verdict.availability.nodes_may_fail},
@@ -446,6 +474,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
                        {"weight", member.weight},
                        {"voter", std::ranges::binary_search(epoch.voters(), member.id)},
                        {"partitions", owned_by(owned, member.id)}});
+    add_site(members.back(), member);
   }
   out["members"] = std::move(members);
   Json buckets = Json::array();
@@ -455,7 +484,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     for (const auto& setting : bucket_settings()) {
       settings[std::string(setting.key)] = value_of(setting.show(bucket));
     }
-    settings["w_least"] = bucket.lowest_w();
+    settings["w_least"] = fewest_holders(epoch.contents(), bucket);
     settings["revision_base"] = bucket.revision_base;
     settings["redis_database"] = bucket.redis_database ? Json(*bucket.redis_database) : Json();
     settings["redis_layout"] =

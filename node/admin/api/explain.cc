@@ -355,6 +355,10 @@ std::string explain_document(const NodeStatus& status, const Question& question,
       {"new_owners", std::move(new_owners)},
       {"r", question.bucket->r},
       {"w", question.bucket->w}};
+  if (question.bucket->has_site_quorums()) {
+    out["placement"]["r"] = quorum_text(question.bucket->r_sites, 0);
+    out["placement"]["w"] = quorum_text(question.bucket->w_sites, 0);
+  }
   out["equal"] = {{"record", json_of(record)}, {"leaf", json_of(leaf)}, {"root", json_of(root)}};
   std::string text = verdict_text(owners, record, root) + redis_text(question, now_ms);
   const auto lacking = question.bucket->is_linearizable()

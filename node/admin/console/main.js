@@ -13,11 +13,12 @@ import {showNodes} from "./nodes.js";
 import {showHotKeys, showHotPartitions, showSlowRequests} from "./requests.js";
 import {clearChart, isChartPage, updateChart} from "./results.js";
 import {showRing} from "./ring.js";
+import {showSites} from "./sites.js";
 import {showVerdict} from "./verdict.js";
 import {showChanges, showWork} from "./work.js";
 
-const PANELS = [showHeader, showVerdict, showRing, showChanges, showNodes, showCharts, showFiles,
-  showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
+const PANELS = [showHeader, showVerdict, showSites, showRing, showChanges, showNodes, showCharts,
+  showFiles, showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
 const PAUSE_LEAST_MS = 2000;
 // Each update asks all nodes, so the page asks less often in a large cluster.
 const PAUSE_PER_NODE_MS = 100;
@@ -45,7 +46,8 @@ function nodesOf(status, activity) {
     counts.set(node_name, (counts.get(node_name) ?? 0) + 1), new Map());
   return new Map(status.nodes
     .filter(node => node.member || node.state === "alive")
-    .sort((a, b) => a.zone.localeCompare(b.zone) || a.id.localeCompare(b.id))
+    .sort((a, b) => (a.site ?? "").localeCompare(b.site ?? "") || a.zone.localeCompare(b.zone)
+      || a.id.localeCompare(b.id))
     .map(node => [node.id, {
       ...node,
       label: node.node_name && namesakes.get(node.node_name) === 1 ? node.node_name : node.name,

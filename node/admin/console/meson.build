@@ -10,7 +10,8 @@ uplot = custom_target('uPlot',
 console_files = custom_target('console files',
   input: ['index.html', 'console.css', 'icon.svg', 'api.js', 'charts.js', 'dialogs.js', 'dom.js',
           'explain.js', 'feeds.js', 'files.js', 'format.js', 'history.js', 'main.js', 'nodes.js',
-          'requests.js', 'result_lines.js', 'results.js', 'ring.js', 'verdict.js', 'work.js', uplot],
+          'requests.js', 'result_lines.js', 'results.js', 'ring.js', 'sites.js', 'verdict.js',
+          'work.js', uplot],
   output: 'console_files.cc',
   command: [find_program('embed'), '@OUTPUT@', '@INPUT@'])
 

@@ -31,7 +31,8 @@ function figures({activity: {cpu, memory, disk, records}, rates}, boundsUs) {
 
 function row(view, node) {
   const {activity} = node;
-  const name = [nodeName(view, node.id), small(node.zone, node.self && " · this node"),
+  const place = [node.site && `${node.site}/`, node.witness ? "(witness)" : node.zone];
+  const name = [nodeName(view, node.id), small(place, node.self && " · this node"),
     small(node.addresses.admin),
     node.node_name && small(node.label === node.name ? node.node_name : node.name)];
   const state = !node.member ? pill("no member", "faint")

@@ -2,6 +2,7 @@
 
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {count, counted} from "./format.js";
+import {sitesOf} from "./sites.js";
 
 const LEVELS = {
   ok: {rank: 0, title: "All is well", tone: "good"},
@@ -29,7 +30,8 @@ function figures({nodes, partitions, may_fail, cluster}) {
   const ofAll = some => `${count(some)} of ${count(partitions.total)}`;
   return el("dl", {}, Object.entries({
     "Nodes alive": `${alive.length} of ${members.length}`,
-    "Partitions served": ofAll(partitions.total - partitions.without_quorum),
+    [sitesOf(cluster).length > 0 ? "With all quorums" : "Partitions served"]:
+      ofAll(partitions.total - partitions.without_quorum),
     [`With ${cluster.replicas} ${cluster.replicas === 1 ? "copy" : "copies"}`]:
       ofAll(partitions.full),
     "May fail next": may_fail.nodes === 0 ? "no node" : counted(may_fail.nodes, "node"),

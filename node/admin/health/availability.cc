@@ -4,10 +4,12 @@
 #include <bit>
 #include <cstddef>
 #include <map>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/limits.h"
+#include "ring/bucket_kinds.h"
 #include "ring/plan/balance.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/joint_quorum.h"
@@ -28,6 +30,7 @@ struct Need {
 struct Greatest {
   transition::Needed r;
   transition::Needed w;
+  bool counts_sites = false;  // some bucket needs a majority in each site, or in that of a client
 };
 
 Greatest greatest_of(const Epoch& epoch) {
@@ -39,6 +42,7 @@ Greatest greatest_of(const Epoch& epoch) {
   }
   const transition::Needed majority{epoch.replicas() / 2 + 1, epoch.new_replicas() / 2 + 1};
   if (epoch.buckets().empty()) out = {.r = majority, .w = majority};
+  out.counts_sites = has_site_quorums(epoch.buckets());
   return out;
 }
 
@@ -54,6 +58,12 @@ class Holders {
     needs_ = {{groups.old_owners, greatest.w.of_old},
               {groups.new_owners, greatest.w.of_new},
               {groups.readers(), greatest.r.of_readers(groups.stage)}};
+    for (const auto* sites : {&groups.old_sites, &groups.new_sites}) {
+      for (const Places site :
+           sites->asked_by(greatest.counts_sites ? SiteQuorum::each : SiteQuorum::none)) {
+        needs_.push_back({site, transition::majority_among(site)});
+      }
+    }
     std::erase_if(needs_, [](const Need& need) { return need.owners == 0; });
     nodes_ = transition::Quorum::of_write(configuration, 1).targets();
     for (std::size_t place = 0; place < nodes_.size(); ++place) {
@@ -95,13 +105,15 @@ class Holders {
   /// quorums. Call this only if all quorums are currently reachable.
   [[nodiscard]] std::uint32_t spare_zones() const {
     auto out = static_cast<std::uint32_t>(limits::zones);
+    std::vector<std::string> zones;
+    for (const NodeId node : nodes_) zones.push_back(epoch_.member(node)->whole_zone());
     for (const auto& need : needs_) {
       std::map<std::string_view, std::uint32_t> by_zone;
       std::uint32_t up = 0;
       for (std::size_t place = 0; place < nodes_.size(); ++place) {
         if (!is_up(place) || (need.owners >> place & 1) == 0) continue;
         ++up;
-        ++by_zone[epoch_.member(nodes_[place])->zone];
+        ++by_zone[zones[place]];
       }
       out = std::min(out, plan::zones_to_spare(by_zone, up - need.needed));
     }

@@ -80,6 +80,7 @@ Facts facts_of(const NodeStatus& status) {
       facts.sight = member.id == status.node ? Sight::alive : sight_of(*peer);
       facts.epoch = peer->epoch;
       facts.is_epoch_late = peer->is_epoch_late;
+      facts.unconfirmed_since = peer->meta.unconfirmed_since;
       facts.door = peer->gossip.text();
       const auto silence = status.silences.find(peer->gossip);
       if (silence != status.silences.end()) facts.silence = silence->second;

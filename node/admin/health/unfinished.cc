@@ -37,7 +37,7 @@ void judge_ring_changes(const Epoch& epoch, std::vector<Problem>& out) {
   if (!epoch.changes().empty() || epoch.members().size() > epoch.partitions()) return;
   const std::set<NodeId> owners(epoch.contents().owners.begin(), epoch.contents().owners.end());
   for (const Member& member : epoch.members()) {
-    if (owners.contains(member.id)) continue;
+    if (member.is_witness || owners.contains(member.id)) continue;
     out.push_back({Level::ok,
                    "member_without_data",
                    "node " + short_name(member.id) +

@@ -51,6 +51,18 @@ std::string consequence(const Availability& now) {
   return kept + ", " + number(now.nodes_may_fail, "more node") + " may fail";
 }
 
+/// The level of each problem that makes copies unavailable, and the effect on client requests.
+struct Impact {
+  Level level = Level::degraded;
+  std::string text;
+};
+
+Impact impact_of(const Epoch& epoch, const Verdict& verdict) {
+  if (const auto text = local_service_text(epoch, verdict.sites)) return {Level::degraded, *text};
+  const Availability& now = verdict.availability;
+  return {now.without_quorum > 0 ? Level::critical : Level::degraded, consequence(now)};
+}
+
 bool is_silent(const MemberFacts& member) {
   return member.silence && member.sight != Sight::alive && !member.is_removed;
 }
@@ -72,23 +84,20 @@ const char* code_of(Silence why) {
 
 /// Reports members that are running but whose gossip does not arrive. Members with the same cause
 /// are grouped into one problem.
-void judge_silences(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+void judge_silences(const Facts& facts, const Impact& impact, std::vector<Problem>& out) {
   std::map<Silence, std::vector<std::string>> doors;
   for (const auto& member : facts.members) {
     if (is_silent(member)) doors[*member.silence].push_back(member.door);
   }
   for (const auto& [why, of] : doors) {
-    out.push_back({now.without_quorum > 0 ? Level::critical : Level::degraded,
-                   code_of(why),
-                   words(why, of) + "; " + consequence(now),
-                   {}});
+    out.push_back({impact.level, code_of(why), words(why, of) + "; " + impact.text, {}});
   }
 }
 
-void judge_member(const MemberFacts& member, const Availability& now, std::vector<Problem>& out) {
+void judge_member(const MemberFacts& member, const Impact& impact, std::vector<Problem>& out) {
   if (is_silent(member)) return;
-  const Level level = now.without_quorum > 0 ? Level::critical : Level::degraded;
-  const std::string then = "; " + consequence(now) + "; ";
+  const Level level = impact.level;
+  const std::string then = "; " + impact.text + "; ";
   if (member.is_removed) {
     out.push_back({level,
                    "node_removed",
@@ -126,34 +135,62 @@ void judge_member(const MemberFacts& member, const Availability& now, std::vecto
   }
 }
 
-void judge_refills(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+/// Reports the members that are not alive. A site that is away is one problem for all its nodes.
+void judge_members(const Facts& facts, std::span<const SiteHealth> sites, const Impact& impact,
+                   std::vector<Problem>& out) {
+  std::set<std::string> away;
+  std::vector<Problem> of_nodes;
+  for (const auto& each : facts.members) {
+    // The operator needs other advice for a member that is being removed, or that is known to run.
+    const Member* member =
+        each.is_removed || is_silent(each) ? nullptr : facts.epoch->member(each.node);
+    if (member != nullptr && is_away_with_site(*member, sites)) {
+      away.insert(member->site);
+    } else {
+      judge_member(each, impact, of_nodes);
+    }
+  }
+  for (const std::string& site : away) {
+    out.push_back({impact.level,
+                   "site_away",
+                   "site " + site + " is away: none of its nodes answers; " + impact.text +
+                       "; start its nodes, or repair the link; if it is lost for good, see "
+                       "docs/guides/sites.md",
+                   {}});
+  }
+  out.insert(out.end(), of_nodes.begin(), of_nodes.end());
+}
+
+void judge_refills(const Facts& facts, const Availability& now, const Impact& impact,
+                   std::vector<Problem>& out) {
   if (now.refilling == 0) return;
   std::string names;
   for (const auto& member : facts.members) {
     if (member.sight != Sight::alive || !facts.unsure.contains(member.node)) continue;
     names += (names.empty() ? "" : ", ") + short_name(member.node);
   }
-  out.push_back({now.without_quorum > 0 ? Level::critical : Level::degraded,
+  out.push_back({impact.level,
                  "copies_refilling",
                  "copies of " + number(now.refilling, "partition") + " at " + names +
                      " answer no reads yet, because the node is starting or still copies their "
                      "data from other nodes; " +
-                     consequence(now) + "; do not stop or remove another node until this has ended",
+                     impact.text + "; do not stop or remove another node until this has ended",
                  {}});
 }
 
-void judge_votes(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+void judge_votes(const Facts& facts, const Availability& now, const Impact& impact,
+                 std::vector<Problem>& out) {
   if (now.without_votes == 0) return;
   std::string names;
   for (const auto& member : facts.members) {
     if (member.sight != Sight::alive || !facts.without_votes.contains(member.node)) continue;
     names += (names.empty() ? "" : ", ") + short_name(member.node);
   }
-  const Level level = now.without_quorum > 0 ? Level::critical : Level::degraded;
+  const Level level = impact.level;
   out.push_back({level,
                  "copies_without_votes",
                  "repaired copies of " + number(now.without_votes, "partition") + " at " + names +
-                     " do not vote in linearizable buckets yet; " + consequence(now) +
+                     " do not vote in linearizable buckets yet; " + impact.text +
                      "; do not stop or remove another node until the cluster has fenced them, "
                      "which it does by itself" +
                      (now.changing > 0 ? ", at the latest when the running changes have ended "
@@ -286,8 +323,10 @@ std::string all_is_well(const Epoch& epoch, const Availability& now) {
   std::string text = "all is well";
   if (now.nodes_may_fail == 0) return text;
   text += ": any " + number(now.nodes_may_fail, "node") + " may fail";
-  std::set<std::string_view> zones;
-  for (const auto& member : epoch.members()) zones.insert(member.zone);
+  std::set<std::string> zones;
+  for (const auto& member : epoch.members()) {
+    if (!member.is_witness) zones.insert(member.whole_zone());
+  }
   // If all nodes are in one zone, the text does not mention zones.
   if (now.zones_may_fail == 0 && zones.size() > 1) {
     text += ", but not a whole zone, because the nodes are in only " +
@@ -341,11 +380,14 @@ const char* name(Level level) {
 }
 
 std::string one_copy(const Epoch& epoch) {
-  if (epoch.new_replicas() > 1 || epoch.members().size() == 1) return "";
+  const auto holders =
+      static_cast<std::size_t>(std::ranges::count(epoch.members(), false, &Member::is_witness));
+  if (epoch.new_replicas() > 1 || holders == 1) return "";
+  const std::string site = epoch.new_sites().empty() ? "" : epoch.new_sites().front().name + "=";
   return "the cluster keeps only one copy of each record, so the data of a node is unavailable "
          "while the node is down, and lost if its disk fails; to have more copies, run "
          "`cluster-admin replicas " +
-         std::to_string(std::min<std::size_t>(3, epoch.members().size())) + "`";
+         site + std::to_string(std::min<std::size_t>(3, holders)) + "`";
 }
 
 Verdict judge(const Facts& facts) {
@@ -372,10 +414,13 @@ Verdict judge(const Facts& facts) {
     if (member.sight == Sight::alive) reachable.insert(member.node);
   }
   out.availability = availability_of(*facts.epoch, reachable, facts.unsure, facts.without_votes);
-  judge_silences(facts, out.availability, out.problems);
-  for (const auto& member : facts.members) judge_member(member, out.availability, out.problems);
-  judge_refills(facts, out.availability, out.problems);
-  judge_votes(facts, out.availability, out.problems);
+  out.sites = health_of_sites(facts);
+  const Impact impact = impact_of(*facts.epoch, out);
+  judge_silences(facts, impact, out.problems);
+  judge_members(facts, out.sites, impact, out.problems);
+  judge_refills(facts, out.availability, impact, out.problems);
+  judge_votes(facts, out.availability, impact, out.problems);
+  judge_writes_at_risk(out.sites, out.problems);
   judge_voters(facts, out.availability, out.problems);
   judge_self(facts, out.problems);
   judge_links(facts, out.problems);
@@ -386,7 +431,7 @@ Verdict judge(const Facts& facts) {
   judge_lagging(facts, out.problems);
   judge_unfinished(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
-  say_once(consequence(out.availability), out.problems);
+  say_once(impact.text, out.problems);
   if (out.problems.empty()) {
     out.text = all_is_well(*facts.epoch, out.availability);
     return out;

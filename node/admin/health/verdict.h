@@ -11,6 +11,7 @@
 #include "base/instant.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/lagging.h"
+#include "node/admin/health/sites.h"
 #include "node/admin/health/unfinished.h"
 #include "node/common/ring_view.h"
 #include "node/control/members/silence.h"
@@ -36,6 +37,7 @@ struct MemberFacts {
   /// Why no gossip arrives from the member even though it is running. Empty if gossip does arrive,
   /// or if the member is down.
   std::optional<Silence> silence = std::nullopt;
+  std::optional<WallTime> unconfirmed_since = std::nullopt;  // as in MemberMeta
 };
 
 /// A live member that cannot reach the peer port of another one.
@@ -117,6 +119,7 @@ struct Verdict {
   // How many partitions have a quorum, and how many more nodes may fail. Empty while the cluster
   // forms.
   Availability availability;
+  std::vector<SiteHealth> sites = {};  // empty unless the cluster has at least two sites
 };
 
 /// Returns a warning with advice if the cluster has several nodes but keeps only one copy of each

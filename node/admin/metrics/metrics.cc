@@ -1,5 +1,6 @@
 #include "node/admin/metrics/metrics.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "node/admin/health/facts.h"
@@ -83,6 +84,37 @@ void write_cluster(Page& page, const NodeStatus& status, const Verdict& verdict)
   page.gauge("zones_may_fail",
              "Number of further zones that may fail before a partition loses its quorum.",
              now.zones_may_fail);
+}
+
+void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealth> sites) {
+  if (sites.empty()) return;
+  const auto each_site = [&](std::string_view metric, std::string_view help, auto figure) {
+    page.head(metric, "gauge", help);
+    for (const SiteHealth& each : sites) page.line(metric, label("site", each.name), figure(each));
+  };
+  each_site("site_at_risk_seconds",
+            "Age of the oldest write of the site that no other site has confirmed, or 0. Later "
+            "writes of nodes that are not alive are unknown.",
+            [](const SiteHealth& site) { return site.at_risk.count(); });
+  each_site("site_local_quorums_survive",
+            "1 if the other sites would keep their local quorums without this site.",
+            [](const SiteHealth& site) { return site.local_quorums_survive ? 1 : 0; });
+  each_site("site_may_fail", "1 if all buckets would go on without this site.",
+            [](const SiteHealth& site) { return site.may_fail ? 1 : 0; });
+  each_site("site_nodes", "Number of members of the site, without witnesses.",
+            [](const SiteHealth& site) { return site.nodes; });
+  each_site("site_nodes_alive",
+            "Number of live members of the site, without witnesses. 0 means that the site is away.",
+            [](const SiteHealth& site) { return site.nodes_alive; });
+  each_site("site_voters_survive", "1 if a majority of the voters would be left without this site.",
+            [](const SiteHealth& site) { return site.voters_survive ? 1 : 0; });
+  gauges(page, status, "unconfirmed_seconds",
+         "Age of the oldest write that this shard has acknowledged and no other site has "
+         "confirmed, or 0. Only with several sites.",
+         [](const ShardStatus& shard) {
+           const auto age = shard.wall - shard.unconfirmed_since.value_or(shard.wall);
+           return std::max(0.0, std::chrono::duration<double>(age).count());
+         });
 }
 
 void write_gossip(Page& page, const NodeStatus& status) {
@@ -177,6 +209,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   Page page;
   write_node(page, status);
   write_cluster(page, status, verdict);
+  write_sites(page, status, verdict.sites);
   write_shards(page, status);
   write_activity(page, status);
   write_gossip(page, status);

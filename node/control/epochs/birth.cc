@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "ring/birth.h"
 #include "ring/feeds.h"
+#include "ring/transition/resize.h"
 
 namespace coterie {
 namespace {
@@ -30,6 +31,9 @@ std::uint64_t hash_of(const Config& config) {
     // Builds that do not know these settings must get the same hash for a file without them.
     if (bucket.compression != Compression::none) writer.u8(std::to_underlying(bucket.compression));
     if (bucket.has_feed()) writer.u64(static_cast<std::uint64_t>(bucket.feed.keep.count()));
+    if (!bucket.has_site_quorums()) continue;
+    writer.u8(std::to_underlying(bucket.r_sites));
+    writer.u8(std::to_underlying(bucket.w_sites));
   }
   return hash64(bytes);
 }
@@ -58,7 +62,9 @@ wire::BirthInfoReply Birth::info(bool is_empty) const {
           .is_empty = is_empty,
           .gossip_address = own_address_,
           .zone = options_.config.node.zone,
-          .weight = options_.config.node.weight};
+          .weight = options_.config.node.weight,
+          .site = options_.config.node.site,
+          .is_witness = options_.config.node.is_witness};
 }
 
 void Birth::resume(std::shared_ptr<const Epoch> proposal) {
@@ -88,7 +94,7 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
   if (proposal_ != nullptr || fresh_ != nullptr) return;
   infos_.erase(from);
   const auto twin = std::ranges::find_if(
-      infos_, [&reply](const auto& info) { return reply && info.second.node == reply->node; });
+      infos_, [&reply](const auto& info) { return reply && info.second.id == reply->node; });
   if (!reply) {
     // A refusal is an answer and states its own reason, so it is not reported as "does not answer".
     const bool is_refused = reply.error().code == ErrorCode::refused;
@@ -107,10 +113,12 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
                       "start it again";
   } else {
     problems_.erase(from);
-    infos_[from] = {.node = reply->node,
+    infos_[from] = {.id = reply->node,
                     .zone = std::string(reply->zone),
                     .weight = reply->weight,
-                    .address = from};
+                    .address = from.text(),
+                    .site = std::string(reply->site),
+                    .is_witness = reply->is_witness};
   }
   propose_if_complete();
 }
@@ -124,11 +132,11 @@ void Birth::propose_if_complete() {
   first.cluster = {.high = random_.next(), .low = random_.next() | 1};
   first.hash_seed = random_.next();
   first.buckets = config.buckets;
-  for (const auto& [address, info] : infos_) {
-    first.members.push_back(
-        {.id = info.node, .zone = info.zone, .weight = info.weight, .address = address.text()});
-  }
-  auto epoch = first_epoch(std::move(first));
+  for (const auto& address : config.cluster.initial_members)
+    first.members.push_back(infos_.at(address));
+  const auto sites = first_sites(first.members, first.replicas);
+  if (sites) first.sites = *sites;
+  auto epoch = sites ? first_epoch(std::move(first)) : std::unexpected(sites.error());
   if (!epoch) {
     problems_[own_] = epoch.error().message;
     infos_.clear();
@@ -169,11 +177,14 @@ Result<void> Birth::admits(const Epoch& epoch) const {
     return refuse(
         "the node has no initial_members and waits until an operator joins it to a cluster");
   if (epoch.member(options_.self) == nullptr) return refuse("the epoch does not contain this node");
-  EpochContents wanted{
-      .number = epoch.number(), .replicas = config.cluster.replicas, .buckets = config.buckets};
+  // With sites, the number of copies also depends on the sites of the other members.
+  const std::uint32_t replicas = epoch.sites().empty() ? config.cluster.replicas : epoch.replicas();
+  EpochContents wanted{.number = epoch.number(), .replicas = replicas, .buckets = config.buckets};
+  for (Bucket& bucket : wanted.buckets) {
+    bucket = transition::resized(bucket, {config.cluster.replicas, replicas});
+  }
   carry_feeds({}, wanted);
-  if (epoch.replicas() != config.cluster.replicas ||
-      epoch.partitions() != config.cluster.partitions ||
+  if (epoch.replicas() != replicas || epoch.partitions() != config.cluster.partitions ||
       !std::ranges::equal(epoch.buckets(), wanted.buckets)) {
     return refuse("the epoch was made with another configuration than that of this node");
   }

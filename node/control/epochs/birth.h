@@ -85,12 +85,6 @@ class Birth {
   [[nodiscard]] std::vector<std::string> blockers() const;
 
  private:
-  struct Info {
-    NodeId node;
-    std::string zone;
-    std::uint32_t weight = 1;
-    Address address;
-  };
   void propose_if_complete();
 
   Options options_;
@@ -98,7 +92,7 @@ class Birth {
   Address own_;
   std::string own_address_;  // this node's gossip address as text; info() points into it
   std::uint64_t configuration_hash_ = 0;
-  std::map<Address, Info> infos_;
+  std::map<Address, Member> infos_;
   std::map<Address, std::string> problems_;
   std::map<Address, bool> accepted_;
   std::shared_ptr<const Epoch> fresh_;     // a proposed first epoch, not yet durable

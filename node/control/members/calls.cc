@@ -41,7 +41,8 @@ void Calls::call(const Address& to, const MakeFrame& make, Duration timeout, Don
   ++link.waiting;
   const std::uint64_t id = next_request_++;
   const bool sent = transport_->send(link.connection, make(id));
-  const TimerId timer = timers_.start(sent ? timeout : Duration{0}, [this, id] { on_timeout(id); });
+  const TimerId timer =
+      timers_.start(sent ? patience(timeout) : Duration{0}, [this, id] { on_timeout(id); });
   pending_.emplace(id,
                    Pending{.connection = link.connection, .timer = timer, .done = std::move(done)});
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -34,6 +35,12 @@ class Calls {
   /// Sends a request and calls `done` exactly once, asynchronously, with the other node's reply or
   /// error. If the request times out or the connection is lost, the error is `unavailable`.
   void call(const Address& to, const MakeFrame& make, Duration timeout, Done done);
+  /// Raises the timeout of all later calls to at least `least`.
+  void set_least_timeout(Duration least) { least_timeout_ = least; }
+  /// Returns how long a call with this timeout waits.
+  [[nodiscard]] Duration patience(Duration timeout) const {
+    return std::max(timeout, least_timeout_);
+  }
 
   /// Returns the id of the node at the address, or zero if there is no connection to it.
   [[nodiscard]] NodeId node_at(const Address& address) const;
@@ -71,6 +78,7 @@ class Calls {
   Timers& timers_;
   MakeHello hello_;
   Transport* transport_ = nullptr;
+  Duration least_timeout_{0};
   std::uint64_t next_request_ = 1;
   std::map<std::uint64_t, Pending> pending_;
   std::map<Address, Link> links_;

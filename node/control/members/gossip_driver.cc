@@ -26,6 +26,7 @@ GossipDriver::GossipDriver(Seams seams, gossip::Gossip::Options options,
                            std::unique_ptr<gossip::PacketSeal> seal, Random random)
     : seams_(std::move(seams)),
       seal_(std::move(seal)),
+      usual_settings_(options.settings),
       gossip_(seams_.clock.now(), std::move(options), *seal_, random),
       cipher_(seams_.keys.make_cipher(seams_.clock.now(), gossip_.self().id)) {}
 
@@ -157,6 +158,11 @@ void GossipDriver::leave(std::function<void()> done) {
   });
 }
 
+void GossipDriver::set_wide_area(bool is_wide) {
+  if (std::exchange(is_wide_area_, is_wide) == is_wide) return;
+  gossip_.set_settings(is_wide ? gossip::for_wide_area(usual_settings_) : usual_settings_);
+}
+
 void GossipDriver::on_epoch(const Epoch& epoch) {
   gossip_.set_cluster_id(epoch.cluster().is_zero() ? 0 : hash64(to_hex(epoch.cluster())));
   gossip_.set_epoch({.number = epoch.number(), .hash = epoch.hash()});
@@ -174,6 +180,17 @@ void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
   gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
   perform();
   // Gossip has no event for a change of this node itself.
+  seams_.on_step(true);
+}
+
+void GossipDriver::note_unconfirmed(std::optional<WallTime> since) {
+  auto meta = decode_meta(gossip_.self().meta);
+  check(meta.has_value(), "this node has made its own meta");
+  if (std::exchange(meta->unconfirmed_since, since) == since) return;
+  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
+  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) return;
+  gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
+  perform();
   seams_.on_step(true);
 }
 

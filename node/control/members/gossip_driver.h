@@ -45,7 +45,7 @@ class GossipDriver {
   ~GossipDriver();
 
   /// Sets the socket through which gossip packets are sent. Call this once, before any other
-  /// function except note_unsure() and on_epoch().
+  /// function except note_unsure(), set_wide_area() and on_epoch().
   void attach(Datagrams& datagrams) { datagrams_ = &datagrams; }
   void join(const std::vector<Address>& seeds);
   /// Gives gossip the addresses of any members of `epoch` that gossip does not know yet. Gossip
@@ -58,6 +58,8 @@ class GossipDriver {
   /// Replies to a peer's request to exchange member tables.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope);
 
+  /// Switches between the usual times and those of gossip::for_wide_area().
+  void set_wide_area(bool is_wide);
   /// Sets the newest epoch. Every packet from then on carries its number.
   void on_epoch(const Epoch& epoch);
   /// Tells the other nodes which of this node's copies are unsure and must not count towards a
@@ -65,6 +67,8 @@ class GossipDriver {
   void note_unsure(BytesView marks, BytesView without_votes = {});
   /// Tells the other nodes which live nodes this node cannot reach, as many as fit.
   void note_unreached(std::vector<Unreached> unreached);
+  /// Announces MemberMeta::unconfirmed_since.
+  void note_unconfirmed(std::optional<WallTime> since);
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
   [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }
@@ -83,6 +87,8 @@ class GossipDriver {
 
   Seams seams_;
   std::unique_ptr<gossip::PacketSeal> seal_;
+  gossip::Settings usual_settings_;
+  bool is_wide_area_ = false;
   gossip::Gossip gossip_;
   // Encrypts and decrypts gossip packets. Set only if this node has a certificate.
   std::optional<gossip::Cipher> cipher_;

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "ring/lineage.h"
-#include "ring/transition/entries.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -13,7 +13,10 @@ namespace {
 /// Returns a message that tells the operator what may be lost by forcing a new lineage.
 std::string what_may_be_lost(const Epoch& base, const std::vector<NodeId>& lost) {
   const auto is_lost = [&lost](NodeId node) { return std::ranges::count(lost, node) != 0; };
-  const auto enough = base.replicas() + 1 - transition::smallest_quorums(base).w;
+  std::uint32_t holders = base.replicas();
+  for (const Bucket& bucket : base.buckets())
+    holders = std::min(holders, fewest_holders(base.contents(), bucket));
+  const auto enough = base.replicas() + 1 - holders;
   std::size_t thin = 0;
   std::size_t gone = 0;
   for (std::uint32_t p = 0; p < base.partitions(); ++p) {

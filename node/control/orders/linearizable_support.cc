@@ -8,6 +8,7 @@
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
+#include "ring/sites.h"
 
 namespace coterie {
 
@@ -41,6 +42,11 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
   }
   if (has_feeds(epoch.buckets()) && (facts.features & wire::feeds_feature) == 0) {
     return fail(ErrorCode::refused, "this cluster has change feeds, which the node at " +
+                                        facts.gossip_address +
+                                        " does not understand; install a newer version there");
+  }
+  if (uses_sites(epoch.contents()) && (facts.features & wire::sites_feature) == 0) {
+    return fail(ErrorCode::refused, "this cluster uses sites, which the node at " +
                                         facts.gossip_address +
                                         " does not understand; install a newer version there");
   }

@@ -67,7 +67,9 @@ NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features) {
                     .stream_bytes_a_second = reply.stream_bytes_a_second,
                     .partitions = std::move(reply.partitions),
                     .partition_bytes = std::move(reply.partition_bytes)},
-          .settings = Bytes(reply.settings)};
+          .settings = Bytes(reply.settings),
+          .site = std::string(reply.site),
+          .is_witness = reply.is_witness};
 }
 
 wire::NodeFactsReply reply_of(const NodeFacts& facts) {
@@ -86,7 +88,9 @@ wire::NodeFactsReply reply_of(const NodeFacts& facts) {
           .stream_bytes_a_second = facts.sizes.stream_bytes_a_second,
           .partitions = facts.sizes.partitions,
           .partition_bytes = facts.sizes.partition_bytes,
-          .settings = facts.settings};
+          .settings = facts.settings,
+          .site = facts.site,
+          .is_witness = facts.is_witness};
 }
 
 Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const Epoch& epoch,
@@ -118,7 +122,9 @@ Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const E
   return Member{.id = facts.node,
                 .zone = wanted.zone.value_or(facts.zone),
                 .weight = wanted.weight.value_or(facts.weight),
-                .address = at};
+                .address = at,
+                .site = facts.site,
+                .is_witness = facts.is_witness};
 }
 
 }  // namespace coterie

@@ -44,6 +44,8 @@ struct NodeFacts {
   std::uint64_t features = 0;
   NodeSizes sizes;
   Bytes settings = {};  ///< the encoded SharedSettings; empty from older builds
+  std::string site = {};
+  bool is_witness = false;
 };
 
 [[nodiscard]] NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features);

@@ -14,6 +14,7 @@
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -83,6 +84,13 @@ Result<void> check_feed_support(const EpochContents& epoch, const Membership& me
   if (auto fine = add_cursor_bucket(trial); !fine) return fine;
   return check_support(epoch, members, wire::feeds_feature,
                        "a bucket can get a feed only when all members know feeds");
+}
+
+Result<void> check_sites_support(const EpochContents& epoch, const Membership& members,
+                                 SiteQuorum wanted) {
+  if (wanted == SiteQuorum::none || uses_sites(epoch)) return {};
+  return check_support(epoch, members, wire::sites_feature,
+                       "a bucket can get `local` or `each` only when all members know sites");
 }
 
 }  // namespace
@@ -236,6 +244,7 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         }
       }
       Bucket bucket = order.bucket;
+      if (auto fine = check_sites_support(next, members_, bucket.w_sites); !fine) return fine;
       if (auto fine = check_compression_support(next, members_, bucket.compression); !fine) {
         if (!bucket.is_staging()) return fine;
         bucket.compression = Compression::none;  // a restore goes on, and its tool warns
@@ -264,6 +273,8 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
     if (auto fine = check_compression_support(next, members_, wanted); !fine) return fine;
     const auto keep = order.settings.feed_keep.value_or(std::chrono::seconds(0));
     if (auto fine = check_feed_support(next, members_, keep); !fine) return fine;
+    const auto sites = std::max(order.settings.r_sites, order.settings.w_sites);
+    if (auto fine = check_sites_support(next, members_, sites); !fine) return fine;
     return set_with_redis(next, order, members_, *view_());
   };
   propose_entry(change, std::move(done));

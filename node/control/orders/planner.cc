@@ -10,6 +10,7 @@
 #include "node/control/orders/linearizable_support.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
+#include "ring/sites.h"
 
 namespace coterie {
 
@@ -50,14 +51,21 @@ bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
                               [&answers](NodeId voter) { return has_answered(answers, voter); });
 }
 
-/// Refuses a resize unless all members run a version that supports resizing. Members that the plan
-/// removes as dead are not checked.
-Result<void> check_resize(const plan::Plan& plan, const FactsByAddress& answers) {
-  if (!plan.next.is_resizing()) return {};
+/// Refuses a resize, or the first use of sites, unless all members run a version that supports it.
+/// Members that the plan removes as dead are not checked.
+Result<void> check_versions(const Epoch& base, const plan::Plan& plan,
+                            const FactsByAddress& answers) {
+  const bool gets_sites = uses_sites(plan.next.contents()) && !uses_sites(base.contents());
+  if (!plan.next.is_resizing() && !gets_sites) return {};
   std::vector<Member> members = plan.next.contents().members;
   std::erase_if(members, [&plan](const Member& member) {
     return std::ranges::binary_search(plan.removed, member.id);
   });
+  if (gets_sites) {
+    return check_members_know(
+        members, answers, wire::sites_feature,
+        "the cluster can get sites or a witness only when all members know them");
+  }
   return check_members_know(members, answers, wire::resize_feature,
                             "the number of copies can change only when all members can take part");
 }
@@ -149,7 +157,7 @@ Result<void> Planner::check_voters(const FactsByAddress& answers) const {
 /// Returns an error if the plan must not be committed, not even by force.
 Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answers) const {
   if (auto fine = check_voters(answers); !fine) return fine;
-  if (auto fine = check_resize(plan, answers); !fine) return fine;
+  if (auto fine = check_versions(*seams_.epochs.newest(), plan, answers); !fine) return fine;
   // A majority of the voters must be reachable, both during the change and after it.
   for (const auto& voters : {plan.next.contents().voters, choose_voters(plan.members)}) {
     const auto away = too_many_away(voters, answers);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "node/common/identity.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -17,6 +18,7 @@ namespace {
 constexpr const char* staged_file = "staged";
 constexpr std::uint16_t staged_format = 1;
 constexpr std::uint16_t staged_format_with_replicas = 2;
+constexpr std::uint16_t staged_format_with_sites = 3;
 constexpr std::size_t checksum_bytes = 8;
 
 using plan::StagedChange;
@@ -25,6 +27,7 @@ using plan::StagedChange;
 /// StagedChange, so the alternatives of that variant must never be reordered.
 struct StagedWriter {
   ByteWriter& writer;
+  bool has_sites = false;
 
   void node(NodeId id) const {
     writer.u64(id.high);
@@ -35,6 +38,9 @@ struct StagedWriter {
     writer.sized(member.zone);
     writer.u32(member.weight);
     writer.sized(member.address);
+    if (!has_sites) return;
+    writer.sized(member.site);
+    writer.u8(member.is_witness ? 1 : 0);
   }
   void operator()(const plan::Join& join) const { member(join.member); }
   void operator()(const plan::Replace& replace) const {
@@ -52,11 +58,19 @@ struct StagedWriter {
   }
   void operator()(const plan::Leave& leave) const { node(leave.node); }
   void operator()(const plan::Remove& remove) const { node(remove.node); }
-  void operator()(const plan::Replicas& replicas) const { writer.u32(replicas.count); }
+  void operator()(const plan::Replicas& replicas) const {
+    writer.u32(replicas.count);
+    if (has_sites) writer.sized(text_of(replicas.sites));
+  }
+  void operator()(const plan::Resite& resite) const {
+    node(resite.node);
+    writer.sized(resite.site);
+  }
 };
 
 struct Read {
   ByteReader& reader;
+  bool has_sites = false;
 
   [[nodiscard]] NodeId node() const {
     const std::uint64_t high = reader.u64();
@@ -67,6 +81,9 @@ struct Read {
     out.zone = reader.sized();
     out.weight = reader.u32();
     out.address = reader.sized();
+    if (!has_sites) return out;
+    out.site = reader.sized();
+    out.is_witness = reader.u8() == 1;
     return out;
   }
   /// Reads one staged change. Returns nullopt if its kind is unknown.
@@ -91,13 +108,31 @@ struct Read {
         return plan::Leave{.node = node()};
       case 5:
         return plan::Remove{.node = node()};
-      case 6:
-        return plan::Replicas{.count = reader.u32()};
+      case 6: {
+        plan::Replicas replicas{.count = reader.u32()};
+        if (has_sites) replicas.sites = parse_sites(reader.sized()).value_or(std::vector<Site>());
+        return replicas;
+      }
+      case 7:
+        return plan::Resite{.node = node(), .site = std::string(reader.sized())};
       default:
         return std::nullopt;
     }
   }
 };
+
+std::uint16_t format_needed_by(const StagedChange& change) {
+  const auto* join = std::get_if<plan::Join>(&change);
+  const auto* replace = std::get_if<plan::Replace>(&change);
+  const auto* replicas = std::get_if<plan::Replicas>(&change);
+  if (replicas != nullptr) {
+    return replicas->sites.empty() ? staged_format_with_replicas : staged_format_with_sites;
+  }
+  if (std::holds_alternative<plan::Resite>(change)) return staged_format_with_sites;
+  if (join == nullptr && replace == nullptr) return staged_format;
+  const Member& member = join != nullptr ? join->member : replace->by;
+  return member.site.empty() && !member.is_witness ? staged_format : staged_format_with_sites;
+}
 
 bool leaves(const Epoch& epoch, NodeId node) {
   return epoch.member(node) == nullptr || epoch.is_leaving(node);
@@ -121,8 +156,10 @@ struct IsDoneBy {
   }
   bool operator()(const plan::Leave& leave) const { return leaves(epoch, leave.node); }
   bool operator()(const plan::Remove& remove) const { return leaves(epoch, remove.node); }
-  bool operator()(const plan::Replicas& replicas) const {
-    return plan::target_replicas(epoch, {}) == replicas.count;
+  bool operator()(const plan::Replicas& replicas) const { return plan::is_target(epoch, replicas); }
+  bool operator()(const plan::Resite& resite) const {
+    const auto* member = epoch.member(resite.node);
+    return member != nullptr && member->site == resite.site;
   }
 };
 
@@ -131,14 +168,14 @@ struct IsDoneBy {
 Bytes Staging::encode(const Kept& kept) {
   Bytes out;
   ByteWriter writer(out);
-  const bool has_replicas = std::ranges::any_of(kept.staged, [](const StagedChange& change) {
-    return std::holds_alternative<plan::Replicas>(change);
-  });
-  writer.u16(has_replicas ? staged_format_with_replicas : staged_format);
+  std::uint16_t version = staged_format;
+  for (const StagedChange& change : kept.staged)
+    version = std::max(version, format_needed_by(change));
+  writer.u16(version);
   writer.varint(kept.staged.size());
   for (const StagedChange& change : kept.staged) {
     writer.u8(static_cast<std::uint8_t>(change.index()));
-    std::visit(StagedWriter{writer}, change);
+    std::visit(StagedWriter{writer, version == staged_format_with_sites}, change);
   }
   writer.varint(kept.dropped.size());
   for (const std::string& line : kept.dropped) writer.sized(line);
@@ -156,7 +193,7 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
   ByteReader reader(body);
   if (ByteReader(bytes.substr(body.size())).u64() != hash64(body)) return corrupt();
   const std::uint16_t version = reader.u16();
-  if (version != staged_format && version != staged_format_with_replicas) {
+  if (version < staged_format || version > staged_format_with_sites) {
     return fail(
         ErrorCode::unsupported_version,
         "the staged changes of this node are lost, because another version wrote their file");
@@ -164,7 +201,7 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
   Kept kept;
   const std::uint64_t staged = reader.varint();
   for (std::uint64_t i = 0; i < staged && reader.ok(); ++i) {
-    auto change = Read{reader}.change();
+    auto change = Read{reader, version == staged_format_with_sites}.change();
     if (!change) return corrupt();
     kept.staged.push_back(*std::move(change));
   }

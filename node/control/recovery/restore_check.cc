@@ -28,7 +28,7 @@ std::string what_to_do(const NodeId node, const std::string& what, NodeId from) 
 /// currently store the mark, but other members may have been witnesses in an older epoch.
 void RestoreCheck::begin(bool was_here_before) {
   is_comparing_ = true;
-  compare_until_ = seams_.clock.now() + limits::marks_patience;
+  compare_until_ = seams_.clock.now() + seams_.calls.patience(limits::marks_patience);
   // On a node's very first start, no other node has a mark for it, so it need not ask them.
   // `was_here_before` alone is not enough to tell: it is also false for an old copy of the data
   // directory that was made before the node got its first epoch.

@@ -24,22 +24,26 @@ using transition::Needed;
   return transition::resized(bucket, {owners.replicas, owners.new_replicas});
 }
 
-/// Returns the R and W for the owners that currently answer reads. These are the bucket's own
-/// values until the cut-over. From then on the new owners answer, so the result is that of
-/// among_new().
-[[nodiscard]] inline transition::Quorums among_readers(transition::Quorums bucket,
-                                                       const Owners& owners) {
-  return owners.groups.stage == Stage::cut_over ? among_new(bucket, owners) : bucket;
+[[nodiscard]] inline Needed r_of(transition::Quorums bucket, const Owners& owners) {
+  if (bucket.r_sites != SiteQuorum::none) return owners.groups.needed_for(bucket.r_sites);
+  return {bucket.r, among_new(bucket, owners).r};
 }
 
 [[nodiscard]] inline Needed w_of(transition::Quorums bucket, const Owners& owners) {
+  if (bucket.w_sites != SiteQuorum::none) return owners.groups.needed_for(bucket.w_sites);
   return {bucket.w, among_new(bucket, owners).w};
+}
+
+/// Returns the owners that must hold a version before a feed shows it. Its reader asks in all
+/// sites, so a local quorum is not enough.
+[[nodiscard]] inline Needed holders_for_feed(transition::Quorums bucket, const Owners& owners) {
+  if (bucket.w_sites != SiteQuorum::none) bucket.w_sites = SiteQuorum::each;
+  return w_of(bucket, owners);
 }
 
 /// Returns true if the request's R or W is greater than the number of copies.
 [[nodiscard]] inline bool asks_too_many(wire::Quorum asked, const Owners& owners) {
-  return asked.count > owners.replicas && asked.count != wire::Quorum::quorum &&
-         asked.count != wire::Quorum::all;
+  return asked.count > owners.replicas && asked.is_number();
 }
 
 [[nodiscard]] inline Error too_many_asked(wire::Quorum asked, const Owners& owners) {
@@ -48,19 +52,30 @@ using transition::Needed;
                      std::to_string(owners.replicas) + " owners; ask for fewer"};
 }
 
-/// Returns how many out of `owners` nodes must answer: the request's R or W, or by default the
-/// bucket's. If the request asks for more owners than a resize has left, all must answer.
-[[nodiscard]] inline std::uint32_t resolve(wire::Quorum asked, std::uint32_t of_bucket,
-                                           std::uint32_t owners) {
+/// Returns the owners that must answer: the request's R or W, or by default the bucket's. If the
+/// request asks for more owners than a resize has left, all must answer.
+[[nodiscard]] inline Needed resolve(wire::Quorum asked, Needed of_bucket, const Owners& owners) {
   if (asked.count == wire::Quorum::bucket_default) return of_bucket;
-  if (asked.count == wire::Quorum::quorum) return owners / 2 + 1;
-  if (asked.count == wire::Quorum::all) return owners;
-  return std::min<std::uint32_t>(asked.count, owners);
+  if (asked.count == wire::Quorum::local) return owners.groups.needed_for(SiteQuorum::local);
+  if (asked.count == wire::Quorum::each) return owners.groups.needed_for(SiteQuorum::each);
+  const auto out_of = [asked](std::uint32_t all) {
+    return asked.count == wire::Quorum::quorum ? all / 2 + 1
+                                               : std::min<std::uint32_t>(asked.count, all);
+  };
+  Needed out{out_of(owners.replicas), out_of(owners.new_replicas)};
+  if (of_bucket.sites == SiteQuorum::none) return out;
+  // So many owners may include a majority of each site in any case. The request is then not weak.
+  const Needed as_each{out.of_old, out.of_new, SiteQuorum::each};
+  return as_each.is_below(owners.groups.sure_of_each()) ? out : as_each;
 }
 
-[[nodiscard]] inline Needed resolve(wire::Quorum asked, Needed of_bucket, const Owners& owners) {
-  return {resolve(asked, of_bucket.of_old, owners.replicas),
-          resolve(asked, of_bucket.of_new, owners.new_replicas)};
+/// Returns the end of an error message, such as "W=2".
+[[nodiscard]] inline std::string needed_in_words(const char* name, std::uint32_t count,
+                                                 SiteQuorum sites) {
+  std::string out = std::string(name) + "=" + quorum_text(sites, count);
+  if (sites == SiteQuorum::none) return out;
+  return out + " needs a majority in " +
+         (sites == SiteQuorum::local ? "this node's site" : "each site");
 }
 
 }  // namespace coterie::coordinator

@@ -45,6 +45,15 @@ class Outbox {
                                            const wire::RegisterPrepare& message,
                                            Instant deadline) = 0;
 
+  /// Like send(), but the owners in each other site get the write through one of them. `may_wait`
+  /// says that the client does not need their answers. The coordinator may also get on_hinted(). If
+  /// the relay fails, the other owners in its site never answer.
+  [[nodiscard]] virtual std::uint32_t send_by_site(std::span<const Target> targets,
+                                                   const wire::ReplicaWrite& message,
+                                                   Instant deadline, bool /*may_wait*/) {
+    return send(targets, message, deadline);
+  }
+
   /// Makes a transaction's call on another register of `bucket`, with retries. The result goes to
   /// Coordinator::on_errand() in a later event, together with `id`.
   virtual void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) = 0;
@@ -69,8 +78,8 @@ class Outbox {
   [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;
 
   /// Stores a hint: `target` may lack the current record of this key. The record is sent once the
-  /// target can be reached.
-  virtual void leave_hint(PartitionId partition, BytesView key, NodeId target) = 0;
+  /// target can be reached. `written` is the time of the write.
+  virtual void leave_hint(PartitionId partition, BytesView key, NodeId target, Instant written) = 0;
 };
 
 }  // namespace coterie::coordinator

@@ -44,7 +44,7 @@ void recycle(Bytes& buffer) {
 }
 
 Owners owners_of(const Placement& placement, NodeId self) {
-  check(placement.owners.size() <= places_most, "a partition has at most 7 owners, twice");
+  check(placement.owners.size() <= places_most, "a partition has at most 9 owners, twice");
   Owners owners{.count = static_cast<std::uint8_t>(placement.owners.size()),
                 .groups = placement.groups};
   owners.replicas = owners.new_replicas = owners.count;
@@ -114,8 +114,10 @@ PlaceOrder read_order(const Placement& placement, const Owners& owners, const Pe
   for (std::uint8_t place = 0; place < owners.count; ++place) {
     if ((owners.groups.readers() >> place & 1) == 0) continue;
     const auto reach = static_cast<std::uint64_t>(placement.owners[place].reach);
-    costs[place] =
-        place == owners.self ? 0 : (reach + 1) << 32 | load.outstanding(owners.nodes[place]);
+    const std::uint64_t far = ~owners.groups.reading_sites().near() >> place & 1;
+    costs[place] = place == owners.self
+                       ? 0
+                       : (reach + 1) << 33 | far << 32 | load.outstanding(owners.nodes[place]);
     std::size_t at = end++;
     for (; at > 0 && costs[place] < costs[order[at - 1]]; --at) order[at] = order[at - 1];
     order[at] = place;

@@ -150,7 +150,7 @@ struct TagParts {
 
 /// The maximum number of nodes that one operation may ask. This is enough for N owners plus N
 /// fallbacks, or for the old and the new owners during a change.
-inline constexpr std::size_t places_most = 2 * limits::replicas_most;
+inline constexpr std::size_t places_most = 2 * limits::copies_most;
 static_assert(places_most <= 32, "a tag has five bits for the place");
 
 /// The nodes that an operation may ask, copied from a Placement. The owners come first, then the
@@ -170,7 +170,8 @@ struct Owners {
   transition::Groups groups;
 
   /// Returns the quorum of a read. Every fallback that answers counts towards it.
-  [[nodiscard]] transition::PlaceQuorum of_read(std::uint32_t r) const {
+  [[nodiscard]] transition::PlaceQuorum of_read(std::uint32_t r, SiteQuorum sites) const {
+    if (total == count) return transition::PlaceQuorum::of_read(groups, r, sites);
     const auto all = (transition::Places{1} << total) - 1;
     const auto of_owners = (transition::Places{1} << count) - 1;
     return {{r, r}, groups.readers() | (all & ~of_owners), 0};
@@ -227,7 +228,8 @@ using PlaceOrder = std::array<std::uint8_t, places_most>;
 
 /// Returns the indexes of the nodes in the order in which a read asks them: this node, the other
 /// owners, the fallbacks. Among the other owners, those most likely to answer come first, then
-/// those with the fewest unanswered requests. Only the first Owners::readable entries are set.
+/// those in this node's site, then those with the fewest unanswered requests. Only the first
+/// Owners::readable entries are set.
 [[nodiscard]] PlaceOrder read_order(const Placement& placement, const Owners& owners,
                                     const PeerLoad& load);
 

@@ -43,10 +43,10 @@ struct Placement {
   PartitionId partition;
   ConfigurationNumber configuration;
   /// The nodes that hold the partition: its owners and, during a change, also its new owners. There
-  /// are at most twice limits::replicas_most. Owner::reach is ignored for this node itself.
+  /// are at most twice limits::copies_most. Owner::reach is ignored for this node itself.
   std::span<const Owner> owners;
   /// Says which of `owners` are old owners and which are new ones. It may be left empty if no
-  /// change of owners is under way.
+  /// change of owners is under way and the ring has no sites.
   transition::Groups groups = {};
   /// The reachable fallbacks, possibly including this node, in preference list order. Empty if
   /// fallbacks may not stand in for owners. A request uses at most places_most nodes, so further

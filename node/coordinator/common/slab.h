@@ -62,6 +62,13 @@ class Slab {
     }
   }
 
+  template <class Visit>
+  void look_at_each(const Visit& visit) const {
+    for (const Slot& slot : slots_) {
+      if (slot.is_used) visit(slot.value);
+    }
+  }
+
   [[nodiscard]] std::size_t size() const { return used_; }
 
  private:

@@ -105,11 +105,13 @@ void Gets::start(const Start& start, const Now& now) {
   operation.partition = start.placement.partition;
   operation.is_for_feed = start.get.for_feed;
   operation.set_r(start.get.r, start.bucket, owners);
-  operation.plan(start.placement, owners, operation.r, parts_.load);
+  operation.plan(start.placement, owners, operation, parts_.load);
   operation.is_sloppy = start.placement.is_sloppy;
   operation.w = static_cast<std::uint8_t>(
       owners.readers() == owners.replicas ? start.bucket.lowest_w()
                                           : among_new({start.bucket.r, start.bucket.w}, owners).w);
+  // A local write may be on fewer owners than the bucket's number says.
+  if (start.bucket.has_site_quorums() && owners.groups.reading_sites().count > 1) operation.w = 1;
   operation.resolver = start.bucket.resolver;
   operation.durability = start.bucket.durability;
   operation.wants_evidence = start.get.want_evidence;
@@ -136,7 +138,7 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
     if (operation.quorum.is_reached(operation.hoped_for())) return;
     if (!ask_next(id, operation, now)) {
       return fail(id, operation, ErrorCode::unavailable,
-                  operation.too_few(operation.hoped_for(), operation.r, operation.last_error));
+                  operation.too_few(operation.hoped_for(), operation, operation.last_error));
     }
   }
 }
@@ -165,9 +167,13 @@ bool Gets::ask_next(std::uint64_t id, Operation& operation, const Now& now) {
   const bool full_comes =
       operation.has_full || std::any_of(begin, begin + operation.owners.total,
                                         [](const Answer& a) { return a.read == Read::full; });
+  const transition::Places useful =
+      operation.quorum.counts_sites()
+          ? operation.worth_asking(operation.settled(), operation.hoped_for())
+          : ~transition::Places{0};
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
-    if (operation.answers[owner].read != Read::idle) continue;
+    if (operation.answers[owner].read != Read::idle || (useful >> owner & 1) == 0) continue;
     if (operation.owners.is_fallback(owner)) ++parts_.counters.stood_in;
     ask(id, operation, owner, !full_comes, now);
     return true;
@@ -520,8 +526,8 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     // since the read began. With an outdated W, may_replace_damaged() could wrongly conclude that
     // the read has seen every acknowledged write. A normal read is safe, because it raises its R to
     // match the new W.
-    if (again.is_weak) again.w = 1;
-    again.plan(later.placement, later.owners, again.r, parts_.load);
+    if (again.is_weak || again.r_sites != SiteQuorum::none) again.w = 1;
+    again.plan(later.placement, later.owners, again, parts_.load);
     release(id, operation);
     begin(next, again, now);
   };
@@ -587,7 +593,7 @@ bool Gets::are_enough_holders(const Operation& operation, transition::Places hol
   if (!operation.quorum.is_reached(holders)) return false;
   const Owners& owners = operation.owners;
   if (!operation.is_for_feed || owners.groups.stage == Stage::stable) return true;
-  const Needed w = w_of(parts_.outbox.quorums(operation.bucket), owners);
+  const Needed w = holders_for_feed(parts_.outbox.quorums(operation.bucket), owners);
   return operation.result.record.empty() ||
          transition::PlaceQuorum::of_write(owners.groups, w).is_reached(holders);
 }
@@ -601,7 +607,8 @@ bool Gets::repair_another(std::uint64_t id, Operation& operation) {
     if (operation.owners.is_fallback(owner)) break;
     const Answer& answer = operation.answers[owner];
     if (answer.repair != Repair::none || answer.read == Read::failed) continue;
-    if (operation.holds_result(owner)) continue;
+    if (operation.holds_result(owner) || (operation.quorum.worth_asking(0) >> owner & 1) == 0)
+      continue;
     repair(id, operation, owner);
     return true;
   }

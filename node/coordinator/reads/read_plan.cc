@@ -1,40 +1,41 @@
 #include "node/coordinator/reads/read_plan.h"
 
-#include <algorithm>
 #include <bit>
 
 #include "node/coordinator/common/asked_quorum.h"
 
 namespace coterie::coordinator {
-namespace {
-
-std::uint8_t at_least_w(std::uint32_t r, transition::Quorums bucket, const Owners& among) {
-  return static_cast<std::uint8_t>(std::max(r, among_readers(bucket, among).w));
-}
-
-}  // namespace
 
 void AskedRead::set_r(wire::Quorum asked, const Bucket& of, const Owners& among) {
-  const std::uint32_t of_bucket = among_readers({of.r, of.w}, among).r;
+  const auto quorums = transition::quorums_of(of);
+  const Needed of_bucket = r_of(quorums, among);
+  const Needed needed = resolve(asked, of_bucket, among);
+  const Stage stage = among.groups.stage;
   asked_r = asked;
-  r = static_cast<std::uint8_t>(resolve(asked, of_bucket, among.readers()));
-  is_weak = r < of_bucket;
-  if (is_for_feed) r = at_least_w(r, {of.r, of.w}, among);
+  is_weak =
+      needed.of_readers(stage) < of_bucket.of_readers(stage) || needed.sites < of_bucket.sites;
+  need(needed, quorums, among);
 }
 
 void AskedRead::renew_r(const Outbox& outbox, const Owners& among) {
-  const std::uint32_t of_bucket = among_readers(outbox.quorums(bucket), among).r;
-  const std::uint32_t asked = resolve(asked_r, of_bucket, among.readers());
-  r = static_cast<std::uint8_t>(is_weak ? asked : std::max(asked, of_bucket));
-  if (is_for_feed) r = at_least_w(r, outbox.quorums(bucket), among);
+  const auto quorums = outbox.quorums(bucket);
+  const Needed of_bucket = r_of(quorums, among);
+  const Needed needed = resolve(asked_r, of_bucket, among);
+  need(is_weak ? needed : needed.and_also(of_bucket), quorums, among);
 }
 
-void ReadPlan::plan(const Placement& placement, const Owners& among, std::uint32_t r,
+void AskedRead::need(Needed needed, transition::Quorums of, const Owners& among) {
+  if (is_for_feed) needed = needed.and_also(holders_for_feed(of, among));
+  r = static_cast<std::uint8_t>(needed.of_readers(among.groups.stage));
+  r_sites = needed.sites;
+}
+
+void ReadPlan::plan(const Placement& placement, const Owners& among, const AskedRead& asked,
                     const PeerLoad& load) {
   configuration = placement.configuration;
   owners = among;
   order = read_order(placement, among, load);
-  quorum = among.of_read(r);
+  quorum = among.of_read(asked.r, asked.r_sites);
 }
 
 std::uint16_t ReadPlan::stand_ins(transition::Places answered) const {
@@ -43,11 +44,11 @@ std::uint16_t ReadPlan::stand_ins(transition::Places answered) const {
   return static_cast<std::uint16_t>(std::popcount(answered & ~of_owners));
 }
 
-std::string ReadPlan::too_few(transition::Places hoped_for, std::uint32_t r,
+std::string ReadPlan::too_few(transition::Places hoped_for, const AskedRead& asked,
                               const std::string& last_error) const {
   return count_in_words(owners,
                         [hoped_for](std::size_t place) { return (hoped_for >> place & 1) != 0; }) +
-         " answered, but R=" + std::to_string(r) + ": " + last_error;
+         " answered, but " + needed_in_words("R", asked.r, asked.r_sites) + ": " + last_error;
 }
 
 }  // namespace coterie::coordinator

@@ -17,6 +17,7 @@ struct AskedRead {
   PartitionId partition;
   wire::Quorum asked_r;
   std::uint8_t r = 0;  ///< how many owners must answer; computed from `asked_r`
+  SiteQuorum r_sites = SiteQuorum::none;
   Resolver resolver = Resolver::siblings;
   bool is_sloppy = false;
   bool is_weak = false;
@@ -29,6 +30,9 @@ struct AskedRead {
   /// of copies may have changed, so the old `r` could miss writes. Unless the read was weak from
   /// the start, it gets at least the bucket's new R.
   void renew_r(const Outbox& outbox, const Owners& among);
+
+ private:
+  void need(transition::Needed needed, transition::Quorums of, const Owners& among);
 };
 
 /// The nodes that a get or a scan may ask under one configuration of its partition, and how many of
@@ -39,13 +43,20 @@ struct ReadPlan {
   PlaceOrder order{};
   transition::PlaceQuorum quorum;
 
-  void plan(const Placement& placement, const Owners& among, std::uint32_t r, const PeerLoad& load);
+  void plan(const Placement& placement, const Owners& among, const AskedRead& asked,
+            const PeerLoad& load);
+  /// Returns the nodes that are worth asking next. `hoped_for` has those that were asked and have
+  /// not failed. If they are enough, the read wants to hedge against those that are not `answered`.
+  [[nodiscard]] transition::Places worth_asking(transition::Places answered,
+                                                transition::Places hoped_for) const {
+    return quorum.worth_asking(quorum.is_reached(hoped_for) ? answered : hoped_for);
+  }
   /// Returns how many of the nodes in `answered` are fallbacks. Returns 0 if the owners in
   /// `answered` are enough for R.
   [[nodiscard]] std::uint16_t stand_ins(transition::Places answered) const;
   /// Builds the error message for a read that cannot reach its quorum. It states how many nodes can
   /// still answer, how many are needed, and the last error.
-  [[nodiscard]] std::string too_few(transition::Places hoped_for, std::uint32_t r,
+  [[nodiscard]] std::string too_few(transition::Places hoped_for, const AskedRead& asked,
                                     const std::string& last_error) const;
 };
 

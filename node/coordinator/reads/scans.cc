@@ -106,8 +106,11 @@ void Scans::start(const Start& start, const Now& now) {
   }
   // A scan of a linearizable bucket always reads from a majority, because a value held by only a
   // minority of owners may come from a change that never takes effect.
-  const wire::Quorum asked =
-      start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
+  const bool backs_up_sites =
+      !start.scan.backup.empty() && start.scan.r.count == wire::Quorum::each;
+  const wire::Quorum asked = start.bucket.is_linearizable() && !backs_up_sites
+                                 ? wire::Quorum{wire::Quorum::quorum}
+                                 : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
   const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
   if (!from) return refuse(from.error());
@@ -139,7 +142,13 @@ void Scans::start(const Start& start, const Now& now) {
   operation.partition = start.placement.partition;
   operation.is_for_feed = start.scan.for_feed;
   operation.set_r(asked, start.bucket, owners);
-  operation.plan(start.placement, owners, operation.r, parts_.load);
+  if (backs_up_sites) {
+    // A backup reads all buckets at once, so it needs the highest R besides a majority of each
+    // site.
+    operation.is_weak = false;
+    operation.renew_r(parts_.outbox, owners);
+  }
+  operation.plan(start.placement, owners, operation, parts_.load);
   operation.limit_records =
       start.scan.limit_records == 0 ? most : std::min(start.scan.limit_records, most);
   operation.is_sloppy = start.placement.is_sloppy;
@@ -168,7 +177,7 @@ void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& 
 bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
-    again.plan(later.placement, later.owners, again.r, parts_.load);
+    again.plan(later.placement, later.owners, again, parts_.load);
     release(id, operation);
     add_timers(next, again, now);
     advance(next, again, now);
@@ -189,7 +198,7 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
     if (operation.quorum.is_reached(operation.hoped_for())) return;
     if (!ask_next(id, operation)) {
       return fail(id, operation, ErrorCode::unavailable,
-                  operation.too_few(operation.hoped_for(), operation.r, operation.last_error));
+                  operation.too_few(operation.hoped_for(), operation, operation.last_error));
     }
   }
 }
@@ -229,9 +238,13 @@ bool Scans::ask_again(std::uint64_t id, Operation& operation) {
 }
 
 bool Scans::ask_next(std::uint64_t id, Operation& operation) {
+  const transition::Places useful =
+      operation.quorum.counts_sites()
+          ? operation.worth_asking(operation.answered(), operation.hoped_for())
+          : ~transition::Places{0};
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
-    if (operation.pages[owner].read != Read::idle) continue;
+    if (operation.pages[owner].read != Read::idle || (useful >> owner & 1) == 0) continue;
     if (operation.owners.is_fallback(owner)) ++parts_.counters.stood_in;
     ask(id, operation, owner);
     return true;

@@ -56,11 +56,12 @@ Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
             "owners are away, and the fallbacks have no room for more hints; nothing was executed",
         .retry_after_ms = hints_full_retry_ms};
   }
-  std::string needed = std::to_string(w.of_old);
-  if (owners.is_resizing()) needed += " of the old and " + std::to_string(w.of_new) + " of the new";
+  std::string needed = needed_in_words("W", w.of_old, w.sites);
+  if (owners.is_resizing() && w.sites == SiteQuorum::none)
+    needed += " of the old and " + std::to_string(w.of_new) + " of the new";
   return {.code = ErrorCode::unavailable,
           .message =
-              in_reach_in_words(placement, owners) + ", but W=" + needed + "; nothing was executed",
+              in_reach_in_words(placement, owners) + ", but " + needed + "; nothing was executed",
           .retry_after_ms = unavailable_retry_ms};
 }
 
@@ -87,6 +88,9 @@ void Puts::Operation::reset() {
   clients.clear();
   sent_again.fill(0);
   stale = 0;
+  relayed = 0;
+  hinted = 0;
+  keepers = 0;
   stand_ins_known = 0;
   siblings = 0;
   hints = 0;
@@ -109,7 +113,7 @@ void Puts::start(const Start& start, const Now& now) {
                   {.code = ErrorCode::not_owner,
                    .message = "this node does not own the key; fetch the ring again"});
   }
-  const Needed w = resolve(start.put.w, w_of({start.bucket.r, start.bucket.w}, owners), owners);
+  const Needed w = resolve(start.put.w, w_of(transition::quorums_of(start.bucket), owners), owners);
   if (!start.put.id.is_zero()) {
     if (RequestMemory::Entry* known = memory_.find(start.put.id, now.time)) {
       ++parts_.counters.recognised;
@@ -202,8 +206,13 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
       running->owners.new_replicas != owners.new_replicas) {
     return false;
   }
-  if (running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)) {
-    answer(*running, start.client, w.is_below(w_of({start.bucket.r, start.bucket.w}, owners)));
+  const bool is_held =
+      w.sites == SiteQuorum::none
+          ? running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)
+          : running->configuration == start.placement.configuration &&
+                transition::PlaceQuorum::of_write(owners.groups, w).is_reached(running->yes);
+  if (is_held) {
+    answer(*running, start.client, w.is_below(w_of(transition::quorums_of(start.bucket), owners)));
     return true;
   }
   if (running->is_answered || running->w.is_below(w)) return false;
@@ -240,7 +249,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
     operation.siblings =
         static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
   }
-  const bool has_votes = known.replicas == owners.replicas && known.votes >= w.of_old;
+  // The memory has only the number of votes, and not their sites.
+  const bool has_votes = known.replicas == owners.replicas &&
+                         known.votes >= (w.sites == SiteQuorum::none ? w.of_old : owners.replicas);
   if (has_votes && satisfies(known.durability, operation.durability)) {
     if (!is_here) operation.context = start.put.context;
     operation.stand_ins_known = known.stand_ins;
@@ -279,7 +290,7 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.is_sloppy = start.placement.is_sloppy;
   operation.owners_needed = static_cast<std::uint8_t>(std::max(w.of_old, start.bucket.w));
   operation.durability = durability_of(start.put, start.bucket);
-  operation.is_weak = w.is_below(w_of({start.bucket.r, start.bucket.w}, owners));
+  operation.is_weak = w.is_below(w_of(transition::quorums_of(start.bucket), owners));
   operation.wants_evidence = start.put.want_evidence;
   return id;
 }
@@ -299,17 +310,21 @@ void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
                         .tag = make_tag({.operation = id, .kind = Kind::put, .owner = place})};
     parts_.load.sent(owners.nodes[place]);
   }
-  const std::uint32_t refused =
-      count == 0 ? 0
-                 : parts_.outbox.send(
-                       {targets.data(), count},
-                       wire::ReplicaWrite{.scope = {.partition = operation.partition,
-                                                    .configuration = operation.configuration,
-                                                    .generation = message.generation},
-                                          .key = operation.key,
-                                          .record = message.record,
-                                          .durability = on_wire(operation.durability)},
-                       operation.until);
+  const wire::ReplicaWrite write{.scope = {.partition = operation.partition,
+                                           .configuration = operation.configuration,
+                                           .generation = message.generation},
+                                 .key = operation.key,
+                                 .record = message.record,
+                                 .durability = on_wire(operation.durability)};
+  operation.relayed = owners.groups.far();
+  std::uint32_t refused = 0;
+  if (operation.relayed != 0) {
+    const bool may_wait =
+        operation.w.sites == SiteQuorum::local && operation.quorum.is_reached(~operation.relayed);
+    refused = parts_.outbox.send_by_site({targets.data(), count}, write, operation.until, may_wait);
+  } else if (count > 0) {
+    refused = parts_.outbox.send({targets.data(), count}, write, operation.until);
+  }
   for (std::size_t i = 0; i < count; ++i) {
     if ((refused >> i & 1) == 0) continue;
     operation.last_error = "an owner cannot be reached";
@@ -397,7 +412,58 @@ void Puts::on_refusal(const TagParts& tag, NodeId from, const Error& error, cons
   settle(tag.operation, *operation);
 }
 
+void Puts::on_hinted(const TagParts& tag, Hinted hinted, const Now& now) {
+  Operation* operation = tag.kind == Kind::put ? operations_.find(tag.operation) : nullptr;
+  if (operation == nullptr || tag.owner >= operation->owners.total) return;
+  if (operation->votes[tag.owner] != Vote::waiting) return;
+  const transition::Places owner = transition::Places{1} << tag.owner;
+  // This node may reach the owner, although the relay does not.
+  if (!operation->is_answered && (operation->relayed & owner) != 0) {
+    operation->relayed &= ~owner;
+    if (send_record(tag, *operation, {})) return;
+  }
+  const auto& nodes = operation->owners.nodes;
+  operation->hinted |= owner;
+  operation->keepers |= transition::Places{1}
+                        << (std::ranges::find(nodes, hinted.relay) - nodes.begin());
+  on_refusal(tag, hinted.owner,
+             {.code = ErrorCode::unavailable, .message = "an owner cannot be reached"}, now);
+}
+
+void Puts::bypass(NodeId peer, const Carried& carried) {
+  operations_.for_each([&](std::uint64_t id) {
+    Operation& operation = *operations_.find(id);
+    if (operation.is_answered || operation.relayed == 0 || !carried(operation.partition)) return;
+    const Owners& owners = operation.owners;
+    const auto at = std::ranges::find(owners.nodes, peer) - owners.nodes.begin();
+    if (at >= owners.count) return;
+    const auto site = owners.groups.beside(static_cast<std::size_t>(at)) & operation.relayed;
+    operation.relayed &= ~site;
+    for (std::uint8_t place = 0; place < owners.count; ++place) {
+      if (place == at || (site >> place & 1) == 0 || operation.votes[place] != Vote::waiting)
+        continue;
+      if (send_record({.operation = id, .kind = Kind::put, .owner = place}, operation, {}))
+        continue;
+      operation.last_error = "an owner cannot be reached";
+      vote(operation, place, Vote::no);
+    }
+    settle(id, operation);
+  });
+}
+
+Instant Puts::oldest_unconfirmed() const {
+  Instant out = Instant::max();
+  operations_.look_at_each([&out](const Operation& operation) {
+    const transition::Places far = operation.owners.groups.far();
+    if (operation.is_answered && far != 0 && (operation.yes & far) == 0) {
+      out = std::min(out, operation.sent);
+    }
+  });
+  return out;
+}
+
 void Puts::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
+  bypass(peer, carried);
   operations_.for_each([&](std::uint64_t id) {
     if (!carried(operations_.find(id)->partition)) return;
     const Owners& owners = operations_.find(id)->owners;
@@ -447,8 +513,13 @@ void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
   if (operation.owners.is_fallback(owner) || operation.owners.self >= operation.owners.count)
     return;
   if (vote == Vote::yes) return;
-  parts_.outbox.leave_hint(operation.partition, operation.key, operation.owners.nodes[owner]);
+  if ((operation.hinted >> owner & 1) == 0) leave_hint(operation, owner);
   ++operation.hints;
+}
+
+void Puts::leave_hint(const Operation& operation, std::size_t owner) {
+  parts_.outbox.leave_hint(operation.partition, operation.key, operation.owners.nodes[owner],
+                           operation.sent);
   ++parts_.counters.hints;
 }
 
@@ -621,9 +692,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 void Puts::renew_w(Operation& operation, const Owners& owners) const {
   const Needed of_bucket = w_of(parts_.outbox.quorums(operation.bucket), owners);
   operation.w = resolve(operation.asked_w, of_bucket, owners);
-  if (operation.is_weak) return;
-  operation.w.of_old = std::max(operation.w.of_old, of_bucket.of_old);
-  operation.w.of_new = std::max(operation.w.of_new, of_bucket.of_new);
+  if (!operation.is_weak) operation.w = operation.w.and_also(of_bucket);
 }
 
 /// Resends a put's stored record to the owners of a later configuration. `has_left` says that this
@@ -693,6 +762,12 @@ void Puts::remember(RequestMemory::Entry& entry, const Operation& operation) {
 }
 
 void Puts::finish(std::uint64_t id, Operation& operation) {
+  // A relay's hint is of no use if the relay has not stored the write.
+  for (std::size_t place = 0; operation.hinted >> place != 0; ++place) {
+    const bool has_arrived =
+        (operation.yes & operation.keepers & operation.owners.groups.beside(place)) != 0;
+    if ((operation.hinted >> place & 1) != 0 && !has_arrived) leave_hint(operation, place);
+  }
   if (!operation.request.is_zero()) {
     RequestMemory::Entry* entry = memory_.find(operation.request, Instant::min());
     if (entry != nullptr) remember(*entry, operation);

@@ -36,6 +36,14 @@ class Puts {
   void on_vote(const TagParts& tag, NodeId from, const Now& now);
   /// Counts a refusal: a replica rejected the write, or its answer will never arrive.
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
+  struct Hinted {
+    NodeId owner;
+    NodeId relay;
+  };
+  void on_hinted(const TagParts& tag, Hinted hinted, const Now& now);
+  /// Call this when `peer` does not answer. It may be a relay, so the puts for which clients wait
+  /// go directly to the other owners in its site.
+  void bypass(NodeId peer, const Carried& carried);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   /// Resumes the puts that owners refused for an outdated configuration, using the new
   /// configuration. Call it when the ring has changed.
@@ -46,6 +54,7 @@ class Puts {
   void on_late(std::uint64_t id, const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
+  [[nodiscard]] Instant oldest_unconfirmed() const;
 
  private:
   /// The client's request and the dot minted for it. This struct is copied as a whole when the put
@@ -81,6 +90,9 @@ class Puts {
     // The nodes that refused the put because they have a newer configuration. The put waits until
     // this node has that configuration too.
     transition::Places stale = 0;
+    transition::Places relayed = 0;  // the owners that were asked only through a relay
+    transition::Places hinted = 0;   // the owners for which a relay has stored a hint
+    transition::Places keepers = 0;  // the relays that have stored these hints
     // How many fallbacks counted towards W in an earlier attempt of this request.
     std::uint8_t stand_ins_known = 0;
     std::uint16_t hints = 0;
@@ -131,6 +143,7 @@ class Puts {
   void give_up(Operation& operation, std::string_view why);
   void refuse(ClientHandle client, const Error& error);
   void vote(Operation& operation, std::size_t owner, Vote vote);
+  void leave_hint(const Operation& operation, std::size_t owner);
   void give_up_waiting(Operation& operation);
   static void remember(RequestMemory::Entry& entry, const Operation& operation);
   void finish(std::uint64_t id, Operation& operation);

@@ -68,10 +68,15 @@ SlotMap map_slots(const Context& context, const Caller& caller) {
     return out;
   }
   const std::uint32_t width = cluster_slots / epoch.partitions();
+  const Member* self = epoch.member(context.self);
   for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
     const auto owners = epoch.readers(PartitionId{partition});
-    const auto live =
-        std::ranges::find_if(owners, [&](NodeId node) { return out.nodes.contains(node); });
+    const auto is_live = [&](NodeId node) { return out.nodes.contains(node); };
+    // A client stays in the site of the node that it has asked.
+    auto live = std::ranges::find_if(owners, [&](NodeId node) {
+      return is_live(node) && self != nullptr && epoch.member(node)->site == self->site;
+    });
+    if (live == owners.end()) live = std::ranges::find_if(owners, is_live);
     const NodeId master = live != owners.end() ? *live : out.nodes.begin()->first;
     if (out.ranges.empty() || out.ranges.back().master != master) {
       out.ranges.push_back({.first = partition * width, .master = master});

@@ -9,6 +9,7 @@
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
 #include "node/redis/formats/numbers.h"
+#include "ring/sites.h"
 
 namespace coterie::redis {
 namespace {
@@ -83,8 +84,8 @@ void Facts::wait(Words words, const Caller& caller, Reply& reply) const {
   const auto database = context_.database(caller.database);
   if (!database) return reply.error(database.error());
   const Epoch& epoch = *context_.view().epoch;
-  reply.integer(database->is_linearizable ? epoch.replicas() / 2
-                                          : epoch.bucket(database->bucket)->w - 1);
+  const Bucket& bucket = *epoch.bucket(database->bucket);
+  reply.integer((bucket.has_site_quorums() ? fewest_holders(epoch.contents(), bucket) : bucket.w) - 1);
 }
 
 }  // namespace coterie::redis

@@ -23,7 +23,9 @@ HeldCopies::HeldCopies(Store& store, DurableGate& gate, Random random, std::uint
 
 void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
                            std::uint16_t shards) {
-  const bool has_shrunk = epoch_ != nullptr && epoch->replicas() < epoch_->replicas();
+  const bool may_have_shrunk =
+      epoch_ != nullptr && (epoch->replicas() < epoch_->replicas() ||
+                            !std::ranges::equal(epoch->sites(), epoch_->sites()));
   epoch_ = std::move(epoch);
   const bool is_start = by_partition_.empty();
   by_partition_.resize(epoch_->partitions());
@@ -44,7 +46,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
       (void)doubt_.end(copy);
     // After the number of copies was lowered, ask anti-entropy to compare the remaining ones. They
     // may have missed writes for which only a former owner had hints.
-    if (has_shrunk && on_gained_) on_gained_(partition);
+    if (may_have_shrunk && on_gained_) on_gained_(partition);
   }
   const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
   if (has_work && on_work_) on_work_();

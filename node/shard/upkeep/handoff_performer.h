@@ -29,6 +29,10 @@ class HandoffPerformer final : public transfer::HandoffPort {
   [[nodiscard]] Result<Current> current(PartitionId partition, BytesView key) override;
   [[nodiscard]] bool send(NodeId to, const wire::ReplicaWrite& message, Duration patience,
                           Done done) override;
+  [[nodiscard]] bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
+                           Duration patience, const Stored& stored) override {
+    return parts_.calls.relay(to, message, patience, stored);
+  }
   [[nodiscard]] bool is_busy() const override;
 
  private:

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "node/shard/copies/key_bucket.h"
+#include "ring/sites.h"
 
 namespace coterie {
 
@@ -117,7 +118,20 @@ bool PeerOwners::ask(NodeId to, const wire::ReplicaRecords& message,
 
 bool PeerOwners::ask(NodeId to, const wire::ReplicaWrite& message,
                      Done<wire::ReplicaWriteReply> done) {
-  return send<wire::ReplicaWriteReply>(to, message, std::move(done));
+  if (!calls_.relays().is_far(to) || message.record.size() > limits::bundled_frame_bytes) {
+    return send<wire::ReplicaWriteReply>(to, message, std::move(done));
+  }
+  // The other owners in that site probably lack the record, too.
+  const auto site = holders_beside(*view_->epoch, message.scope.partition, to);
+  bytes_ += message.key.size() + message.record.size();
+  const auto kept = std::make_shared<Done<wire::ReplicaWriteReply>>(std::move(done));
+  const auto stored = [this, to, kept](NodeId owner, const Result<void>& answer) {
+    if (owner != to) return;
+    const Instant began = clock_.now();
+    (*kept)(answer ? Result<wire::ReplicaWriteReply>() : std::unexpected(answer.error()));
+    answered_(began);
+  };
+  return calls_.relay(site, message, limits::comparison_patience, stored);
 }
 
 std::optional<std::uint16_t> PeerOwners::shards_of(NodeId node) const {

@@ -52,6 +52,7 @@ class Upkeep {
     transfer::AntiEntropyOptions anti_entropy;
     transfer::ScrubOptions scrub;
     std::uint64_t stream_bytes_a_second = limits::stream_rate_bytes;
+    std::uint64_t far_bytes_a_second = limits::site_link_rate_bytes;
   };
 
   Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/site_limits.h"
 #include "node/transfer/yielding.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::transfer {
@@ -76,11 +78,17 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
         std::exchange(peer.is_alive, std::ranges::find(alive, node) != alive.end());
     if (was_alive || !peer.is_alive) continue;
     peer.marks_rest = {};
+    const bool is_far = are_apart(*epoch_, options_.self, node);
+    // A node that is often suspected must not put its comparison off for ever.
+    if (is_far && peer.reason != RepairReason::scheduled && peer.due > now &&
+        peer.due != Instant::max())
+      continue;
     const bool is_start = peer.reason == RepairReason::started;
     if (!is_start) peer.reason = RepairReason::returned;
     const Duration within = is_start ? started_within : returned_within;
     peer.due = now + Duration{static_cast<std::int64_t>(
                          random_.below(static_cast<std::uint64_t>(within.count())))};
+    if (is_far) peer.due += limits::far_comparison_delay;
   }
   pump();
 }
@@ -121,8 +129,15 @@ std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
 RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
   const auto smallest = transition::smallest_quorums(*epoch_);
   const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
-  return {.others = other_owners(partition).size(),
-          .needed = epoch_->readers(partition).size() - w + 1};
+  const auto readers = epoch_->readers(partition);
+  RefillQuorum out{
+      .groups = {{.others = other_owners(partition), .needed = readers.size() - w + 1}}};
+  for (const auto site : transition::by_site(readers, epoch_->at(partition).reading_sites())) {
+    out.groups.push_back({.others = {site.begin(), site.end()},
+                          .needed = transition::meeting_majority(site.size())});
+    std::erase(out.groups.back().others, options_.self);
+  }
+  return out;
 }
 
 void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
@@ -393,7 +408,7 @@ void AntiEntropy::on_partition(const RoundResult& result) {
                              !result.is_unsure && copy != nullptr && !copy->may_lack_data();
   if (!is_made_equal) return;
   if (env_.made_equal) env_.made_equal(result.partition, job.other, running.began);
-  if (job.reason == RepairReason::marked && result.pulled > 0) spread(result);
+  if (result.pulled > 0) spread(result);
   const auto* tree = env_.store.tree(result.partition);
   verified_.note({.partition = result.partition,
                   .other = job.other,
@@ -404,11 +419,16 @@ void AntiEntropy::on_partition(const RoundResult& result) {
 }
 
 /// Call this when a comparison with one owner has brought this node new writes. Marks the copies of
-/// the remaining owners for another comparison, because they may lack these writes, too.
+/// the remaining owners for another comparison, because they may lack these writes, too. After
+/// other comparisons than those of marked copies, only writes from another site are passed on, and
+/// only in this site. Then they need not cross the link again.
 void AntiEntropy::spread(const RoundResult& result) {
   if (!env_.may_lack) return;
+  const Job& job = running_->job;
+  const auto is_far = [this](NodeId node) { return are_apart(*epoch_, options_.self, node); };
   for (const auto owner : other_owners(result.partition)) {
-    if (owner != running_->job.other) env_.may_lack(result.partition, owner);
+    const bool is_due = job.reason == RepairReason::marked || (is_far(job.other) && !is_far(owner));
+    if (is_due && owner != job.other) env_.may_lack(result.partition, owner);
   }
 }
 
@@ -423,15 +443,15 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   } else {
     state.unsure.erase(other);
   }
-  std::size_t full = 0;
-  std::size_t definite = 0;
+  std::set<NodeId> full;
+  std::set<NodeId> definite;
   const auto owners = other_owners(partition);
   for (const auto& [node, passes] : state.passes) {
     // Count only current owners with which this copy has completed the required number of
     // comparisons.
     if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
-    ++definite;
-    if (!state.unsure.contains(node)) ++full;
+    definite.insert(node);
+    if (!state.unsure.contains(node)) full.insert(node);
   }
   if (!quorum(partition).is_reached(full, definite)) return;
   // If the store cannot record that the copy is complete again, repeat the comparisons.

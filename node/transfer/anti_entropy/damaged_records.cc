@@ -10,6 +10,18 @@
 
 namespace coterie::transfer {
 
+bool RefillQuorum::is_reached(const std::set<NodeId>& full,
+                              const std::set<NodeId>& definite) const {
+  if (groups.empty() || groups.front().others.empty()) return false;
+  return std::ranges::all_of(groups, [&](const Group& group) {
+    const auto count = [&group](const std::set<NodeId>& nodes) {
+      return static_cast<std::size_t>(std::ranges::count_if(
+          group.others, [&nodes](NodeId node) { return nodes.contains(node); }));
+    };
+    return count(full) >= group.needed || count(definite) == group.others.size();
+  });
+}
+
 void DamagedRecords::add(PartitionId partition, BytesView key) {
   if (keys_.size() >= limits::damaged_keys_a_shard) return;
   keys_.emplace(partition, Bytes(key));
@@ -37,10 +49,10 @@ bool DamagedRecords::step(Instant now) {
                                        .wanted = {{.key = gathered_->key.second}}};
     const std::weak_ptr<bool> alive = alive_;
     for (const auto node : env_.owners(next->first)) {
-      const bool is_asked =
-          env_.others.ask(node, message, [this, alive](Result<wire::ReplicaRecordsReply> reply) {
+      const bool is_asked = env_.others.ask(
+          node, message, [this, alive, node](Result<wire::ReplicaRecordsReply> reply) {
             if (alive.expired()) return;
-            if (reply) take(*reply);
+            if (reply) take(node, *reply);
             if (--gathered_->unanswered == 0) conclude(now_);
           });
       if (is_asked) ++gathered_->unanswered;
@@ -62,12 +74,12 @@ Result<std::size_t> DamagedRecords::give_up(PartitionId partition) {
   return dropped;
 }
 
-void DamagedRecords::take(const wire::ReplicaRecordsReply& reply) {
+void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
   if (reply.answers.size() != 1) return;
   const auto& answer = reply.answers.front();
   if (answer.state == wire::RecordState::damaged) return;
-  ++gathered_->definite;
-  if (!reply.is_unsure) ++gathered_->full;
+  gathered_->definite.insert(from);
+  if (!reply.is_unsure) gathered_->full.insert(from);
   gathered_->generation = std::min(gathered_->generation, reply.generation);
   if (answer.state == wire::RecordState::differing) gathered_->records.emplace_back(answer.record);
 }

@@ -18,17 +18,20 @@ namespace coterie::transfer {
 /// Decides whether enough other owners have answered for this node to replace its damaged data.
 /// N-W+1 complete copies are enough, because every acknowledged write is in at least one of them.
 /// It is also enough if all other owners have answered, because there is no one left to ask.
+///
+/// With sites, the same must hold in each site, because only one site may hold a local write.
 struct RefillQuorum {
-  std::size_t others = 0;
-  /// The number of complete copies that must answer before damaged data is replaced: N - W + 1,
-  /// with the smallest W of all buckets.
-  std::size_t needed = 0;
+  struct Group {
+    std::vector<NodeId> others;
+    std::size_t needed = 0;  ///< how many complete copies meet every write quorum of this group
+  };
+  /// All other owners, and then those of each site.
+  std::vector<Group> groups;
 
-  /// Returns true if enough owners have answered to replace the damaged data. `definite` is the
-  /// number of owners that have answered, and `full` is how many of them have complete copies.
-  [[nodiscard]] bool is_reached(std::size_t full, std::size_t definite) const {
-    return others > 0 && (full >= needed || definite >= others);
-  }
+  /// Returns true if enough owners have answered to replace the damaged data. `definite` has the
+  /// owners that have answered, and `full` those of them that have complete copies.
+  [[nodiscard]] bool is_reached(const std::set<NodeId>& full,
+                                const std::set<NodeId>& definite) const;
 };
 
 /// Repairs records of this node that have a bad checksum. Each is replaced by the merged records of
@@ -68,13 +71,13 @@ class DamagedRecords {
     Key key;
     RefillQuorum quorum{};  // decides whether enough of the asked owners have answered
     std::size_t unanswered = 0;
-    std::size_t full = 0;
-    std::size_t definite = 0;
+    std::set<NodeId> full = {};
+    std::set<NodeId> definite = {};
     Generation generation;
     std::vector<Bytes> records;
   };
 
-  void take(const wire::ReplicaRecordsReply& reply);
+  void take(NodeId from, const wire::ReplicaRecordsReply& reply);
   void conclude(Instant now);
   [[nodiscard]] bool replace();
 

@@ -1,11 +1,14 @@
 #include "node/transfer/hinted_handoff/handoff.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
 
 #include "base/wire/feature_bits.h"
+#include "base/wire/site_limits.h"
+#include "ring/sites.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/place_quorum.h"
 #include "storage/records/key.h"
@@ -124,6 +127,7 @@ bool Handoff::has_hints(NodeId target) const {
 void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
   const auto before = std::exchange(epoch_, std::move(epoch));
   const bool is_new = epoch_ != before;
+  book_.let_marks_keep_age(epoch_ != nullptr && epoch_->sites().size() > 1);
   if (is_new && book_.is_counted() && env_.records.is_counted()) forget_moved(before.get());
   wake_at(env_.clock.now());
 }
@@ -187,12 +191,12 @@ void Handoff::tell_of_marks() {
   if (std::exchange(last_mark_told_, last) != last && env_.on_marks) env_.on_marks();
 }
 
-void Handoff::mark(PartitionId partition, NodeId target) {
-  book_.marks().add(partition, target, env_.clock.wall_now());
+void Handoff::mark(PartitionId partition, NodeId target, bool is_certain) {
+  book_.marks().add(partition, target, env_.clock.wall_now(), is_certain);
   wake_at(env_.clock.now());
 }
 
-void Handoff::leave(PartitionId partition, BytesView key, NodeId target) {
+void Handoff::leave(PartitionId partition, BytesView key, NodeId target, Duration age) {
   // The owners may have changed while the put was in flight. A hint is then unnecessary, because
   // anti-entropy compares the new owner's copy with all others anyway.
   if (epoch_ != nullptr && !are_owners(target, partition)) {
@@ -204,7 +208,8 @@ void Handoff::leave(PartitionId partition, BytesView key, NodeId target) {
         encode_hint_key({.target = target, .partition = partition, .key = key}));
     if (sent != stream->second.in_flight.end()) sent->second.is_needed_again = true;
   }
-  book_.leave(target, partition, key, env_.clock.wall_now());
+  book_.leave(target, partition, key,
+              env_.clock.wall_now() - std::chrono::ceil<std::chrono::milliseconds>(age));
   wake_at(env_.clock.now() + first_wait);
 }
 
@@ -251,6 +256,37 @@ std::uint64_t HandoffStatus::hints(HintKind kind) const {
   std::uint64_t count = 0;
   for (const auto& target : targets) count += target.kind == kind ? target.hints : 0;
   return count;
+}
+
+bool Handoff::is_far(NodeId target) const {
+  return are_apart(*epoch_, options_.self, target);
+}
+
+WallTime Handoff::unconfirmed_since() const {
+  std::map<PartitionId, std::map<NodeId, WallTime>> missed;
+  const auto note = [&](PartitionId partition, NodeId target, WallTime since) {
+    if (!is_far(target)) return;
+    WallTime& oldest = missed[partition].try_emplace(target, since).first->second;
+    oldest = std::min(oldest, since);
+  };
+  for (const auto& [target, groups] : book_.counts().targets()) {
+    for (const auto& [partition, tally] : groups) note(partition, target, tally.oldest);
+  }
+  for (const auto& mark : book_.marks().list()) {
+    if (mark.is_certain) note(mark.partition, mark.target, mark.since);
+  }
+  WallTime out = WallTime::max();
+  for (const auto& [partition, owners] : missed) {
+    // An owner has all writes from before its oldest hint, and one owner is enough.
+    WallTime since = WallTime::min();
+    for (const NodeId owner : epoch_->readers(partition)) {
+      if (!is_far(owner)) continue;
+      const auto found = owners.find(owner);
+      since = std::max(since, found == owners.end() ? WallTime::max() : found->second);
+    }
+    if (since != WallTime::min()) out = std::min(out, since);
+  }
+  return out;
 }
 
 HandoffStatus Handoff::status() const {
@@ -316,8 +352,9 @@ HandoffStatus::Target Handoff::status_of(NodeId target, HintKind kind, Instant n
 
 void Handoff::replay(NodeId target, Stream& stream, Instant now) {
   if (is_blocked(target, stream, now)) return;
-  const std::size_t window = std::max<std::size_t>(
-      1, env_.port.is_busy() ? options_.window / yield_factor : options_.window);
+  const std::size_t most = options_.window * (is_far(target) ? limits::far_window_factor : 1);
+  const std::size_t window =
+      std::max<std::size_t>(1, env_.port.is_busy() ? most / yield_factor : most);
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
     if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
     if (step == hints_a_turn) return wake_at(now);
@@ -406,6 +443,8 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
   const auto parts = *decode_hint_key(hint);
   if (stream.refused.contains(parts.partition)) return;
   if (parts.kind == HintKind::record) return send_record(target, stream, hint);
+  // The record may have left already, together with that for another owner in the same site.
+  if (is_far(target) && (stream.in_flight.contains(hint) || !book_.has(hint))) return;
   const auto refuse = [&](std::string why) {
     stream.refused.insert(parts.partition);
     stream.has_failed = true;
@@ -422,10 +461,19 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
   const std::size_t bytes = parts.key.size() + current->record.size() + frame_overhead_bytes;
   if (bytes + frame_overhead_most > wire::large_frame_bytes)
     return refuse("the record is too large to send");
-  const bool was_sent = env_.port.send(
-      target, {.scope = current->scope, .key = parts.key, .record = current->record},
-      limits::handoff_patience,
-      [this, target, hint](const Result<void>& answer) { on_answer(target, hint, answer); });
+  const wire::ReplicaWrite write{
+      .scope = current->scope, .key = parts.key, .record = current->record};
+  const auto hint_for = [partition = parts.partition, key = Bytes(parts.key)](NodeId owner) {
+    return encode_hint_key({.target = owner, .partition = partition, .key = key});
+  };
+  const auto stored = [this, hint_for](NodeId owner, const Result<void>& answer) {
+    on_answer(owner, hint_for(owner), answer);
+  };
+  const bool is_relayed = is_far(target) && bytes <= limits::bundled_frame_bytes;
+  const std::vector<NodeId> to = is_relayed ? lacking_beside(parts) : std::vector{target};
+  const bool was_sent = is_relayed ? env_.port.relay(to, write, limits::handoff_patience, stored)
+                                   : env_.port.send(target, write, limits::handoff_patience,
+                                                    std::bind_front(stored, target));
   if (!was_sent && needs_large_frame(bytes)) return refuse(large_frame_refused);
   if (!was_sent) {
     stream.queue.push_front(hint);
@@ -433,12 +481,29 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
     return back_off(stream, now);
   }
   charge(now, bytes);
-  stream.in_flight.emplace(
-      hint, Stream::InFlight{.bytes = bytes, .value = {}, .asked = {}, .held_by = {}});
-  stream.bytes_in_flight += bytes;
+  for (const NodeId owner : to) {
+    Stream& of_owner = streams_[owner];
+    of_owner.in_flight.emplace(
+        hint_for(owner), Stream::InFlight{.bytes = bytes, .value = {}, .asked = {}, .held_by = {}});
+    of_owner.bytes_in_flight += bytes;
+  }
 #ifdef COTERIE_PLANT_DROP_HINT  // A bug planted on purpose that a test must find.
   erase(hint);
 #endif
+}
+
+/// Returns the hint's target, and the other owners in its site that wait for the same record.
+std::vector<NodeId> Handoff::lacking_beside(const HintKey& hint) const {
+  auto out = holders_beside(*epoch_, hint.partition, hint.target);
+  std::erase_if(out, [&](NodeId owner) {
+    if (owner == hint.target) return false;
+    const Bytes theirs =
+        encode_hint_key({.target = owner, .partition = hint.partition, .key = hint.key});
+    const auto stream = streams_.find(owner);
+    return stream == streams_.end() || stream->second.in_flight.contains(theirs) ||
+           env_.port.reach(owner) != HandoffPort::Reach::ready || !book_.has(theirs);
+  });
+  return out;
 }
 
 void Handoff::on_answer(NodeId target, const Bytes& hint, const Result<void>& answer) {

@@ -112,14 +112,14 @@ class Handoff {
   /// hints can be delivered. Call this when the ring has changed, or when nodes have died or come
   /// back.
   void on_view(std::shared_ptr<const Epoch> epoch);
-  /// Stores a hint: `target` may lack the current record of this key.
-  void leave(PartitionId partition, BytesView key, NodeId target);
+  /// Stores a hint: `target` may lack the current record of this key, since a write `age` ago.
+  void leave(PartitionId partition, BytesView key, NodeId target, Duration age = {});
   /// Erases a hint, with or without a record, because its bucket was deleted. Returns false if that
   /// is not possible yet.
   [[nodiscard]] bool discard(const Bytes& hint);
   /// Stores a mark, which says that `target` has missed writes to unknown keys of the partition.
-  /// Only comparing the copies can find those keys.
-  void mark(PartitionId partition, NodeId target);
+  /// Only comparing the copies can find those keys. Unless `is_certain`, it may lack nothing.
+  void mark(PartitionId partition, NodeId target, bool is_certain = false);
 
   /// Stops delivering hints until resume() is called, even across restarts. New hints are still
   /// stored.
@@ -141,6 +141,9 @@ class Handoff {
   /// more writes since needs_repair() returned the mark.
   void repaired(const NeedsRepair& mark) { book_.marks().clear(mark); }
 
+  /// Returns the earliest time of a write that all owners in other sites may lack, as far as the
+  /// hints and marks tell. Returns WallTime::max() if there is no such write.
+  [[nodiscard]] WallTime unconfirmed_since() const;
   [[nodiscard]] HandoffStatus status() const;
 
  private:
@@ -167,6 +170,8 @@ class Handoff {
   [[nodiscard]] bool fill(NodeId target, Stream& stream);
   void end_pass(NodeId target, Stream& stream, Instant now);
   void send_next(NodeId target, Stream& stream, Instant now);
+  [[nodiscard]] bool is_far(NodeId target) const;
+  [[nodiscard]] std::vector<NodeId> lacking_beside(const HintKey& hint) const;
   void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
   void back_off(Stream& stream, Instant now);
   void erase(const Bytes& hint);

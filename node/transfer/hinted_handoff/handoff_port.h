@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -40,6 +41,12 @@ class HandoffPort {
   using Done = std::move_only_function<void(Result<void>)>;
   [[nodiscard]] virtual bool send(NodeId to, const wire::ReplicaWrite& message, Duration patience,
                                   Done done) = 0;
+
+  /// Like send(), for owners in one other site. The record crosses the link once. `stored` is
+  /// called once for each owner.
+  using Stored = std::function<void(NodeId, const Result<void>&)>;
+  [[nodiscard]] virtual bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
+                                   Duration patience, const Stored& stored) = 0;
 
   /// Returns true while client requests are waiting, which makes handoff slow down.
   [[nodiscard]] virtual bool is_busy() const = 0;

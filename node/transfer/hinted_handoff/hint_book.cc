@@ -99,7 +99,8 @@ void HintBook::erase(NodeId target, PartitionId partition, BytesView key) {
 }
 
 void HintBook::give_up(NodeId target, PartitionId partition, WallTime now) {
-  mark_in_place_of_hints(partition, target, now);
+  const WallTime since = marks_keep_age_ ? counts_.targets().at(target).at(partition).oldest : now;
+  mark_in_place_of_hints(partition, target, since);
   dropping_.insert({target, partition});
 }
 
@@ -140,6 +141,11 @@ void HintBook::check_age(WallTime now) {
       if (tally.oldest <= now - limits_.age) give_up(target, partition, now);
     }
   }
+}
+
+bool HintBook::has(BytesView hint) const {
+  const auto known = store_.get(Space::hints, hint);
+  return !known || *known;
 }
 
 bool HintBook::is_dropping(NodeId target, PartitionId partition) const {

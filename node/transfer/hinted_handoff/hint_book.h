@@ -59,6 +59,10 @@ class HintBook {
   /// Enforces the age limit for hints. If one hint is too old, all hints with the same target and
   /// partition are dropped, and anti-entropy must find the missed writes (see give_up()).
   void check_age(WallTime now);
+  /// Returns true if this key of a hint is stored, or if the store cannot tell.
+  [[nodiscard]] bool has(BytesView hint) const;
+  /// If set, a mark gets the time of the oldest hint that it replaces.
+  void let_marks_keep_age(bool is_set) { marks_keep_age_ = is_set; }
   [[nodiscard]] bool is_dropping(NodeId target, PartitionId partition) const;
 
   /// Returns the hint counts per target and partition. To list the hints, call page() on the
@@ -81,6 +85,7 @@ class HintBook {
   const Limits limits_;
   RepairMarks marks_;
   bool are_marks_loaded_ = false;
+  bool marks_keep_age_ = false;
   std::size_t marks_for_hints_ = 0;
   HintCounts counts_;
   std::set<std::pair<NodeId, PartitionId>> dropping_;

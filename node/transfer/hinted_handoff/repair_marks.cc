@@ -26,13 +26,14 @@ Result<void> RepairMarks::load() {
   return scanned;
 }
 
-void RepairMarks::add(PartitionId partition, NodeId target, WallTime now) {
+void RepairMarks::add(PartitionId partition, NodeId target, WallTime now, bool is_certain) {
   const MarkKey key{.partition = partition, .target = target};
   const auto [at, is_new] = marks_.try_emplace(key);
   at->second.serial = ++last_serial_;
-  if (!is_new) return;
+  if (is_new || is_certain) at->second.is_certain = is_certain;
+  if (!is_new && at->second.since <= now) return;
   at->second.since = now;
-  ++unsaved_;
+  if (std::exchange(at->second.is_saved, false) || is_new) ++unsaved_;
   save(key, at->second);
 }
 
@@ -66,7 +67,8 @@ std::vector<NeedsRepair> RepairMarks::list() const {
     out.push_back({.partition = key.partition,
                    .target = key.target,
                    .since = mark.since,
-                   .serial = mark.serial});
+                   .serial = mark.serial,
+                   .is_certain = mark.is_certain});
   }
   return out;
 }

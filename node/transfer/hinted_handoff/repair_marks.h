@@ -20,6 +20,7 @@ struct NeedsRepair {
   /// Increases whenever `target` is found to have missed more writes. clear() keeps the mark if
   /// this number has increased since the caller read it.
   std::uint64_t serial = 0;
+  bool is_certain = true;  ///< false if the mark is only a precaution; a restart forgets that
 };
 
 /// One shard's marks of copies that anti-entropy must repair. They are stored in Space::meta, so
@@ -32,7 +33,7 @@ class RepairMarks {
   /// method. Errors: corrupt, unsupported_version, or any store error.
   [[nodiscard]] Result<void> load();
   /// Adds or renews the mark that says that `target` has missed writes to the partition.
-  void add(PartitionId partition, NodeId target, WallTime now);
+  void add(PartitionId partition, NodeId target, WallTime now, bool is_certain = true);
   /// Removes a mark after anti-entropy has repaired the copy. `mark` must have been read before
   /// that repair began. If add() has renewed the mark since then, the mark stays.
   void clear(const NeedsRepair& mark);
@@ -52,6 +53,7 @@ class RepairMarks {
     WallTime since;
     std::uint64_t serial = 0;
     bool is_saved = false;
+    bool is_certain = true;
   };
 
   void save(const MarkKey& key, Mark& mark);

@@ -131,7 +131,7 @@ bool Purge::begin_partition(PartitionId partition) {
   // fallback. So the purge must ask every member, and cannot run while one is down.
   if (std::ranges::any_of(epoch_->buckets(), &Bucket::sloppy)) {
     for (const auto& member : epoch_->members()) {
-      if (std::ranges::find(owners, member.id) != owners.end()) continue;
+      if (member.is_witness || std::ranges::find(owners, member.id) != owners.end()) continue;
       bystanders_.push_back(member.id);
       if (!away && !port_.is_alive(member.id)) away = member.id;
     }

@@ -254,19 +254,27 @@ std::optional<NodeId> Streams::source_of(PartitionId partition, const Incoming& 
   };
   if (incoming.displaced && may_ask(*incoming.displaced)) return incoming.displaced;
   if (waits_for_displaced(incoming)) return std::nullopt;
-  for (const NodeId owner : epoch_->owners(partition)) {
+  const auto [held, removed] = covered_and_removed(incoming);
+  for (const NodeId owner :
+       transition::sources_in_order(epoch_->at(partition), options_.self, held, removed)) {
     if (may_ask(owner)) return owner;
   }
   return std::nullopt;
 }
 
-bool Streams::is_enough(PartitionId partition, const Incoming& incoming) const {
+std::pair<std::vector<NodeId>, std::vector<NodeId>> Streams::covered_and_removed(
+    const Incoming& incoming) {
   std::vector<NodeId> held;
   std::vector<NodeId> removed;
   for (const auto& [node, source] : incoming.sources) {
     if (source.state.is_covered) held.push_back(node);
     if (source.is_removed) removed.push_back(node);
   }
+  return {std::move(held), std::move(removed)};
+}
+
+bool Streams::is_enough(PartitionId partition, const Incoming& incoming) const {
+  const auto [held, removed] = covered_and_removed(incoming);
   return transition::is_covered(epoch_->at(partition), options_.self, held, removed,
                                 transition::smallest_quorums(*epoch_));
 }

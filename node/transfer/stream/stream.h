@@ -125,6 +125,8 @@ class Streams {
   [[nodiscard]] std::optional<NodeId> source_of(PartitionId partition, const Incoming& incoming,
                                                 Instant now) const;
   [[nodiscard]] bool is_enough(PartitionId partition, const Incoming& incoming) const;
+  [[nodiscard]] static std::pair<std::vector<NodeId>, std::vector<NodeId>> covered_and_removed(
+      const Incoming& incoming);
   bool open(PartitionId partition, Incoming& incoming, NodeId source);
   bool ask_batch(PartitionId partition, Incoming& incoming);
   /// Returns the state of the partition's stream, or null if the stream is no longer waiting for a

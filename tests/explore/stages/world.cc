@@ -42,6 +42,16 @@ std::size_t count_in(const std::vector<NodeId>& group, std::uint8_t mask) {
       std::ranges::count_if(group, [mask](NodeId node) { return (mask & (1U << node.low)) != 0; }));
 }
 
+/// Converts nodes to the places by which a coordinator counts them.
+transition::Places places_of(const Configuration& configuration, std::span<const NodeId> nodes) {
+  const auto all = Quorum::of_write(configuration, 1).targets();
+  transition::Places out = 0;
+  for (std::size_t place = 0; place < all.size(); ++place) {
+    if (std::ranges::count(nodes, all[place]) != 0) out |= transition::Places{1} << place;
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string describe(const Action& action) {
@@ -65,11 +75,12 @@ std::string describe(const Action& action) {
 Configuration World::configuration(std::uint8_t version) const {
   const Stage stage = stages_[version];
   Configuration out{.number = ConfigurationNumber{version}, .stage = stage};
+  const bool is_finished = stage == Stage::stable && version != 0 && !is_aborted_;
+  out.old_owners = is_finished ? scope_->to : scope_->from;
+  out.old_sites = is_finished ? scope_->to_sites : scope_->from_sites;
   if (stage != Stage::stable) {
-    out.old_owners = scope_->from;
     out.new_owners = scope_->to;
-  } else {
-    out.old_owners = version == 0 || is_aborted_ ? scope_->from : scope_->to;
+    out.new_sites = scope_->to_sites;
   }
   return out;
 }
@@ -84,6 +95,15 @@ Quorum World::write_quorum(std::uint8_t version) const {
   const Configuration then = configuration(version);
   const std::uint32_t of_new = scope_->mistake == Mistake::one_w ? scope_->w : among(scope_->to).w;
   return Quorum::of_write(then, {among(then.old_owners).w, of_new});
+}
+
+bool World::acknowledges(std::uint8_t nodes) const {
+  if (scope_->w_sites == SiteQuorum::none)
+    return write_quorum(write_version_).is_reached(ids_of(nodes));
+  const Configuration then = configuration(write_version_);
+  const auto groups = transition::groups_of(then, scope_->writer);
+  return transition::PlaceQuorum::of_write(groups, groups.needed_for(scope_->w_sites))
+      .is_reached(places_of(then, ids_of(nodes)));
 }
 
 Evidence World::evidence() const {
@@ -103,7 +123,10 @@ Evidence World::evidence() const {
 
 bool World::may(Step step) const {
   if (stage() == Stage::stable) return false;
-  return missing_for(step, configuration(newest()), evidence(), scope_->smallest).is_nothing();
+  Configuration now = configuration(newest());
+  if (scope_->mistake == Mistake::resize_by_totals && step == Step::cut_over)
+    now.new_sites = now.old_sites;
+  return missing_for(step, now, evidence(), scope_->smallest).is_nothing();
 }
 
 bool World::is_owner(std::size_t node) const {
@@ -263,8 +286,7 @@ void World::propose(Step step) {
 void World::write_to(std::size_t node) {
   nodes_[node].has_write = true;
   holders_ = static_cast<std::uint8_t>(holders_ | (1U << node));
-  const auto quorum = write_quorum(write_version_);
-  is_acknowledged_ = quorum.is_reached(ids_of(holders_));
+  is_acknowledged_ = acknowledges(holders_);
 }
 
 Bytes World::fingerprint() const {
@@ -290,7 +312,8 @@ Bytes World::fingerprint() const {
 }
 
 std::string World::violation() const {
-  const bool is_joint_write = write_version_ == 1 || write_version_ == 2;
+  const bool is_joint_write =
+      (write_version_ == 1 || write_version_ == 2) && scope_->w_sites == SiteQuorum::none;
   if (is_joint_write && !is_acknowledged_ && count_in(scope_->from, holders_) >= scope_->w &&
       count_in(scope_->to, holders_) >= among(scope_->to).w) {
     return "W of the old and W of the new owners hold a write, and it is not acknowledged";
@@ -311,6 +334,25 @@ std::string World::violation() const {
   return {};
 }
 
+/// A read with `each` must see every write. A local read must see it if the write was `each`, or
+/// was made in the reader's site or in a site that holds no copies in this configuration.
+bool World::misses_in_a_site(const Configuration& configuration,
+                             std::span<const NodeId> without) const {
+  const auto misses = [&](const std::string& reader, SiteQuorum r) {
+    const auto groups = transition::groups_of(configuration, reader);
+    const std::uint32_t count = groups.needed_for(r).of_readers(groups.stage);
+    return transition::PlaceQuorum::of_read(groups, count, r)
+        .is_reached(places_of(configuration, without));
+  };
+  const auto sites = configuration.reading_sites();
+  const bool is_for_all = scope_->w_sites == SiteQuorum::each ||
+                          std::ranges::count(sites, scope_->writer, &Site::name) == 0;
+  return misses("", SiteQuorum::each) || misses(scope_->writer, SiteQuorum::local) ||
+         (is_for_all && std::ranges::any_of(sites, [&](const Site& site) {
+            return misses(site.name, SiteQuorum::local);
+          }));
+}
+
 /// Lists the owners that could answer a read under this configuration but do not have the write.
 /// They must be too few for a read quorum. An owner's durable fence decides whether it may answer,
 /// because after a crash it has no other.
@@ -324,7 +366,10 @@ std::string World::read_violation(const Configuration& configuration) const {
   const bool is_of_new = configuration.stage == Stage::cut_over;
   const auto quorum = Quorum::of_read(
       configuration, among(is_of_new ? configuration.new_owners : configuration.old_owners).r);
-  if (!quorum.is_reached(without)) return {};
+  const bool misses = scope_->w_sites == SiteQuorum::none
+                          ? quorum.is_reached(without)
+                          : misses_in_a_site(configuration, without);
+  if (!misses) return {};
   return "the acknowledged write is not read under configuration " +
          std::to_string(configuration.number.value);
 }

@@ -29,6 +29,7 @@ enum class Mistake : std::uint8_t {
   none,
   stayers_copy_nothing,  // only the gained owners receive records, as in other changes
   one_w,                 // a write needs the old W of the new owners, too
+  resize_by_totals,      // a change of the sites that keeps the number of copies is no resize
 };
 
 struct Scope {
@@ -45,6 +46,12 @@ struct Scope {
   /// not synced.
   bool has_crashes = false;
   Mistake mistake = Mistake::none;
+  // The sites that divide the owners.
+  std::vector<Site> from_sites = {};
+  std::vector<Site> to_sites = {};
+  /// If this is not `none`, it replaces `w`, and the reads are `local` or `each`.
+  SiteQuorum w_sites = SiteQuorum::none;
+  std::string writer = {};  // the site of the write's coordinator
 };
 
 enum class Act : std::uint8_t {
@@ -110,6 +117,10 @@ class World {
   /// Returns R and W of the bucket among these owners.
   [[nodiscard]] transition::Quorums among(std::span<const NodeId> owners) const;
   [[nodiscard]] transition::Quorum write_quorum(std::uint8_t version) const;
+  /// Returns true if the nodes in the bit mask `nodes` are a quorum for the write.
+  [[nodiscard]] bool acknowledges(std::uint8_t nodes) const;
+  [[nodiscard]] bool misses_in_a_site(const transition::Configuration& configuration,
+                                      std::span<const NodeId> without) const;
   [[nodiscard]] transition::Evidence evidence() const;
   [[nodiscard]] bool may(transition::Step step) const;
   [[nodiscard]] bool is_owner(std::size_t node) const;

@@ -18,6 +18,8 @@ std::vector<Bucket> buckets(const Cluster::Settings& settings) {
     commit.r = settings.replicas - settings.w + 1;
   }
   commit.sloppy = settings.sloppy;
+  commit.r_sites = settings.r_sites;
+  commit.w_sites = settings.w_sites;
   Bucket interval = commit;
   commit.compression = settings.compression;
   interval.id = interval_bucket;
@@ -73,6 +75,9 @@ void Cluster::make_node(NodeIndex index) {
                        .gossip = gossip_door(index),
                        .admin = {.host = host, .port = 7403},
                        .insecure = true};
+  const std::string site = settings_.sites.empty() ? "" : settings_.sites[nodes_.size()];
+  node.config.node.is_witness = site == "witness";
+  if (!node.config.node.is_witness) node.config.node.site = site;
   node.config.cluster.initial_members = members_;
   node.config.cluster.replicas = settings_.replicas;
   node.config.cluster.partitions = settings_.partitions;

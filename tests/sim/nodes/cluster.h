@@ -47,6 +47,10 @@ class Cluster {
     bool encrypts_gossip = false;
     bool changes_keys = false;  // see SimNode::Settings
     SimPort port = {};
+    /// The site of each node, including those that are added later. "witness" makes a witness.
+    std::vector<std::string> sites = {};
+    SiteQuorum r_sites = SiteQuorum::none;  // of all eventual buckets
+    SiteQuorum w_sites = SiteQuorum::none;
 
     /// Makes checkpoints small and frequent.
     void draw_checkpoints(Random& random);

@@ -83,7 +83,8 @@ void EpochWatch::check_fences(const Epoch& before, const Change& change, Partiti
   const auto configuration = before.at(partition);
   for (const auto group : {configuration.old_owners, configuration.new_owners}) {
     // An aborted resize does not wait for the new owners.
-    if (change.stage == Stage::aborting && group.size() != before.replicas()) continue;
+    const bool is_new = group.data() == configuration.new_owners.data();
+    if (change.stage == Stage::aborting && before.is_resizing() && is_new) continue;
     // The smallest quorum is computed here again, so that an error in the production code is
     // noticed.
     auto smallest = static_cast<std::uint32_t>(group.size());

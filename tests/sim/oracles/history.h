@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -127,6 +128,10 @@ struct History {
   /// Nodes with damaged records that their hash trees do not show. A node stays in this set until
   /// it has been scrubbed.
   std::set<NodeIndex> wrong_trees;
+  /// The site of each node, if reads and writes are local. Otherwise empty.
+  std::map<NodeIndex, std::string> local_sites;
+  /// For a site: the time from which its local writes must be readable in all sites.
+  std::map<std::string, Instant> spread_at;
 };
 
 }  // namespace coterie::sim

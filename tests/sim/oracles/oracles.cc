@@ -61,10 +61,19 @@ class KeyCheck {
   [[nodiscard]] bool is_promised(const Operation& write, const Operation& get) const {
     const auto gone_at = history_.hints_gone_at;
     const bool is_home = !write.is_hinted || (write.end < gone_at && gone_at <= get.begin);
-    return write.outcome == Outcome::done && write.end < get.begin &&
+    return write.outcome == Outcome::done && write.end < get.begin && is_in_reach(write, get) &&
            !may_power_take(write, get.end, destroyed(write, get, false)) && is_home &&
            !get.is_hinted && copies_of(write) > destroyed(write, get, false) &&
            write.quorum + get.quorum > history_.owners + destroyed(write, get, true);
+  }
+
+  /// Returns false if the write is local to another site, and need not have spread yet.
+  [[nodiscard]] bool is_in_reach(const Operation& write, const Operation& get) const {
+    if (history_.local_sites.empty()) return true;
+    const std::string& site = history_.local_sites.at(write.node);
+    const auto spread = history_.spread_at.find(site);
+    return site == history_.local_sites.at(get.node) ||
+           (spread != history_.spread_at.end() && spread->second <= get.begin);
   }
 
   /// Returns how many owners are sure to hold the write from its acknowledgement on.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "gossip/settings.h"
+#include "base/limits.h"
 #include "tests/sim/scale/scale_heap.h"
 #include "tests/sim/scale/scale_plans.h"
 #include "tests/sim/scale/scale_world.h"
@@ -19,6 +19,7 @@ namespace {
 
 constexpr const char* usage = R"(usage: sim_scale [options]
   --nodes N        a cluster of so many nodes, from 10; may be repeated (default: 10 and 50)
+  --sites K        spreads the nodes over up to 3 sites, 200 ms apart (default 1)
   --seconds S      at rest, to count bytes (default 60)
   --epochs E       spread with and as many without loss of packets (default 3)
   --partitions Q   of the clusters that run (default 1024); plans are made for 1024 and 16384
@@ -29,6 +30,7 @@ constexpr std::uint32_t planned_partitions[] = {1024, 16384};
 
 struct Arguments {
   std::vector<std::size_t> nodes;
+  std::size_t sites = 1;
   std::size_t seconds = 60;
   std::size_t epochs = 3;
   std::uint32_t partitions = 1024;
@@ -37,6 +39,7 @@ struct Arguments {
 /// The measurements of one simulated cluster.
 struct Measured {
   std::size_t nodes = 0;
+  std::size_t sites = 1;
   Duration start{};
   std::vector<ScaleWorld::Spread> spreads;
   std::vector<ScaleWorld::Spread> spreads_with_loss;
@@ -58,8 +61,8 @@ double ms(Duration time) {
 /// Returns the time within which an epoch must reach all nodes. In each probe interval, every node
 /// contacts a random other node. So the number of nodes that know the epoch more than doubles each
 /// time.
-Duration spread_bound(std::size_t nodes) {
-  return gossip::Settings{}.probe_interval * (4 + static_cast<int>(std::bit_width(nodes - 1)));
+Duration spread_bound(const Measured& of) {
+  return probe_interval(of.sites) * (4 + static_cast<int>(std::bit_width(of.nodes - 1)));
 }
 
 /// Checks limits that are the same for clusters of every size. Returns a line for each limit that
@@ -68,7 +71,7 @@ std::vector<std::string> broken(const Measured& of) {
   std::vector<std::string> out;
   for (const auto* spreads : {&of.spreads, &of.spreads_with_loss}) {
     for (const auto& spread : *spreads) {
-      if (spread.all <= spread_bound(of.nodes)) continue;
+      if (spread.all <= spread_bound(of)) continue;
       out.push_back("an epoch took " + std::to_string(ms(spread.all)) + " ms to reach all");
     }
   }
@@ -98,8 +101,8 @@ bool spread(ScaleWorld& world, std::size_t epochs, std::vector<ScaleWorld::Sprea
 
 /// Simulates a cluster of this size and measures it. Returns nullopt if a step took too long.
 std::optional<Measured> measure(std::size_t nodes, const Arguments& arguments) {
-  Measured out{.nodes = nodes};
-  ScaleWorld world({.nodes = nodes, .partitions = arguments.partitions});
+  Measured out{.nodes = nodes, .sites = arguments.sites};
+  ScaleWorld world({.nodes = nodes, .partitions = arguments.partitions, .sites = arguments.sites});
   const auto start = world.start();
   if (!start) return std::nullopt;
   out.start = *start;
@@ -160,13 +163,13 @@ void print_clusters(const std::vector<Measured>& clusters) {
   }
 }
 
-void print_epochs(const std::vector<std::size_t>& sizes) {
+void print_epochs(const std::vector<std::size_t>& sizes, std::size_t sites) {
   std::printf(
       "\n| nodes | partitions | epoch KB | in memory KB | encode ms | decode ms | birth ms |\n");
   std::printf("|---:|---:|---:|---:|---:|---:|---:|\n");
   for (const auto nodes : sizes) {
     for (const auto partitions : planned_partitions) {
-      const auto cost = measure_epoch({.nodes = nodes, .partitions = partitions});
+      const auto cost = measure_epoch({.nodes = nodes, .partitions = partitions, .sites = sites});
       std::printf("| %zu | %u | %.0f | %.0f | %.1f | %.1f | %.0f |\n", nodes, partitions,
                   static_cast<double>(cost.bytes) / 1000,
                   static_cast<double>(cost.heap_bytes) / 1000, cost.encode_ms, cost.decode_ms,
@@ -176,14 +179,15 @@ void print_epochs(const std::vector<std::size_t>& sizes) {
 }
 
 /// Prints what plans cost. Returns false if a plan moves more copies than necessary.
-bool print_plans(const std::vector<std::size_t>& sizes) {
+bool print_plans(const std::vector<std::size_t>& sizes, std::size_t sites) {
   bool is_fine = true;
   std::printf(
       "\n| nodes | partitions | change | plan ms | report ms | changing | moved | least |\n");
   std::printf("|---:|---:|---|---:|---:|---:|---:|---:|\n");
   for (const auto nodes : sizes) {
     for (const auto partitions : planned_partitions) {
-      for (const auto& [name, cost] : measure_plans({.nodes = nodes, .partitions = partitions})) {
+      const RingSize size{.nodes = nodes, .partitions = partitions, .sites = sites};
+      for (const auto& [name, cost] : measure_plans(size)) {
         std::printf("| %zu | %u | %s | %.0f | %.0f | %zu | %zu | %zu |\n", nodes, partitions, name,
                     cost.plan_ms, cost.report_ms, cost.changing, cost.moved, cost.least_moves);
         is_fine = is_fine && 10 * cost.moved <= 11 * cost.least_moves;
@@ -201,6 +205,8 @@ std::optional<Arguments> parse(int count, char** values) {
     if (number == 0) return std::nullopt;
     if (option == "--nodes" && number >= 10) {
       out.nodes.push_back(number);
+    } else if (option == "--sites" && number <= 3) {
+      out.sites = number;
     } else if (option == "--seconds") {
       out.seconds = number;
     } else if (option == "--epochs") {
@@ -221,15 +227,16 @@ int run(const Arguments& arguments) {
   for (const auto nodes : arguments.nodes) {
     auto measured = measure(nodes, arguments);
     if (!measured) {
-      wrong.push_back(std::to_string(nodes) + " nodes: not all heard within a minute");
+      wrong.push_back(std::to_string(nodes) + " nodes: not all heard in time");
       continue;
     }
     for (auto& line : broken(*measured)) wrong.push_back(std::move(line));
     clusters.push_back(*std::move(measured));
   }
   print_clusters(clusters);
-  print_epochs(arguments.nodes);
-  if (!print_plans(arguments.nodes)) wrong.emplace_back("a plan moves more than it must");
+  print_epochs(arguments.nodes, arguments.sites);
+  if (!print_plans(arguments.nodes, arguments.sites))
+    wrong.emplace_back("a plan moves more than it must");
   for (const auto& line : wrong) std::printf("%s\n", line.c_str());
   return wrong.empty() ? 0 : 1;
 }

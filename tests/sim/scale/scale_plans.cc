@@ -19,12 +19,13 @@ namespace {
 constexpr std::uint32_t replicas = 3;
 constexpr std::size_t zones = 3;
 
-Member member(std::size_t number, NodeId id) {
+Member member(std::size_t number, NodeId id, std::size_t sites) {
   return {.id = id,
-          .zone = "zone-" + std::to_string(number % zones),
+          .zone = "zone-" + std::to_string(number / sites % zones),
           .weight = 1,
-          .address = "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256) +
-                     ":7402"};
+          .address =
+              "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256) + ":7402",
+          .site = sites == 1 ? std::string() : "site-" + std::to_string(number % sites)};
 }
 
 /// Returns the processor time that `work` takes, in milliseconds.
@@ -81,30 +82,35 @@ Epoch ring_of(RingSize size, std::vector<NodeId> ids) {
                    .replicas = replicas,
                    .members = {},
                    .buckets = {{.id = BucketId{1}, .name = "default"}}};
-  for (std::size_t i = 0; i < size.nodes; ++i) input.members.push_back(member(i, ids[i]));
+  for (std::size_t i = 0; i < size.nodes; ++i)
+    input.members.push_back(member(i, ids[i], size.sites));
+  auto sites = first_sites(input.members, replicas);
+  check(sites.has_value(), "three sites may have three copies each");
+  input.sites = *std::move(sites);
   auto made = first_epoch(std::move(input));
   check(made.has_value(), "a first epoch of equal nodes can be made");
   return *std::move(made);
 }
 
-Member newcomer(std::string zone) {
-  Member out = member(65'000, {.high = ~std::uint64_t{0}, .low = 1});
-  out.zone = std::move(zone);
+Member newcomer(const Member& neighbour) {
+  Member out = member(65'000, {.high = ~std::uint64_t{0}, .low = 1}, 1);
+  out.zone = neighbour.zone;
+  out.site = neighbour.site;
   return out;
 }
 
 std::vector<PlanOf> measure_plans(RingSize size) {
   // The cluster has this size when the joining node is a member. So the ring before the join has
   // one node less.
-  const RingSize smaller{.nodes = size.nodes - 1, .partitions = size.partitions};
+  const RingSize smaller{
+      .nodes = size.nodes - 1, .partitions = size.partitions, .sites = size.sites};
   const Epoch before = ring_of(smaller, some_ids(smaller.nodes));
   const Epoch whole = ring_of(size, some_ids(size.nodes));
   const Member& one = before.members().front();
-  const std::string next_zone = member(smaller.nodes, {}).zone;
-  return {
-      {"join", measure_plan(before, plan::Join{.member = newcomer(next_zone)})},
-      {"leave", measure_plan(whole, plan::Leave{.node = whole.members().front().id})},
-      {"replace", measure_plan(before, plan::Replace{.node = one.id, .by = newcomer(one.zone)})}};
+  const Member next = member(smaller.nodes, {}, size.sites);
+  return {{"join", measure_plan(before, plan::Join{.member = newcomer(next)})},
+          {"leave", measure_plan(whole, plan::Leave{.node = whole.members().front().id})},
+          {"replace", measure_plan(before, plan::Replace{.node = one.id, .by = newcomer(one)})}};
 }
 
 EpochCost measure_epoch(RingSize size) {

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "ring/epoch.h"
@@ -12,13 +11,15 @@ namespace coterie::sim {
 struct RingSize {
   std::size_t nodes = 0;
   std::uint32_t partitions = 0;
+  std::size_t sites = 1;  // 1 means a cluster without sites
 };
 
-/// Returns the first epoch of a cluster with three zones, N=3 and one bucket.
+/// Returns the first epoch of a cluster with one bucket. Each site has three zones and three
+/// copies.
 [[nodiscard]] Epoch ring_of(RingSize size, std::vector<NodeId> ids);
 [[nodiscard]] std::vector<NodeId> some_ids(std::size_t nodes);
-/// Returns a member that is not part of ring_of().
-[[nodiscard]] Member newcomer(std::string zone);
+/// Returns a member that is not part of ring_of(), in the same site and zone as `neighbour`.
+[[nodiscard]] Member newcomer(const Member& neighbour);
 
 /// The costs of planning, in processor time of this machine.
 struct PlanCost {

@@ -15,11 +15,16 @@ namespace {
 
 constexpr std::uint64_t seed = 1;
 constexpr std::uint16_t shards = 8;  // number of shards that each node reports
-constexpr Duration patience = 60s;
+constexpr Duration patience = 60s;   // for each site
+constexpr Duration between_sites = 200ms;
 /// The time between two looks at the nodes. Measured times are not more precise than that.
 constexpr Duration glance = 10ms;
 
 }  // namespace
+
+Duration probe_interval(std::size_t sites) {
+  return (sites == 1 ? gossip::Settings{} : gossip::for_wide_area({})).probe_interval;
+}
 
 Traffic& Traffic::operator+=(const Traffic& other) {
   packets += other.packets;
@@ -114,7 +119,8 @@ std::size_t ScaleNode::crash_counting() {
   return held;
 }
 
-ScaleWorld::ScaleWorld(RingSize size) : world_(seed), network_(world_), random_(seed) {
+ScaleWorld::ScaleWorld(RingSize size)
+    : sites_(size.sites), world_(seed), network_(world_), random_(seed) {
   const auto ids = some_ids(size.nodes);
   std::vector<NodeIndex> indexes;
   Config config;
@@ -133,15 +139,30 @@ ScaleWorld::ScaleWorld(RingSize size) : world_(seed), network_(world_), random_(
                     .admin = {.host = host, .port = 7403},
                     .insecure = true};
     config.node.zone = epoch->member(ids[i])->zone;
+    config.node.site = epoch->member(ids[i])->site;
     nodes_.push_back(std::make_unique<ScaleNode>(network_, indexes[i], config, ids[i]));
     nodes_.back()->keep(epoch);
     if (std::ranges::count(epoch->voters(), ids[i]) == 0) quiet_ = nodes_.back().get();
   }
   check(quiet_ != nullptr, "there are more nodes than voters");
+  for (std::size_t from = 0; from < size.nodes; ++from) {
+    for (std::size_t to = 0; to < size.nodes; ++to) {
+      if (epoch->member(ids[from])->site == epoch->member(ids[to])->site) continue;
+      LinkFaults& link = world_.link(indexes[from], indexes[to]);
+      link.delay_least += between_sites;
+      link.delay_most += between_sites;
+      far_links_.push_back(&link);
+    }
+  }
+}
+
+void ScaleWorld::set_loss(double chance) {
+  world_.default_link().loss = chance;
+  for (LinkFaults* link : far_links_) link->loss = chance;
 }
 
 bool ScaleWorld::run_until(const std::function<bool()>& done) {
-  const Instant end = world_.now() + patience;
+  const Instant end = world_.now() + patience * static_cast<std::int64_t>(sites_);
   while (!done()) {
     if (world_.now() >= end) return false;
     world_.run_for(glance);
@@ -171,10 +192,11 @@ std::optional<Duration> ScaleWorld::start() {
 }
 
 bool ScaleWorld::settle() {
-  constexpr Duration step = 5s;
+  const Duration interval = probe_interval(sites_);
+  const Duration step = 5s / interval * interval;
   // In each probe interval, a node sends a ping and gets an ack. If no packets are lost, there is
   // little other traffic.
-  const auto probes = static_cast<std::uint64_t>(step / gossip::Settings{}.probe_interval);
+  const auto probes = static_cast<std::uint64_t>(step / interval);
   const std::uint64_t packets = 2 * probes * nodes_.size();
   for (Duration waited{}; waited < 5min; waited += step) {
     const Traffic before = traffic();

@@ -83,20 +83,24 @@ class ScaleNode {
   std::unique_ptr<Run> run_;
 };
 
-/// A cluster whose nodes all have the same epoch, and no requests to serve.
+/// Returns the time between two probes of a node in a cluster with this many sites.
+[[nodiscard]] Duration probe_interval(std::size_t sites);
+
+/// A cluster whose nodes all have the same epoch, and no requests to serve. A packet takes 200 ms
+/// from one site to another.
 class ScaleWorld {
  public:
   explicit ScaleWorld(RingSize size);
 
   /// Starts all nodes, one shortly after the other. Returns how long it took until every node knew
-  /// that all are alive. Returns nullopt if that took more than a minute.
+  /// that all are alive. Returns nullopt if that took more than a minute for each site.
   [[nodiscard]] std::optional<Duration> start();
   /// Waits until the news of the start has spread and only probes are sent. Returns false if that
   /// takes too long.
   [[nodiscard]] bool settle();
   void run_for(Duration time) { world_.run_for(time); }
   /// Sets the chance that a packet is lost. Streams lose nothing.
-  void set_loss(double chance) { world_.default_link().loss = chance; }
+  void set_loss(double chance);
 
   /// How long it took until nodes knew a new epoch, counted from its proposal.
   struct Spread {
@@ -105,7 +109,7 @@ class ScaleWorld {
     Duration all{};
   };
   /// Lets a node propose an epoch with one more bucket, and measures how it spreads. Returns
-  /// nullopt if some nodes do not have it after a minute.
+  /// nullopt if some nodes do not have it after a minute for each site.
   [[nodiscard]] std::optional<Spread> spread_epoch();
   /// Kills a node and starts it again. Returns how many bytes its streams have carried in both
   /// directions. The count ends one second after the node knows that all others are alive.
@@ -126,10 +130,12 @@ class ScaleWorld {
   [[nodiscard]] bool run_until(const std::function<bool()>& done);
   [[nodiscard]] bool sees_all(const ScaleNode& node) const;
 
+  std::size_t sites_;
   SimWorld world_;
   SimNetwork network_;
   Random random_;
   std::vector<std::unique_ptr<ScaleNode>> nodes_;
+  std::vector<LinkFaults*> far_links_;
   // A node that never proposes or votes, and therefore keeps only one epoch.
   ScaleNode* quiet_ = nullptr;
 };

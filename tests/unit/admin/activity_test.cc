@@ -83,7 +83,8 @@ TEST_CASE("docs/reference/metrics.md lists the metrics of the code") {
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   const std::string head = "| labels | meaning |\n|---|---|---|---|\n";
   REQUIRE(page.contains(head));
-  const NodeStatus status = busy_status();
+  NodeStatus status = busy_status();
+  status.view = admin_samples::status_with_sites({"east", "west"}).view;
   const FeedReport feeds[] = {
       {.bucket = "events", .readers = {{.name = "index", .lag = std::chrono::seconds(1)}}}};
   const std::string wanted = page.substr(0, page.find(head)) + head +

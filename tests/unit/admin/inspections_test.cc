@@ -18,7 +18,7 @@ struct World {
   HandTimers timers{clock};
   NotingTransport transport;
   PeerLinks links{clock, Random(1), [](ShardIndex theirs) { return wire::Hello{.shard = theirs}; }};
-  PeerCalls calls{timers, links};
+  PeerCalls calls{{clock, timers, links, NodeId{}}};
   std::vector<std::vector<Inspection>> done;
 
   World() {

@@ -96,7 +96,7 @@ TEST_CASE("the metrics are valid and carry what the status says") {
 TEST_CASE("the metrics are those of metric_names.txt") {
   std::ifstream file(COTERIE_METRIC_NAMES);
   REQUIRE(file);
-  const auto status = status_of();
+  const auto status = admin_samples::status_with_sites({"east", "west"});
   auto types = parse(metrics_text(status, judge(facts_of(status)))).types;
   for (std::string name, type; file >> name >> type;) {
     CAPTURE(name);

@@ -80,6 +80,39 @@ inline NodeStatus status_of(std::uint64_t self = 1) {
   return status;
 }
 
+/// Returns the status of node 1 in a healthy cluster with three nodes and three copies in each
+/// site. `quorum` is the R and W of its only bucket; `none` means a majority of all copies.
+inline NodeStatus status_with_sites(std::initializer_list<const char*> sites,
+                                    SiteQuorum quorum = SiteQuorum::none) {
+  BirthInput input{.cluster = {.high = 5, .low = 6}, .partitions = 64, .replicas = 3};
+  for (const char* site : sites) {
+    input.sites.push_back({.name = site, .copies = 3});
+    for (const char* zone : {"a", "b", "c"}) {
+      const std::size_t number = input.members.size() + 1;
+      input.members.push_back({.id = node_id(number),
+                               .zone = zone,
+                               .address = "127.0.0.1:" + std::to_string(7002 + 10 * number),
+                               .site = site});
+    }
+  }
+  input.buckets.push_back({.name = "default"});
+  EpochContents contents = first_epoch(std::move(input)).value().contents();
+  const std::uint32_t majority = contents.replicas / 2 + 1;
+  contents.buckets[0] = {.id = BucketId{1},
+                         .name = "default",
+                         .r = majority,
+                         .w = majority,
+                         .r_sites = quorum,
+                         .w_sites = quorum};
+  auto view = std::make_shared<RingView>();
+  view->epoch = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+  for (std::uint64_t i = 1; i <= 3 * sites.size(); ++i)
+    view->peers.push_back(peer_of(*view->epoch, i));
+  NodeStatus status = status_of();
+  status.view = std::move(view);
+  return status;
+}
+
 /// Sets the liveness of node `number`, as `status` shows it.
 inline void see(NodeStatus& status, std::uint64_t number, wire::Liveness liveness) {
   auto view = std::make_shared<RingView>(*status.view);

@@ -224,7 +224,7 @@ TEST_CASE("a quorum that no bucket can have is refused before anything is sent")
   Bench bench;
   REQUIRE(bench.ready());
   const std::size_t sent = bench.cluster.requests.size();
-  for (const std::uint8_t count : {std::uint8_t{8}, std::uint8_t{253}}) {
+  for (const std::uint8_t count : {std::uint8_t{10}, std::uint8_t{251}}) {
     const auto read = bench.get("k", {.r = {count}});
     REQUIRE(!read);
     CHECK(read.error().code == ErrorCode::invalid_argument);

@@ -1,7 +1,7 @@
 client_fakes = static_library('coterie_client_fakes', 'fake_cluster.cc', 'loopback_server.cc',
   include_directories: root, implicit_include_directories: false, dependencies: [client, ring])
 test('unit client', executable('unit_client',
-  'calls_test.cc', 'causes_test.cc', 'changes_test.cc',
+  'calls_test.cc', 'feed_coverage_test.cc', 'causes_test.cc', 'changes_test.cc',
   'deadline_test.cc', 'docs_test.cc', 'lock_test.cc', 'overload_test.cc',
   'profile_test.cc',
   'results_test.cc', 'retry_test.cc', 'ring_test.cc', 'routing_test.cc', 'tool_arguments_test.cc',

@@ -232,7 +232,7 @@ void Node::fail(ClientHandle client, const Error& error) {
   answer.error = error;
 }
 
-void Node::leave_hint(PartitionId of, BytesView key, NodeId target) {
+void Node::leave_hint(PartitionId of, BytesView key, NodeId target, Instant /*written*/) {
   CHECK(of == partition);
   hints_.emplace_back(Bytes(key), cluster_.index_of(target));
 }

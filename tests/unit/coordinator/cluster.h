@@ -195,7 +195,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
                    registers::Errand /*errand*/) override {
     std::abort();  // these tests run no transactions
   }
-  void leave_hint(PartitionId of, BytesView key, NodeId target) override;
+  void leave_hint(PartitionId of, BytesView key, NodeId target, Instant written) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId of, bool is_sloppy, bool is_put) override;
   bool is_first_choice(PartitionId /*of*/) override { return index_ == 0; }

@@ -178,7 +178,10 @@ TEST_CASE("outstanding requests are counted a peer") {
 
 TEST_CASE("quorums by number and by name") {
   const auto resolved = [](std::uint8_t asked, std::uint32_t owners) {
-    return resolve({asked}, 2, owners);
+    const auto count = static_cast<std::uint8_t>(owners);
+    return resolve({asked}, {2, 2},
+                   {.nodes = {}, .replicas = count, .new_replicas = count, .groups = {}})
+        .of_old;
   };
   CHECK(resolved(wire::Quorum::bucket_default, 3) == 2);
   CHECK(resolved(wire::Quorum::quorum, 3) == 2);

@@ -158,7 +158,7 @@ void World::handle(Event_ event) {
     // If only the process is dead, its host refuses the connection at once. If the host is gone,
     // the connection attempt gets no answer.
     if (event.kind == Kind::request) {
-      push({.at = now_ + delay(),
+      push({.at = now_ + delay(event.to, event.from),
             .order = 0,
             .kind = Kind::failure,
             .to = event.from,
@@ -203,7 +203,7 @@ void World::deliver(Event_& event) {
       break;
     case Kind::request: {
       auto reply = node.gossip->on_stream_request(now_, event.bytes, out_);
-      push({.at = now_ + stream_delay(),
+      push({.at = now_ + stream_delay(event.to, event.from),
             .order = 0,
             .kind = reply && connected(event.to, event.from) ? Kind::reply : Kind::failure,
             .to = event.from,
@@ -252,8 +252,8 @@ void World::perform(std::size_t index) {
   Node& node = nodes_[index];
   for (OutPacket& packet : out_.packets) {
     const std::size_t to = packet.to.port - 1000U;
-    if (!connected(index, to) || random_.chance(network_.loss)) continue;
-    push({.at = now_ + delay(),
+    if (!connected(index, to) || random_.chance(network_.loss_between(index, to))) continue;
+    push({.at = now_ + delay(index, to),
           .order = 0,
           .kind = Kind::packet,
           .to = to,
@@ -264,7 +264,7 @@ void World::perform(std::size_t index) {
   for (OutExchange& exchange : out_.exchanges) {
     const std::size_t to = exchange.to.port - 1000U;
     if (connected(index, to)) {
-      push({.at = now_ + 2 * stream_delay(),
+      push({.at = now_ + 2 * stream_delay(index, to),
             .order = 0,
             .kind = Kind::request,
             .to = to,
@@ -304,16 +304,17 @@ void World::mix(BytesView bytes, std::uint64_t extra) {
                               static_cast<std::uint64_t>(now_.time_since_epoch().count()));
 }
 
-Duration World::delay() {
+Duration World::delay(std::size_t from, std::size_t to) {
   const auto spread =
       static_cast<std::uint64_t>((network_.delay_most - network_.delay_least).count());
-  return network_.delay_least + Duration(random_.below(spread + 1));
+  const Duration extra = network_.is_far(from, to) ? network_.far_delay : Duration{0};
+  return extra + network_.delay_least + Duration(random_.below(spread + 1));
 }
 
-Duration World::stream_delay() {
-  Duration total = delay();
+Duration World::stream_delay(std::size_t from, std::size_t to) {
+  Duration total = delay(from, to);
   // A TCP connection sends lost data again after a while.
-  while (random_.chance(network_.loss)) total += 200ms;
+  while (random_.chance(network_.loss_between(from, to))) total += 200ms;
   return total;
 }
 

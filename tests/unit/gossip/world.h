@@ -23,6 +23,16 @@ struct Network {
   Duration delay_least = 100us;
   Duration delay_most = 5ms;
   double loss = 0;
+  /// Node i is in site i % sites. Between two sites, packets take `far_delay` longer, and
+  /// `far_loss` applies instead of `loss`.
+  std::size_t sites = 1;
+  Duration far_delay{0};
+  double far_loss = 0;
+
+  [[nodiscard]] bool is_far(std::size_t a, std::size_t b) const { return a % sites != b % sites; }
+  [[nodiscard]] double loss_between(std::size_t a, std::size_t b) const {
+    return is_far(a, b) ? far_loss : loss;
+  }
 };
 
 /// An event that a member reported, and when.
@@ -129,8 +139,8 @@ class World {
   void resume(std::size_t node);
   void perform(std::size_t node);
   void mix(BytesView bytes, std::uint64_t extra);
-  [[nodiscard]] Duration delay();
-  [[nodiscard]] Duration stream_delay();
+  [[nodiscard]] Duration delay(std::size_t from, std::size_t to);
+  [[nodiscard]] Duration stream_delay(std::size_t from, std::size_t to);
   [[nodiscard]] bool connected(std::size_t a, std::size_t b) const;
 
   Random random_;

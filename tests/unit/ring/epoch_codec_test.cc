@@ -136,6 +136,23 @@ TEST_CASE("golden bytes of a bucket without and with Redis settings and compress
   CHECK(has_bytes("0700", "07020401"));
 }
 
+TEST_CASE("golden bytes of sites, of a member's site, and of local quorums") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  for (Member& member : contents.members) member.site = "east";
+  contents.sites = {{"east", 3}};
+  contents.buckets = {{.id = BucketId{1}, .name = "redis"}};
+  contents.buckets[0].r_sites = SiteQuorum::local;
+  contents.buckets[0].w_sites = SiteQuorum::each;
+  const Epoch epoch = *Epoch::make(contents);
+  const std::string bytes = hex_of(encode_epoch(epoch));
+  const std::string east = "0465617374";
+  CHECK(bytes.starts_with("0900"));
+  CHECK(bytes.contains("01" + east + "030003"));      // one site, no new sites, three members
+  CHECK(bytes.contains("3a37303030" + east + "00"));  // the end of an address; not a witness
+  CHECK(bytes.contains("057265646973000202" + std::string(22, '0') + "01020001"));
+  CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+}
+
 TEST_CASE("an epoch comes back from its bytes") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);

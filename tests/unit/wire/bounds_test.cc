@@ -108,7 +108,7 @@ TEST_CASE("R and W are a number of owners or a name") {
   const Key key{.partition_key = "p"};
   for (int count = 0; count <= 255; ++count) {
     const Quorum quorum{static_cast<std::uint8_t>(count)};
-    if (count <= 7 || count >= 254) {
+    if (count <= 9 || count >= 252) {
       CHECK(taken(Get{.key = key, .r = quorum}));
       CHECK(taken(Put{.key = key, .w = quorum}));
       CHECK(taken(Scan{.r = quorum}));

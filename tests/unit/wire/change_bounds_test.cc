@@ -69,7 +69,7 @@ TEST_CASE("evidence is of one change, a partition once") {
   for (std::uint32_t i = 0; i < limits::partitions_most; ++i) {
     most.partitions.push_back({.partition = PartitionId{i}, .covered = {}});
   }
-  most.partitions[0].covered.resize(limits::replicas_most, node);
+  most.partitions[0].covered.resize(limits::copies_most, node);
   CHECK(verdict(most) == taken);
   auto wide = most;
   wide.partitions[0].covered.push_back(node);

@@ -13,7 +13,7 @@ Result<Bytes> reencode(Kind kind, BytesView body, const Envelope& envelope) {
     const auto message = decode<T>(body);
     if (!message) {
       frame = std::unexpected(message.error());
-    } else if constexpr (std::is_same_v<T, PushPull>) {
+    } else if constexpr (std::is_same_v<T, PushPull> || std::is_same_v<T, Relay>) {
       frame = encode(*message, kind, envelope);
     } else {
       frame = encode(*message, envelope);

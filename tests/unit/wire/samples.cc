@@ -50,6 +50,13 @@ void add_session(std::vector<SampleFrame>& out) {
   out.push_back({"go_away", encode(GoAway{.retry_after_ms = 1000})});
   out.push_back(
       {"packed", encode(Packed{.inner_kind = 30, .method = 2, .body = "compressed"}, envelope)});
+  out.push_back({"bundle", encode(Bundle{.is_compressed = true, .frames = "frames"}, envelope)});
+  const Relay relay{.recipients = {{.node = {.high = 1, .low = 2}, .request_id = 3}}, .write = "w"};
+  out.push_back({"relay", encode(relay, Kind::relay, envelope)});
+  out.push_back({"relay_later", encode(relay, Kind::relay_later, envelope)});
+  out.push_back(
+      {"relayed", encode(Relayed{.from = {.high = 1, .low = 2}, .is_hinted = true, .refusal = "no"},
+                         envelope)});
 }
 
 void add_client(std::vector<SampleFrame>& out) {

@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "base/wire/feature_bits.h"
+#include "ring/birth.h"
 #include "ring/epoch_codec.h"
 #include "ring/plan/plan.h"
 #include "tests/unit/node/shard/shard_world.h"
@@ -65,6 +66,29 @@ TEST_CASE(
   world.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
   world.shard.set_view(world.view());
   CHECK(epoch_sent_to(world, newer_client) == without);
+}
+
+TEST_CASE("clients that do not know sites get at most seven owners, and no local buckets") {
+  BirthInput input{.cluster = {.high = 1, .low = 2}, .partitions = 16, .replicas = 3};
+  for (std::uint64_t i = 0; i < 9; ++i) {
+    input.members.push_back(
+        {.id = {.high = 1, .low = i}, .address = "a:1", .site = "site" + std::to_string(i % 3)});
+  }
+  input.buckets = {
+      {.id = {}, .name = "all"},
+      {.id = {}, .name = "near", .r_sites = SiteQuorum::local, .w_sites = SiteQuorum::local}};
+  input.sites = *first_sites(input.members, 3);
+  const auto epoch = std::make_shared<const Epoch>(*first_epoch(input));
+  ClientEpochs epochs;
+  epochs.set(epoch);
+  CHECK(epochs.encoded_for(wire::own_features) == encode_epoch(*epoch));
+  const Bytes older = epochs.encoded_for(wire::own_features & ~wire::sites_feature);
+  CHECK(older.starts_with(BytesView("\1\0", 2)));
+  const auto theirs = decode_epoch(older);
+  REQUIRE(theirs);
+  CHECK(std::ranges::equal(theirs->owners(PartitionId{3}), epoch->owners(PartitionId{3}).first(7)));
+  CHECK(theirs->bucket("all") != nullptr);
+  CHECK(theirs->bucket("near") == nullptr);
 }
 
 TEST_CASE("during a resize, clients get the old owners in the first format of epochs") {

@@ -6,6 +6,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "storage/records/key.h"
+#include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/noting_transport.h"
 #include "tests/unit/node/samples.h"
 
@@ -53,7 +54,9 @@ struct World {
   }
 
   NotingTransport transport;
-  PackingTransport packing;
+  HandClock clock;
+  HandTimers timers{clock};
+  PackingTransport packing{NodeId{}, clock, timers};
 };
 
 Bytes write_of(std::uint32_t bucket, const Bytes& record, std::uint64_t request_id = 1) {

@@ -224,15 +224,23 @@ TEST_CASE("people may take what power took for lost") {
 }
 
 TEST_CASE("a refill quorum meets every write quorum of the others, or is all there is") {
-  const RefillQuorum usual{.others = 2, .needed = 2};
-  CHECK(usual.is_reached(2, 2));
-  CHECK(!usual.is_reached(1, 1));
-  CHECK(usual.is_reached(1, 2));
-  const RefillQuorum strong{.others = 2, .needed = 1};
-  CHECK(strong.is_reached(1, 1));
-  CHECK(!strong.is_reached(0, 1));
-  const RefillQuorum alone{.others = 0, .needed = 1};
-  CHECK(!alone.is_reached(0, 0));
+  const NodeId a{.high = 1, .low = 1};
+  const NodeId b{.high = 1, .low = 2};
+  const NodeId c{.high = 1, .low = 3};
+  const RefillQuorum usual{{{.others = {a, b}, .needed = 2}}};
+  CHECK(usual.is_reached({a, b}, {a, b}));
+  CHECK(!usual.is_reached({a}, {a}));
+  CHECK(usual.is_reached({a}, {a, b}));
+  const RefillQuorum strong{{{.others = {a, b}, .needed = 1}}};
+  CHECK(strong.is_reached({a}, {a}));
+  CHECK(!strong.is_reached({}, {a}));
+  const RefillQuorum alone{{{.others = {}, .needed = 1}}};
+  CHECK(!alone.is_reached({}, {}));
+  const RefillQuorum in_sites{{{.others = {a, b, c}, .needed = 2},
+                               {.others = {a}, .needed = 1},
+                               {.others = {b, c}, .needed = 1}}};
+  CHECK(in_sites.is_reached({a, c}, {a, c}));
+  CHECK(!in_sites.is_reached({b, c}, {b, c}));
 }
 
 }  // namespace

@@ -333,3 +333,40 @@ TEST_CASE("the log tells of dropped hints only when this run has dropped some") 
   world.start();
   CHECK(world.log.warnings.size() == 1);
 }
+
+TEST_CASE("a record crosses to another site once, for all owners there that lack it") {
+  World world;
+  world.epoch = epoch_of_two_sites();
+  world.start();
+  const Bytes key = world.leave(node_id(4));
+  world.handoff->leave(world.partition(key), key, node_id(6));
+  world.timers.advance(1s);
+  CHECK(world.port.relayed == 1);
+  REQUIRE(world.port.sent.size() == 2);
+  world.port.answer();
+  world.port.answer(fail(ErrorCode::read_only, "the disk is full"));
+  CHECK(world.only().target == node_id(6));
+  world.timers.advance(10s);
+  world.port.answer();
+  CHECK(world.port.relayed == 2);
+  CHECK(world.hints_left() == 0);
+}
+
+TEST_CASE(
+    "a write is unconfirmed while all owners in other sites lack it, also without its hints") {
+  World world;
+  world.epoch = epoch_of_two_sites();
+  world.start();
+  const Bytes key = world.new_key();
+  for (const std::uint64_t owner : {2U, 4U, 5U}) {
+    world.handoff->leave(world.partition(key), key, node_id(owner), 9s);
+  }
+  CHECK(world.handoff->unconfirmed_since() == WallTime::max());
+  world.handoff->leave(world.partition(key), key, node_id(6), 5s);
+  CHECK(world.handoff->unconfirmed_since() == world.clock.wall_now() - 5s);
+  CHECK(world.handoff->cancel(node_id(6)) == 1);
+  world.timers.advance(1s);
+  CHECK(world.handoff->unconfirmed_since() == world.clock.wall_now() - 5s);
+  world.port.answer_all();
+  CHECK(world.handoff->unconfirmed_since() == WallTime::max());
+}

@@ -46,6 +46,13 @@ class FakePort final : public HandoffPort {
                     message.durability, std::move(done)});
     return true;
   }
+  bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message, Duration patience,
+             const Stored& stored) override {
+    ++relayed;
+    return std::ranges::all_of(to, [&](NodeId node) {
+      return send(node, message, patience, std::bind_front(stored, node));
+    });
+  }
   bool is_busy() const override { return busy; }
 
   /// Answers the oldest message that has no answer yet.
@@ -64,6 +71,7 @@ class FakePort final : public HandoffPort {
   std::optional<Error> copy_error;
   bool refuses_sends = false;
   bool busy = false;
+  std::size_t relayed = 0;
   std::vector<Sent> sent;
 };
 

@@ -51,6 +51,14 @@ TEST_CASE("a staged number of copies is kept in format 2, and other changes keep
   CHECK(body().starts_with(Bytes("\1\0\1\4", 4)));
 }
 
+TEST_CASE("the staged copies of sites are kept in format 3") {
+  Disk disk;
+  auto staging = disk.opened();
+  REQUIRE(staging.add(*sample_epoch(4), {}, plan::Replicas{2, {{"east", 2}}}));
+  CHECK((*read_file(disk.files, "staged"))->starts_with(Bytes("\3\0\1\6\2\0\0\0\6east=2\0", 16)));
+  CHECK(disk.opened().staged() == staging.staged());
+}
+
 TEST_CASE("what is staged is there again after a restart, in its order") {
   Disk disk;
   const auto epoch = sample_epoch(7);

@@ -1,0 +1,106 @@
+#include "client/core/target_choice.h"
+
+#include <algorithm>
+#include <tuple>
+#include <variant>
+
+#include "ring/sites.h"
+
+namespace coterie::client {
+namespace {
+
+/// Returns true if the answer to the request depends on the site that is asked.
+bool depends_on_site(const Call::Request& request, const Bucket& bucket) {
+  const auto is_local = [&bucket](Quorum asked, SiteQuorum of_bucket) {
+    return asked.count == Quorum::local || (asked.count == Quorum::bucket_default &&
+                                            of_bucket == SiteQuorum::local && bucket.is_local());
+  };
+  if (bucket.is_linearizable()) return false;
+  if (const auto* write = std::get_if<WriteCall>(&request)) {
+    return is_local(write->options.w, bucket.w_sites);
+  }
+  if (const auto* get = std::get_if<GetCall>(&request))
+    return is_local(get->options.r, bucket.r_sites);
+  const auto* scan = std::get_if<ScanCall>(&request);
+  return scan != nullptr && is_local(scan->options.r, bucket.r_sites);
+}
+
+}  // namespace
+
+Result<void> TargetChoice::check_site(const Call& call, const Bucket& bucket) const {
+  const auto sites = ring.epoch->sites();
+  if (options.site.empty()) {
+    if (sites.size() <= 1 || !depends_on_site(call.request, bucket)) return {};
+    return fail(ErrorCode::invalid_argument,
+                "a local quorum needs the site of the client: set --site, COTERIE_SITE or "
+                "Options::site. The cluster has " +
+                    text_of(sites));
+  }
+  if (sites.empty() || has_site(sites, options.site) || options.may_leave_site) return {};
+  const bool is_known = std::ranges::count(ring.epoch->members(), options.site, &Member::site) != 0;
+  return fail(is_known ? ErrorCode::unavailable : ErrorCode::invalid_argument,
+              "site " + options.site + " holds no copies; the cluster has " + text_of(sites));
+}
+
+std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucket,
+                                           PartitionId partition, Random& random) const {
+  if (const auto only = call.only_target()) return only;
+  const auto owners = ring.epoch->owners(partition);
+  // While a ring gets its first sites, a partition may have no owner in the client's site yet.
+  const bool may_leave =
+      options.may_leave_site ||
+      (ring.epoch->sites().empty() &&
+       std::ranges::all_of(owners, [this](NodeId node) { return is_far(node); }));
+  std::optional<Target> best;
+  std::tuple<int, int, bool, std::size_t> best_rank;
+  // In a linearizable bucket, all clients prefer the owners in the same order. Changes are fastest
+  // if the same node coordinates all changes of a partition key.
+  const std::size_t first = bucket.is_linearizable() ? 0 : random.below(owners.size());
+  for (std::size_t i = 0; i < owners.size(); ++i) {
+    const NodeId owner = owners[(first + i) % owners.size()];
+    const Ring::Node* node = ring.node(owner);
+    const auto target = node == nullptr ? std::nullopt : node->target(partition);
+    const bool is_elsewhere = is_far(owner);
+    if (!target || (is_elsewhere && !may_leave)) continue;
+    const auto prospect = links.prospect(*target, now);
+    const int doubt = prospect.is_overdue
+                          ? NodeHealth::doubt_most
+                          : health.doubt(owner, node->liveness, prospect.is_usable, now);
+    const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
+    const bool is_spent = was_asked || doubt == NodeHealth::doubt_most;
+    const int by_site = options.may_leave_site ? (is_spent ? 2 : int{is_elsewhere}) : 0;
+    const std::tuple rank{by_site, doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
+    if (best && rank >= best_rank) continue;
+    best = target;
+    best_rank = rank;
+  }
+  const bool is_hopeless = !best || std::get<1>(best_rank) == NodeHealth::doubt_most;
+  if (!is_hopeless || !bucket.sloppy) return best;
+  const auto fallback = fallback_of(partition);
+  return fallback ? fallback : best;
+}
+
+std::optional<Target> TargetChoice::fallback_of(PartitionId partition) const {
+  const auto owners = ring.epoch->owners(partition);
+  for (const NodeId id : ring.epoch->preference_list(partition, 2 * owners.size())) {
+    const Ring::Node* node = ring.node(id);
+    const auto target = node == nullptr ? std::nullopt : node->target(partition);
+    if (!target || std::ranges::find(owners, id) != owners.end()) continue;
+    if (is_far(id) && !options.may_leave_site) continue;
+    const int doubt = health.doubt(id, node->liveness, links.prospect(*target, now).is_usable, now);
+    if (doubt < NodeHealth::doubt_most) return target;
+  }
+  return std::nullopt;
+}
+
+bool TargetChoice::is_far(NodeId node) const {
+  if (options.site.empty() || ring.epoch->new_sites().empty()) return false;
+  const Member* member = ring.epoch->member(node);
+  return member != nullptr && member->site != options.site;
+}
+
+std::string TargetChoice::other_site_of(NodeId node) const {
+  return is_far(node) ? ring.epoch->member(node)->site : std::string();
+}
+
+}  // namespace coterie::client

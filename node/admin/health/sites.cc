@@ -1,0 +1,171 @@
+#include "node/admin/health/sites.h"
+
+#include <algorithm>
+#include <set>
+
+#include "node/admin/health/verdict.h"
+#include "ring/bucket_kinds.h"
+#include "ring/partition_marks.h"
+#include "ring/transition/entries.h"
+#include "ring/transition/place_quorum.h"
+
+namespace coterie::admin {
+namespace {
+
+using transition::PlaceQuorum;
+using transition::Places;
+
+/// The alert CoterieWritesAtRisk has the same bound.
+constexpr auto at_risk_tolerated = std::chrono::seconds(60);
+
+SiteHealth members_in_site(const Facts& facts, const Site& site) {
+  SiteHealth out{.name = site.name, .copies = site.copies};
+  const auto voters = facts.epoch->voters();
+  std::size_t voters_left = 0;
+  WallTime oldest = facts.now;
+  for (const MemberFacts& each : facts.members) {
+    const Member& member = *facts.epoch->member(each.node);
+    const bool is_alive = each.sight == Sight::alive;
+    if (member.site != site.name) {
+      if (is_alive && std::ranges::binary_search(voters, each.node)) ++voters_left;
+    } else if (!member.is_witness) {
+      ++out.nodes;
+      if (is_alive) ++out.nodes_alive;
+      oldest = std::min(oldest, each.unconfirmed_since.value_or(oldest));
+    }
+  }
+  out.voters_survive = 2 * voters_left > voters.size();
+  out.at_risk = std::chrono::duration_cast<std::chrono::seconds>(facts.now - oldest);
+  return out;
+}
+
+/// The highest numbers that the buckets need. Buckets with `local` or `each` are left out.
+struct NumbersNeeded {
+  transition::Needed r;
+  transition::Needed w;
+  transition::Needed votes;
+};
+
+NumbersNeeded numbers_needed_in(const Epoch& epoch) {
+  NumbersNeeded out;
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (bucket.has_site_quorums()) continue;
+    const Bucket after = transition::among_new(epoch, bucket);
+    out.r = out.r.and_also({bucket.r, after.r});
+    out.w = out.w.and_also({bucket.w, after.w});
+    if (bucket.is_linearizable()) {
+      out.votes = {epoch.replicas() / 2 + 1, epoch.new_replicas() / 2 + 1};
+    }
+  }
+  return out;
+}
+
+/// The holders of a partition whose copies count, and those among them that also vote.
+struct CountingCopies {
+  Places up = 0;
+  Places voting = 0;
+};
+
+bool reaches_numbers(const transition::Groups& groups, const NumbersNeeded& needed,
+                     CountingCopies left) {
+  return PlaceQuorum::of_write(groups, needed.w).is_reached(left.up) &&
+         PlaceQuorum::of_read(groups, needed.r.of_readers(groups.stage)).is_reached(left.up) &&
+         (needed.votes.of_old == 0 ||
+          PlaceQuorum::of_write(groups, needed.votes).is_reached(left.voting));
+}
+
+CountingCopies copies_outside(const Facts& facts, const std::set<NodeId>& reachable,
+                              PartitionId partition, const std::string& site) {
+  const Epoch& epoch = *facts.epoch;
+  const std::vector<NodeId> holders = epoch.holders(partition);
+  CountingCopies out;
+  for (std::size_t place = 0; place < holders.size(); ++place) {
+    const NodeId node = holders[place];
+    if (!reachable.contains(node) || epoch.member(node)->site == site) continue;
+    if (is_marked(facts.unsure, node, partition, epoch.partitions())) continue;
+    out.up |= Places{1} << place;
+    if (is_marked(facts.without_votes, node, partition, epoch.partitions())) continue;
+    out.voting |= Places{1} << place;
+  }
+  return out;
+}
+
+/// Tries the loss of each site on each partition, and notes in `sites` which quorums are lost.
+void try_site_losses(const Facts& facts, std::vector<SiteHealth>& sites) {
+  const Epoch& epoch = *facts.epoch;
+  const NumbersNeeded needed = numbers_needed_in(epoch);
+  std::set<NodeId> reachable;
+  for (const MemberFacts& member : facts.members) {
+    if (member.sight == Sight::alive) reachable.insert(member.node);
+  }
+  std::vector<PlaceQuorum> local(sites.size());
+  for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
+    const auto configuration = epoch.at(PartitionId{p});
+    for (std::size_t i = 0; i < sites.size(); ++i) {
+      const auto seen = transition::groups_of(configuration, sites[i].name);
+      // Owners that form a quorum for a local write also form one for a local read.
+      local[i] = PlaceQuorum::of_write(seen, seen.needed_for(SiteQuorum::local));
+    }
+    const auto groups = transition::groups_of(configuration);
+    for (SiteHealth& lost : sites) {
+      const CountingCopies left = copies_outside(facts, reachable, PartitionId{p}, lost.name);
+      if (!reaches_numbers(groups, needed, left)) lost.numbers_survive = false;
+      if (left.up == 0) lost.local_quorums_survive = false;
+      for (std::size_t i = 0; i < sites.size(); ++i) {
+        if (&sites[i] == &lost || sites[i].is_away()) continue;
+        if (!local[i].is_reached(left.up)) lost.local_quorums_survive = false;
+      }
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<SiteHealth> health_of_sites(const Facts& facts) {
+  const Epoch& epoch = *facts.epoch;
+  std::vector<SiteHealth> out;
+  if (epoch.sites().size() < 2) return out;
+  for (const Site& site : epoch.sites()) out.push_back(members_in_site(facts, site));
+  try_site_losses(facts, out);
+  const bool needs_each = std::ranges::any_of(epoch.buckets(), [](const Bucket& bucket) {
+    return bucket.r_sites == SiteQuorum::each || bucket.w_sites == SiteQuorum::each;
+  });
+  const bool needs_local = has_site_quorums(epoch.buckets());
+  for (SiteHealth& site : out) {
+    site.may_fail =
+        site.numbers_survive && !needs_each && (site.local_quorums_survive || !needs_local);
+  }
+  return out;
+}
+
+bool is_away_with_site(const Member& member, std::span<const SiteHealth> sites) {
+  const auto site = std::ranges::find(sites, member.site, &SiteHealth::name);
+  return !member.is_witness && site != sites.end() && site->is_away();
+}
+
+std::optional<std::string> local_service_text(const Epoch& epoch,
+                                              std::span<const SiteHealth> sites) {
+  const auto away = std::ranges::find_if(sites, &SiteHealth::is_away);
+  if (away == sites.end() || !away->local_quorums_survive) return std::nullopt;
+  if (std::ranges::none_of(epoch.buckets(), &Bucket::is_local)) return std::nullopt;
+  return std::string("local requests go on in the remaining sites, but requests that need ") +
+         (away->numbers_survive ? "" : "a majority of all copies or ") + "`each` are refused";
+}
+
+void judge_writes_at_risk(std::span<const SiteHealth> sites, std::vector<Problem>& out) {
+  // If only one site is left, the problem `site_away` already gives the reason.
+  if (std::ssize(sites) - std::ranges::count_if(sites, &SiteHealth::is_away) < 2) return;
+  for (const SiteHealth& site : sites) {
+    if (site.is_away() || site.at_risk <= at_risk_tolerated) continue;
+    out.push_back({Level::degraded,
+                   "writes_at_risk",
+                   "if site " + site.name + " failed now, it could lose " +
+                       (site.is_at_risk_complete() ? "" : "at least ") +
+                       std::to_string(site.at_risk.count()) +
+                       " s of writes, because no other site has confirmed them; check the link "
+                       "between the sites, and run `cluster-admin handoff`",
+                   {}});
+  }
+}
+
+}  // namespace coterie::admin

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "ring/epoch.h"
+
+namespace coterie::admin {
+
+struct Facts;
+struct Problem;
+
+/// The state of one site, and what would happen if it failed now. Nodes that are down stay down.
+struct SiteHealth {
+  std::string name;
+  std::uint32_t copies = 0;
+  std::uint32_t nodes = 0;  ///< without witnesses
+  std::uint32_t nodes_alive = 0;
+  bool may_fail = false;  ///< all buckets go on without this site
+  /// The buckets whose R and W are numbers go on without this site. So do linearizable buckets.
+  bool numbers_survive = true;
+  /// Some other site is not away, and each such site keeps its local quorums without this one.
+  bool local_quorums_survive = true;
+  bool voters_survive = false;  ///< a majority of the voters is alive outside of this site
+  /// The age of the oldest write of this site that no other site has confirmed, or 0.
+  std::chrono::seconds at_risk{0};
+
+  [[nodiscard]] bool is_away() const { return nodes_alive == 0; }
+  /// Returns false if a node is not alive. Its writes since its last announcement are unknown.
+  [[nodiscard]] bool is_at_risk_complete() const { return nodes_alive == nodes; }
+};
+
+/// Returns the sites in the order of the epoch, or none if there are fewer than two.
+[[nodiscard]] std::vector<SiteHealth> health_of_sites(const Facts& facts);
+
+/// Returns true if the member holds data in a site that is away.
+[[nodiscard]] bool is_away_with_site(const Member& member, std::span<const SiteHealth> sites);
+
+/// If a site is away and local buckets go on in the others, returns a text that says so and names
+/// the requests that stop. Otherwise returns nullopt.
+[[nodiscard]] std::optional<std::string> local_service_text(const Epoch& epoch,
+                                                            std::span<const SiteHealth> sites);
+
+/// Adds a problem to `out` for each site whose writes do not reach another site that is alive.
+void judge_writes_at_risk(std::span<const SiteHealth> sites, std::vector<Problem>& out);
+
+}  // namespace coterie::admin

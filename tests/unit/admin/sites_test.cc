@@ -1,0 +1,142 @@
+#include "node/admin/health/sites.h"
+
+#include <doctest/doctest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "client/admin_tool/commands/removal.h"
+#include "client/admin_tool/views/views.h"
+#include "node/admin/api/documents.h"
+#include "node/admin/metrics/metrics.h"
+#include "tests/unit/admin/samples.h"
+
+namespace coterie::admin::sites_test {
+namespace {
+
+using admin_samples::node_id;
+using admin_samples::status_with_sites;
+using Codes = std::vector<std::string>;
+using std::chrono::seconds;
+
+constexpr WallTime noon{std::chrono::milliseconds(1700000000000)};
+
+Verdict at_noon(const NodeStatus& status) {
+  Facts facts = facts_of(status);
+  facts.now = noon;
+  return judge(facts);
+}
+
+Codes codes(const Verdict& verdict) {
+  Codes out;
+  for (const Problem& problem : verdict.problems) out.push_back(problem.code);
+  return out;
+}
+
+void lose(NodeStatus& status, std::initializer_list<std::uint64_t> numbers) {
+  for (const auto each : numbers) admin_samples::see(status, each, wire::Liveness::dead);
+}
+
+void announce(NodeStatus& status, std::uint64_t member, seconds age) {
+  auto view = std::make_shared<RingView>(*status.view);
+  view->peers.at(member - 1).meta.unconfirmed_since = noon - age;
+  status.view = std::move(view);
+}
+
+std::string status_text(const NodeStatus& status) {
+  return status_document(status, at_noon(status), noon);
+}
+
+}  // namespace
+
+TEST_CASE("sites: a cluster with fewer than two sites shows nothing about them") {
+  for (const auto& status : {admin_samples::status_of(), status_with_sites({"east"})}) {
+    CHECK(at_noon(status).sites.empty());
+    CHECK(!status_text(status).contains("at_risk"));
+    CHECK(!admin_tool::status_view(status_text(status), false)->text.contains("at risk"));
+    CHECK(!metrics_text(status, at_noon(status)).contains("coterie_site_"));
+  }
+}
+
+TEST_CASE("sites: whether a site may fail depends on the buckets, and on the nodes that are down") {
+  const auto first = [](const NodeStatus& of) { return at_noon(of).sites.at(0); };
+  CHECK(first(status_with_sites({"a", "b"}, SiteQuorum::local)).may_fail);
+  CHECK(!first(status_with_sites({"a", "b"}, SiteQuorum::each)).may_fail);
+  CHECK(!first(status_with_sites({"a", "b"})).may_fail);
+  CHECK(first(status_with_sites({"a", "b"})).local_quorums_survive);
+
+  auto status = status_with_sites({"a", "b", "c"});
+  CHECK(first(status).voters_survive);
+  lose(status, {4});
+  CHECK(first(status).may_fail);
+  CHECK(first(status).local_quorums_survive);
+  admin_samples::refill(status, 5);
+  CHECK(!first(status).may_fail);
+  CHECK(!first(status).local_quorums_survive);
+  CHECK(at_noon(status).sites.at(1).may_fail);
+  lose(status, {5, 6});
+  CHECK(!first(status).voters_survive);
+}
+
+TEST_CASE("sites: a site that is away is one problem, and a warning while local buckets go on") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  lose(status, {4, 5, 6});
+  CHECK(codes(at_noon(status)) == Codes{"site_away"});
+  CHECK(at_noon(status).level == Level::degraded);
+  CHECK(at_noon(status).text.contains("site west is away"));
+  CHECK(at_noon(status).text.contains("local requests go on"));
+  CHECK(!at_noon(status).sites.at(0).may_fail);
+  lose(status, {2});
+  CHECK(at_noon(status).level == Level::degraded);
+  lose(status, {3});
+  CHECK(at_noon(status).level == Level::critical);
+
+  status = status_with_sites({"east", "west"});
+  lose(status, {4, 5, 6});
+  CHECK(codes(at_noon(status)) == Codes{"site_away"});
+  CHECK(at_noon(status).level == Level::critical);
+}
+
+TEST_CASE("sites: the oldest unconfirmed write of a site gives its seconds at risk") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  announce(status, 1, seconds(-5));  // This node's clock is ahead.
+  announce(status, 4, seconds(7));
+  announce(status, 5, seconds(60));
+  CHECK(at_noon(status).sites.at(0).at_risk == seconds(0));
+  CHECK(at_noon(status).sites.at(1).at_risk == seconds(60));
+  CHECK(at_noon(status).level == Level::ok);
+  announce(status, 6, seconds(61));
+  CHECK(codes(at_noon(status)) == Codes{"writes_at_risk"});
+
+  status.shards[1].wall = noon;
+  status.shards[1].unconfirmed_since = noon - std::chrono::milliseconds(1500);
+  const std::string metrics = metrics_text(status, at_noon(status));
+  CHECK(metrics.contains("coterie_site_at_risk_seconds{site=\"west\"} 61\n"));
+  CHECK(metrics.contains("coterie_unconfirmed_seconds{shard=\"1\"} 1.5\n"));
+}
+
+TEST_CASE("sites: the writes of a site that is away are known only in part") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  lose(status, {4, 5, 6});
+  const auto shown = [&status] {
+    return admin_tool::status_view(status_text(status), false).value().text;
+  };
+  const auto removal = [&status] {
+    return admin_tool::removal_text(status_text(status), ring_document(status, std::nullopt),
+                                    to_hex(node_id(4)))
+        .value();
+  };
+  CHECK(shown().contains(" unknown\n"));
+  CHECK(removal().contains("Site west has announced no write"));
+
+  announce(status, 5, seconds(90));
+  CHECK(codes(at_noon(status)) == Codes{"site_away"});
+  CHECK(shown().contains(" at least 90 s\n"));
+  CHECK(removal().contains("at least the last 90 s"));
+  const auto document = nlohmann::json::parse(status_text(status));
+  const auto& west = document.at("cluster").at("sites").at(1);
+  CHECK(west.at("nodes_alive") == 0);
+  CHECK(west.at("seconds_at_risk") == 90);
+  CHECK(west.at("at_risk_is_complete") == false);
+}
+
+}  // namespace coterie::admin::sites_test
