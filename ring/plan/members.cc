@@ -78,7 +78,10 @@ std::vector<Member> target_members(const Epoch& base, std::span<const StagedChan
 
 Result<void> check_members_fit(std::span<const Member> members, std::span<const Site> sites) {
   std::map<std::string_view, std::uint32_t> nodes;
-  for (const Member& member : members) {
+  // A mistyped name shows best in a member that names a site, so those come first.
+  std::vector<Member> ordered(members.begin(), members.end());
+  std::ranges::stable_sort(ordered, {}, [](const Member& member) { return member.site.empty(); });
+  for (const Member& member : ordered) {
     if (member.is_witness) continue;
     ++nodes[member.site];
     if (sites.empty() || has_site(sites, member.site)) continue;

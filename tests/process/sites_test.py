@@ -73,6 +73,7 @@ class Sites(unittest.TestCase):
 
         for number in (4, 5, 6):
             self.local(f"kill {number}")
+        self.assertIn("gone", self.ask("get -b carts --site west --any-site old"))
         self.ask("put -b carts --site east ann tea")
         self.assertNotEqual(run([ADMIN, "backup", self.scratch / "partial", "--node",
                                  self.at(1, "admin")])[0], 0)

@@ -60,7 +60,12 @@ struct Impact {
 Impact impact_of(const Epoch& epoch, const Verdict& verdict) {
   if (const auto text = local_service_text(epoch, verdict.sites)) return {Level::degraded, *text};
   const Availability& now = verdict.availability;
-  return {now.without_quorum > 0 ? Level::critical : Level::degraded, consequence(now)};
+  if (now.without_quorum == 0) return {Level::degraded, consequence(now)};
+  const bool has_local =
+      !verdict.sites.empty() && std::ranges::any_of(epoch.buckets(), &Bucket::is_local);
+  return {
+      Level::critical,
+      consequence(now) + (has_local ? ", except local ones in sites that keep a majority" : "")};
 }
 
 bool is_silent(const MemberFacts& member) {
