@@ -121,7 +121,7 @@ class Ends(unittest.TestCase):
 
     def test_wrong_usage_names_what_is_wrong(self):
         for arguments, word in ((["--workload", "e"], '"e"'), (["--value-size", "x"], '"x"'),
-                                (["--keys", "all"], '"all"'), (["--r", "9"], '"9"'),
+                                (["--keys", "all"], '"all"'), (["--r", "10"], '"10"'),
                                 (["--seed", "nowhere"], "'nowhere'"),
                                 (["--workload", "a", "--read-ratio", "1"], "--read-ratio"),
                                 (["--connections", "0"], "--connections"),

@@ -18,7 +18,7 @@ COMMANDS = {
                 "compare", "changes", "analyze"],
     "cluster-admin": ["status", "doctor", "bundle", "members", "ring", "explain", "handoff",
                       "repair", "verify", "scrub", "compact",
-                      "join", "leave", "replace", "weight", "zone",
+                      "join", "leave", "replace", "weight", "zone", "site",
                       "replicas", "remove", "plan", "commit", "unstage", "clear", "abort", "pause",
                       "resume", "drain", "bucket", "backup", "restore", "verify-backup",
                       "force-lineage", "transfers", "config", "certificates", "keys", "user",
