@@ -31,9 +31,14 @@ std::size_t heap_bytes() {
 
 }  // namespace coterie::sim
 
-// These two count all blocks, except those with a special alignment. The array and nothrow forms of
-// `new` call them.
+// These count all blocks, except those with a special alignment. The array forms of `new` call
+// them.
 void* operator new(std::size_t size) {
+  return take(size);
+}
+
+// std::stable_sort uses this form, and ASan would replace it.
+void* operator new(std::size_t size, const std::nothrow_t&) noexcept {
   return take(size);
 }
 

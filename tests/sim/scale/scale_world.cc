@@ -213,7 +213,9 @@ std::optional<ScaleWorld::Spread> ScaleWorld::spread_epoch() {
   EpochContents next = proposer.control().view()->epoch->contents();
   next.number.number += 1;
   const auto id = next.buckets.back().id.value + 1;
-  next.buckets.push_back({.id = BucketId{id}, .name = "bucket-" + std::to_string(id)});
+  next.buckets.push_back(next.buckets.back());
+  next.buckets.back().id = BucketId{id};
+  next.buckets.back().name = "bucket-" + std::to_string(id);
   auto epoch = Epoch::make(std::move(next));
   check(epoch.has_value(), "one more bucket makes a good epoch");
   const EpochNumber number = epoch->number();
