@@ -312,7 +312,7 @@ void Applies::give_back_losers(Active& active) {
   for (const registers::RequestNumber request : losers) {
     const auto at = std::ranges::find(active.calls, request, &Waiting::request);
     check(at != active.calls.end(), "a client waits for each call");
-    const Waiting call = *at;
+    const Waiting call = std::move(*at);
     active.calls.erase(at);
     const bool may_have_run = active.proposer.drop(request);
     if (may_have_run) ++parts_.counters.unknown;

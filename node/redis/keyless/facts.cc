@@ -85,7 +85,8 @@ void Facts::wait(Words words, const Caller& caller, Reply& reply) const {
   if (!database) return reply.error(database.error());
   const Epoch& epoch = *context_.view().epoch;
   const Bucket& bucket = *epoch.bucket(database->bucket);
-  reply.integer((bucket.has_site_quorums() ? fewest_holders(epoch.contents(), bucket) : bucket.w) - 1);
+  reply.integer((bucket.has_site_quorums() ? fewest_holders(epoch.contents(), bucket) : bucket.w) -
+                1);
 }
 
 }  // namespace coterie::redis
