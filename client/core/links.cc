@@ -206,7 +206,8 @@ Links::Prospect Links::prospect(const Target& target, Instant now) const {
   const bool is_usable = is_dialled ? link->is_open || link->losses == 0 : now >= link->retry_at;
   return {.is_usable = is_usable && !link->is_leaving && now >= link->window.held_until(),
           .is_overdue = is_overdue,
-          .load = link->waiting.size() + link->unanswered.size()};
+          .load = link->waiting.size() + link->unanswered.size(),
+          .is_lost = link->losses > 0 && !link->is_open};
 }
 
 bool Links::is_silent(const Target& target, Duration time, Instant now) const {

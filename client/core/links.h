@@ -87,6 +87,7 @@ class Links {
     bool is_overdue = false;
     /// The number of requests that are queued or in flight on this link.
     std::size_t load = 0;
+    bool is_lost = false;  ///< true if the link has failed, and is not open again yet
   };
   [[nodiscard]] Prospect prospect(const Target& target, Instant now) const;
   /// If no connection to the target has ever been open, returns an error that names its address and

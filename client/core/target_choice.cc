@@ -67,7 +67,9 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
                           ? NodeHealth::doubt_most
                           : health.doubt(owner, node->liveness, prospect.is_usable, now);
     const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
-    const bool is_spent = was_asked || !prospect.is_usable || doubt == NodeHealth::doubt_most;
+    // Only a retry avoids a lost link. New calls open it again, and so return to their own site.
+    const bool is_spent = was_asked || (call.last_error && prospect.is_lost) ||
+                          !prospect.is_usable || doubt == NodeHealth::doubt_most;
     const int by_site = options.may_leave_site ? (is_spent ? 2 : int{is_elsewhere}) : 0;
     const std::tuple rank{by_site, doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
     if (best && rank >= best_rank) continue;
