@@ -32,7 +32,7 @@ struct Member {
   std::string site = {};    ///< empty if the member is in no site
   bool is_witness = false;  ///< a witness votes on epochs, and holds no data
 
-  /// Returns a name of the member's zone that differs from those of the zones in other sites.
+  /// Returns "site/zone", or only the zone without a site. Two sites may use the same zone names.
   [[nodiscard]] std::string whole_zone() const { return site.empty() ? zone : site + "/" + zone; }
 
   bool operator==(const Member&) const = default;

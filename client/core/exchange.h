@@ -48,7 +48,7 @@ using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes>;
 [[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,
                                        BytesView body, std::uint32_t partitions);
 
-/// Names the site that has answered in the results that have room for it.
+/// Sets the field `other_site` of the result, if this kind of result has that field.
 void note_other_site(Reply& reply, const std::string& site);
 
 /// Calls the request's callback with the reply.

@@ -51,7 +51,7 @@ void add_ignored(const Bucket& wanted, const Config& config, const Epoch& epoch,
 }  // namespace
 
 Config with_cluster(Config config, const Epoch& epoch) {
-  // With sites, the setting counts for each site, and small sites have fewer copies.
+  // With sites, cluster.replicas is the number of copies in the site that has the most.
   const auto sites = epoch.sites();
   config.cluster.replicas =
       sites.empty() ? epoch.replicas() : std::ranges::max(sites, {}, &Site::copies).copies;

@@ -104,7 +104,8 @@ class Coordinator {
   /// Treats the unanswered requests on a lost connection to `peer` as failed. `carried` says which
   /// partitions used that connection.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
-  /// Stops counting on `peer` in the Paxos rounds that another owner has refused, and as a relay.
+  /// Stops counting on `peer` in the Paxos rounds that another owner has refused. Also resends
+  /// the puts that `peer` may have had to relay.
   void on_peer_silent(NodeId peer, const Carried& carried, const Now& now) {
     puts_.bypass(peer, carried);
     applies_.on_peer_silent(peer, carried, now);

@@ -24,7 +24,7 @@ bool Bundles::send(ConnectionId connection, Bytes frame) {
     flush(connection, waiting);
     return transport_->send(connection, std::move(frame));
   }
-  // If the transport refused a bundle, the senders of its frames would not know.
+  // The queue is filling up. Send the frame at once, so that the caller learns of a refusal.
   if (transport_->queued_bytes(connection) >= limits::peer_queue_bytes / 4) {
     flush(connection, waiting);
     return send_now(connection, std::move(frame), 1);
@@ -57,7 +57,7 @@ void Bundles::flush(ConnectionId connection, Waiting& waiting) {
   Bytes frames = std::exchange(waiting.frames, {});
   const std::size_t count = std::exchange(waiting.count, 0);
   waiting.due = Instant::max();
-  // This fails only if the connection is closed. The transport then reports that.
+  // Sending fails only on a closed connection, and the transport reports the loss by itself.
   if (count > 0) static_cast<void>(send_now(connection, std::move(frames), count));
 }
 

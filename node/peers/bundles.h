@@ -21,7 +21,7 @@ class Bundles {
   void add(ConnectionId connection) { far_.try_emplace(connection); }
   void remove(ConnectionId connection) { far_.erase(connection); }
   [[nodiscard]] bool has(ConnectionId connection) const { return far_.contains(connection); }
-  /// Call this for each frame that arrives. It tells whether somebody waits for the answers.
+  /// Call this for each frame that arrives. After an urgent write, votes are not held back.
   void on_frame(ConnectionId connection, wire::Kind kind);
   /// Like Transport::send(), for a connection that was added.
   [[nodiscard]] bool send(ConnectionId connection, Bytes frame);

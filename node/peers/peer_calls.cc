@@ -82,7 +82,7 @@ bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& mess
   return send_or_hold({*via, std::move(frame), patience, first, to.size()}, true);
 }
 
-/// Forgets the request's calls if it returns false.
+/// Sends the request, or queues it for the rate limit. On failure, erases its pending calls.
 bool PeerCalls::send_or_hold(Request request, bool is_limited) {
   const Instant now = is_limited ? clock_.now() : Instant();
   const bool must_wait = is_limited && (!held_.empty() || far_bytes_.ready(now) > now);

@@ -18,7 +18,7 @@ std::optional<PeerLinks::Target> Relays::choose(std::span<const wire::Recipient>
   for (const wire::Recipient& each : recipients) {
     const auto target = links_.shard_of(each.node, partition);
     if (!target || !links_.can_send(*target)) continue;
-    // The last part lets a node use few relays, which fills its bundles. Other nodes prefer others.
+    // The ids break ties. So each node keeps to its own few relays, and its bundles get fuller.
     const std::tuple cost(links_.is_doubted(*target) || !links_.is_alive(each.node),
                           !view_->peer(each.node)->meta.unreached.empty(),
                           each.node.low ^ self_.low);

@@ -31,7 +31,7 @@ struct Apply {
   void operator()(const Resite& resite) const { members.at(resite.node).site = resite.site; }
 };
 
-/// Does to the members what a change of the sites implies (see Replicas).
+/// Removes the members of dropped sites, and gives a site to those without one (see Replicas).
 void follow_sites(std::vector<Member>& members, std::span<const Site> before,
                   std::vector<Site> after) {
   std::erase_if(members, [&](const Member& member) {

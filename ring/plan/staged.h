@@ -99,8 +99,8 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 [[nodiscard]] std::uint32_t target_replicas(const Epoch& base,
                                             std::span<const StagedChange> staged);
 
-/// Returns the sites at the same time. Sites that have copies already keep their order, because the
-/// first site coordinates linearizable buckets.
+/// Returns the sites after the running and the staged changes. Sites that have copies already keep
+/// their order, because the first site coordinates linearizable buckets.
 [[nodiscard]] std::vector<Site> target_sites(const Epoch& base,
                                              std::span<const StagedChange> staged);
 

@@ -66,7 +66,7 @@ template <class Json>
   return std::to_string(lineage) + "." + std::to_string(count);
 }
 
-/// Returns a node's zone, after its site if it has one. For a witness, the zone is "(witness)".
+/// Returns the node's site, if any, followed by its zone. A witness has the zone "(witness)".
 template <class Json>
 std::string zone_text(const Json& node) {
   const std::string site = node.value("site", "");

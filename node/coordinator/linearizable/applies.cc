@@ -303,7 +303,7 @@ void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::overdue}));
 }
 
-/// Ends the transactions that have lost their locks, if another owner is the first choice now.
+/// Ends the transactions that have lost their locks, if another owner should coordinate now.
 /// Their retries go there. Other nodes ask that owner about locks. It does not know this node's
 /// loans, so it ends them as if this node were dead.
 void Applies::give_back_losers(Active& active) {

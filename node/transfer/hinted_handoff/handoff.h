@@ -118,7 +118,7 @@ class Handoff {
   /// is not possible yet.
   [[nodiscard]] bool discard(const Bytes& hint);
   /// Stores a mark, which says that `target` has missed writes to unknown keys of the partition.
-  /// Only comparing the copies can find those keys. Unless `is_certain`, it may lack nothing.
+  /// Only comparing the copies can find those keys. Without `is_certain`, this is a precaution.
   void mark(PartitionId partition, NodeId target, bool is_certain = false);
 
   /// Stops delivering hints until resume() is called, even across restarts. New hints are still

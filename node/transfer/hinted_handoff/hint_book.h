@@ -59,7 +59,7 @@ class HintBook {
   /// Enforces the age limit for hints. If one hint is too old, all hints with the same target and
   /// partition are dropped, and anti-entropy must find the missed writes (see give_up()).
   void check_age(WallTime now);
-  /// Returns true if this key of a hint is stored, or if the store cannot tell.
+  /// Returns true if the hint exists. Also returns true if the store cannot be read.
   [[nodiscard]] bool has(BytesView hint) const;
   /// If set, a mark gets the time of the oldest hint that it replaces.
   void let_marks_keep_age(bool is_set) { marks_keep_age_ = is_set; }
