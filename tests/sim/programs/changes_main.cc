@@ -87,13 +87,10 @@ int run(const SeedArguments& arguments) {
   const auto done = run_seeds(arguments, [&](std::uint64_t seed, const Story::Line& listen) {
     return arguments.has_own ? run_in(Beside(seed), listen) : run_in(Changes(seed), listen);
   });
-  print_totals(done, totals);
-  const bool resizes = !arguments.has_own && arguments.first >= first_with_resize;
-  const bool is_many =
-      done.seeds >= (resizes ? floors_resize_from : floors_from) && !arguments.stops_at_failure;
-  auto wanted = arguments.has_own ? std::span<const Floor>(floors_beside) : floors;
-  if (resizes) wanted = floors_resize;
-  return done.failed == 0 && (!is_many || reaches_floors(totals, wanted)) ? 0 : 1;
+  if (arguments.has_own) return conclude(done, totals, floors_beside, floors_from);
+  return arguments.first >= first_with_resize
+             ? conclude(done, totals, floors_resize, floors_resize_from)
+             : conclude(done, totals, floors, floors_from);
 }
 
 }  // namespace

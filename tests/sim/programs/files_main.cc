@@ -36,9 +36,7 @@ int run(const SeedArguments& arguments) {
       std::printf("TRACE files %llx\n", static_cast<unsigned long long>(files.hash()));
     return violation;
   });
-  print_totals(done, totals);
-  const bool is_many = done.seeds >= floors_from && !arguments.stops_at_failure;
-  return done.failed == 0 && (!is_many || reaches_floors(totals, floors)) ? 0 : 1;
+  return conclude(done, totals, floors, floors_from);
 }
 
 }  // namespace

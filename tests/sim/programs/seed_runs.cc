@@ -50,7 +50,7 @@ std::optional<SeedArguments> parse_seeds(int count, char** values, const std::st
 }
 
 SeedsRun run_seeds(const SeedArguments& arguments, const RunSeed& run) {
-  SeedsRun out;
+  SeedsRun out{.seeks_failure = arguments.stops_at_failure};
   Story::Line listen;
   if (arguments.has_trace) {
     listen = [](const std::string& line) { std::printf("%s\n", line.c_str()); };
@@ -77,15 +77,19 @@ void print_totals(const SeedsRun& done, const Tally& totals) {
   }
 }
 
-bool reaches_floors(const Tally& totals, std::span<const Floor> wanted) {
-  bool reaches = true;
-  for (const auto& [what, least] : wanted) {
+int conclude(const SeedsRun& done, const Tally& totals, std::span<const Floor> floors,
+             std::uint64_t floors_from) {
+  print_totals(done, totals);
+  if (done.failed != 0) return 1;
+  if (done.seeds < floors_from || done.seeks_failure) return 0;
+  int code = 0;
+  for (const auto& [what, least] : floors) {
     const auto found = totals.find(what);
     if (found != totals.end() && found->second >= least) continue;
     std::printf("FAILED floor: %s, at least %llu\n", what, static_cast<unsigned long long>(least));
-    reaches = false;
+    code = 1;
   }
-  return reaches;
+  return code;
 }
 
 }  // namespace coterie::sim

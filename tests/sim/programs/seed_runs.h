@@ -36,6 +36,7 @@ using RunSeed =
 struct SeedsRun {
   std::uint64_t seeds = 0;
   std::uint64_t failed = 0;
+  bool seeks_failure = false;  ///< --until-failure was given
 };
 /// Runs the seeds one after the other. For each seed that fails, prints the reason and the command
 /// that runs it again.
@@ -44,7 +45,9 @@ struct SeedsRun {
 void print_totals(const SeedsRun& done, const Tally& totals);
 /// An event, and how often it must have happened at least.
 using Floor = std::pair<const char*, std::uint64_t>;
-/// Prints each floor that is missed.
-[[nodiscard]] bool reaches_floors(const Tally& totals, std::span<const Floor> wanted);
+/// Prints the totals, and returns the program's exit code. A run of at least `floors_from` seeds
+/// also fails if it misses a floor.
+[[nodiscard]] int conclude(const SeedsRun& done, const Tally& totals, std::span<const Floor> floors,
+                           std::uint64_t floors_from);
 
 }  // namespace coterie::sim
