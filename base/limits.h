@@ -377,7 +377,7 @@ inline constexpr auto change_retry_least = 250ms;
 inline constexpr auto change_retry_most = 30s;
 // How many other nodes remember how far a node's logs and votes have come (its mark). This lets
 // them notice if the node's disk is restored to an older state.
-inline constexpr std::size_t witnesses = 6;
+inline constexpr std::size_t mark_keepers = 6;
 // How often a node tells other nodes how far its logs and votes have come.
 inline constexpr auto marks_interval = 1s;
 // A starting node asks its peers how far its logs and votes had come, to find out whether it has

@@ -135,9 +135,9 @@ Control::Control(Environment environment, Options options, Random random, OnView
                       .run = options_.run,
                       .is_bound_at_door = is_bound_at_door(options_.config)}),
       views_(env_.clock, gossip_.gossip(), epochs_, std::move(on_view)),
-      witness_({env_.files, env_.log, env_.worker, options_.witnesses > 0}),
+      mark_keeper_({env_.files, env_.log, env_.worker, options_.mark_keepers > 0}),
       restore_(restore_seams(), {options_.identity, options_.run, env_.files, voting_},
-               options_.witnesses),
+               options_.mark_keepers),
       founding_(founding_seams(),
                 {{.self = options_.identity.node, .config = options_.config}, random.fork()}),
       status_({env_.log, members_, restore_, founding_, unheard_nodes_.silent_nodes()},
@@ -164,7 +164,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
       news_({env_.log, unheard_nodes_, fetcher_}, options_.identity.node),
       requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
-                 changes_, restore_, witness_, survey_}) {}
+                 changes_, restore_, mark_keeper_, survey_}) {}
 
 RestoreCheck::Seams Control::restore_seams() {
   return {.clock = env_.clock,
@@ -219,7 +219,7 @@ Result<void> Control::open() {
   if (auto opened = voting_.open(); !opened) return opened;
   if (auto opened = orders_.open(); !opened) return opened;
   if (auto opened = restore_.open(); !opened) return opened;
-  if (auto opened = witness_.open(); !opened) return opened;
+  if (auto opened = mark_keeper_.open(); !opened) return opened;
   return founding_.open();
 }
 
@@ -267,7 +267,7 @@ void Control::choose_times() {
 }
 
 void Control::leave(std::function<void()> done) {
-  witness_.keep(true);
+  mark_keeper_.keep(true);
   gossip_.leave(std::move(done));
 }
 
@@ -283,7 +283,7 @@ void Control::on_interval() {
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
   settings_.look();
   restore_.tell_members();
-  witness_.on_interval();
+  mark_keeper_.on_interval();
   names_.ask_for_missing();
 }
 
@@ -332,7 +332,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   voting_.on_epoch();
   std::set<NodeId> members;
   for (const Member& member : newest.members()) members.insert(member.id);
-  witness_.forget_others(members);
+  mark_keeper_.forget_others(members);
   restore_.on_epoch();
   orders_.on_epoch();
   std::vector<NodeId> staged;
@@ -388,6 +388,14 @@ Result<void> Control::admits(const wire::Hello& theirs) const {
   const auto& epoch = epochs_.newest();
   const bool is_peer = theirs.role == wire::Role::peer;
   if (epoch == nullptr) {
+    const auto& own = options_.config.node;
+    const bool has_place = (!own.site.empty() || own.is_witness) && !recovery();
+    if (has_place && theirs.role == wire::Role::control &&
+        (theirs.features & wire::sites_feature) == 0) {
+      return fail(ErrorCode::refused,
+                  "that node runs an earlier release, which would ignore node.site and "
+                  "node.witness of this node; upgrade it first");
+    }
     if (!is_peer) return {};
     return fail(ErrorCode::unavailable,
                 "this node does not belong to a cluster yet; try again later");

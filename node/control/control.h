@@ -45,8 +45,8 @@
 #include "node/control/orders/settings_survey.h"
 #include "node/control/orders/topology.h"
 #include "node/control/recovery/fence_requests.h"
+#include "node/control/recovery/mark_keeper.h"
 #include "node/control/recovery/restore_check.h"
-#include "node/control/recovery/witness.h"
 
 namespace coterie {
 
@@ -95,7 +95,7 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// The number of other nodes that remember how much data this node has stored. They notice if
     /// this node starts from an old copy of its data directory. With 0, nodes remember nothing
     /// about each other.
-    std::size_t witnesses = limits::witnesses;
+    std::size_t mark_keepers = limits::mark_keepers;
     /// Returns unpredictable bits for keys and nonces. Only simulations replace this function.
     std::function<std::uint64_t()> secret_bits = random_bits;
     /// The node's name if the configuration sets none.
@@ -252,7 +252,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   KnownNames names_;
   UnheardNodes unheard_nodes_;
   ViewPublisher views_;
-  Witness witness_;
+  MarkKeeper mark_keeper_;
   RestoreCheck restore_;
   Founding founding_;
   MembershipStatus status_;

@@ -114,7 +114,7 @@ Result<Bytes> ControlRequests::vote(const Frame& request) {
     vote = parts_.voting.on_accept(*message);
   }
   parts_.decisions.finish_later();
-  parts_.restore.tell_witnesses();
+  parts_.restore.tell_keepers();
   if (!vote) return std::unexpected(std::move(vote.error()));
   return encode_vote(*vote, request.envelope());
 }
@@ -129,7 +129,7 @@ Result<Bytes> ControlRequests::take_mark(const Frame& request) {
       .has_accepted = parts_.voting.is_undecided(),
       .may_vote = parts_.restore.is_compared() && parts_.voting.may_vote().has_value()};
   const bool is_member = epoch != nullptr && epoch->member(told->node) != nullptr;
-  if (is_member) reply.known = parts_.witness.take(*told);
+  if (is_member) reply.known = parts_.keeper.take(*told);
   return wire::encode(reply, request.envelope());
 }
 

@@ -13,8 +13,8 @@
 #include "node/control/members/calls.h"
 #include "node/control/members/gossip_driver.h"
 #include "node/control/orders/node_survey.h"
+#include "node/control/recovery/mark_keeper.h"
 #include "node/control/recovery/restore_check.h"
-#include "node/control/recovery/witness.h"
 
 namespace coterie {
 
@@ -34,7 +34,7 @@ class ControlRequests {
     EpochDecisions& decisions;
     const RunningChanges& changes;
     RestoreCheck& restore;
-    Witness& witness;
+    MarkKeeper& keeper;
     const NodeSurvey& survey;
   };
   explicit ControlRequests(Parts parts) : parts_(parts) {}

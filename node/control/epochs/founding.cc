@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/limits.h"
 #include "node/common/identity.h"
 #include "ring/epoch_codec.h"
 
@@ -92,7 +93,7 @@ void Founding::note_mistake(const Epoch& older) {
 void Founding::ask(const Birth::Question& question) {
   const auto to = question.to;
   if (question.ask == Birth::Ask::accept) return ask_to_accept(to);
-  seams_.questions.check_seal(to, round_pause, [this, to](std::optional<Silence> why) {
+  seams_.questions.check_seal(to, limits::facts_patience, [this, to](std::optional<Silence> why) {
     if (!why) return ask_info(to);
     birth_.on_info(to, fail(ErrorCode::refused, words_after_door(*why)));
   });
@@ -103,7 +104,7 @@ void Founding::ask_info(const Address& to) {
     return wire::encode(wire::BirthInfo{.configuration_hash = birth_.configuration_hash()},
                         {.request_id = id});
   };
-  seams_.calls.call(to, make, round_pause, [this, to](auto reply) {
+  seams_.calls.call(to, make, limits::facts_patience, [this, to](auto reply) {
     birth_.on_info(to, reply ? wire::decode<wire::BirthInfoReply>(reply->body)
                              : std::unexpected(reply.error()));
     const auto proposal = birth_.take_proposal();

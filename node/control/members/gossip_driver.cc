@@ -199,10 +199,13 @@ void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
   meta->without_votes = without_votes;
-  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
+  // With several sites, the time of an unconfirmed write must always find room.
+  const std::size_t room = limits::gossip_meta_bytes -
+                           (is_wide_area_ && !meta->unconfirmed_since ? sizeof(std::uint64_t) : 0);
+  if (encode_meta(*meta).size() > room) meta->unreached.clear();
   Bytes bytes = encode_meta(*meta);
   for (Bytes* list : {&meta->without_votes, &meta->unsure}) {
-    if (bytes.size() <= limits::gossip_meta_bytes || list->empty()) continue;
+    if (bytes.size() <= room || list->empty()) continue;
     // The lists of partitions do not fit into this node's gossip metadata, for example because the
     // addresses are long. Report all partitions instead, which takes the fewest bytes.
     *list = all_partitions;

@@ -24,8 +24,8 @@ std::string what_to_do(const NodeId node, const std::string& what, NodeId from) 
 
 }  // namespace
 
-/// Asks all members which mark they remember for this node. Only a few members, its witnesses,
-/// currently store the mark, but other members may have been witnesses in an older epoch.
+/// Asks all members which mark they remember for this node. Only a few members, its keepers,
+/// currently store the mark, but other members may have been keepers in an older epoch.
 void RestoreCheck::begin(bool was_here_before) {
   is_comparing_ = true;
   compare_until_ = seams_.clock.now() + seams_.calls.patience(limits::marks_patience);
@@ -33,13 +33,13 @@ void RestoreCheck::begin(bool was_here_before) {
   // `was_here_before` alone is not enough to tell: it is also false for an old copy of the data
   // directory that was made before the node got its first epoch.
   const bool may_be_old = was_here_before || own_.has_started_before();
-  const bool is_remembered = may_be_old && witnesses_ > 0;
+  const bool is_remembered = may_be_old && keepers_ > 0;
   if (seams_.members.is_named() && (is_remembered || own_.recovery())) {
     for (const Member& member : seams_.members.epoch()->members()) {
       if (member.id != seams_.members.self()) unanswered_.insert(member.id);
     }
   }
-  if (witnesses_ > 0 || own_.recovery()) ask_unanswered();
+  if (keepers_ > 0 || own_.recovery()) ask_unanswered();
   look();
 }
 
@@ -68,24 +68,24 @@ void RestoreCheck::on_timer() {
   seams_.on_interval();
 }
 
-/// Returns this node's witnesses: the members that remember its mark. They are the members that
-/// follow it in id order, so every member is a witness for the same number of nodes.
-std::vector<NodeId> RestoreCheck::witnesses() const {
+/// Returns this node's keepers: the members that remember its mark. They are the members that
+/// follow it in id order, so every member is a keeper for the same number of nodes.
+std::vector<NodeId> RestoreCheck::keepers() const {
   const auto& members = seams_.members.epoch()->members();
   const auto own = std::ranges::find(members, seams_.members.self(), &Member::id);
   std::vector<NodeId> out;
   if (own == members.end()) return out;
   const auto at = static_cast<std::size_t>(own - members.begin());
-  const auto most = std::min(witnesses_, members.size() - 1);
+  const auto most = std::min(keepers_, members.size() - 1);
   for (std::size_t i = 1; i <= most; ++i) out.push_back(members[(at + i) % members.size()].id);
   return out;
 }
 
-void RestoreCheck::tell_witnesses() {
+void RestoreCheck::tell_keepers() {
   const auto mark = own_.synced();
-  for (const NodeId node : witnesses()) {
+  for (const NodeId node : keepers()) {
     const auto told = told_.find(node);
-    // A lost connection may mean that the witness has lost its disk. It then needs the mark again,
+    // A lost connection may mean that the keeper has lost its disk. It then needs the mark again,
     // and must hear of this cluster before it founds one (see Founding).
     const auto address = seams_.members.address_of(node);
     const bool is_connected = address && seams_.calls.node_at(*address) == node;
@@ -95,7 +95,7 @@ void RestoreCheck::tell_witnesses() {
 
 void RestoreCheck::tell_members() {
   const auto& recovery = own_.recovery();
-  if (!recovery || recovery->votes != Recovery::Votes::unknown) return tell_witnesses();
+  if (!recovery || recovery->votes != Recovery::Votes::unknown) return tell_keepers();
   for (const Member& member : seams_.members.epoch()->members()) tell(member.id);
 }
 
@@ -126,7 +126,7 @@ void RestoreCheck::tell(NodeId node) {
         look();
         // Other nodes do not store a mark that has `is_recovering` set. So if that flag has been
         // cleared since `mark` was sent, send the current mark.
-        if (mark.is_recovering && !own_.synced().is_recovering) tell_witnesses();
+        if (mark.is_recovering && !own_.synced().is_recovering) tell_keepers();
       });
 }
 
@@ -142,7 +142,7 @@ void RestoreCheck::on_reply(NodeId from, const wire::LifeMark& told,
 void RestoreCheck::note_log(ShardIndex shard, const OwnLog& log) {
   const bool is_new = own_.note_log(shard, log);
   judge_own_state();
-  if (is_new && is_comparing_ && !restored_) tell_witnesses();
+  if (is_new && is_comparing_ && !restored_) tell_keepers();
 }
 
 void RestoreCheck::judge_own_state() {

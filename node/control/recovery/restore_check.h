@@ -23,7 +23,7 @@
 namespace coterie {
 
 /// Detects whether this node's data directory was restored from an old state (docs/architecture.md,
-/// Restored nodes). The node tells some other nodes, its witnesses, how much it has stored, and
+/// Restored nodes). The node tells some other nodes, its keepers, how much it has stored, and
 /// compares what they remember with what it actually holds. This class also drives --recover-as,
 /// where an empty node takes over the id of a lost one.
 class RestoreCheck {
@@ -48,9 +48,9 @@ class RestoreCheck {
     /// limits::marks_interval.
     std::function<void()> on_interval;
   };
-  /// `witnesses` is the number of other nodes that remember how much this node has stored.
-  RestoreCheck(Seams seams, OwnMark own, std::size_t witnesses)
-      : seams_(std::move(seams)), own_(std::move(own)), witnesses_(witnesses) {}
+  /// `keepers` is the number of other nodes that remember how much this node has stored.
+  RestoreCheck(Seams seams, OwnMark own, std::size_t keepers)
+      : seams_(std::move(seams)), own_(std::move(own)), keepers_(keepers) {}
   RestoreCheck(const RestoreCheck&) = delete;
   RestoreCheck& operator=(const RestoreCheck&) = delete;
   ~RestoreCheck() { seams_.timers.cancel(timer_); }
@@ -73,10 +73,10 @@ class RestoreCheck {
   void look_further();
 
   void note_log(ShardIndex shard, const OwnLog& log);
-  /// Sends this node's mark to the members that remember it (its witnesses), unless they have the
+  /// Sends this node's mark to the members that remember it (its keepers), unless they have the
   /// current mark already.
-  void tell_witnesses();
-  /// Sends this node's mark to other members, normally only to its witnesses. After --recover-as,
+  void tell_keepers();
+  /// Sends this node's mark to other members, normally only to its keepers. After --recover-as,
   /// it sends the mark to all members, until their replies show when this node may vote again.
   void tell_members();
   /// Fetches a newer epoch that another node has reported. Does nothing if this node is already
@@ -97,7 +97,7 @@ class RestoreCheck {
  private:
   void ask_unanswered();
   void on_timer();
-  [[nodiscard]] std::vector<NodeId> witnesses() const;
+  [[nodiscard]] std::vector<NodeId> keepers() const;
   void tell(NodeId node);
   void on_reply(NodeId from, const wire::LifeMark& told, const wire::LifeMarkReply& reply);
   void judge_own_state();
@@ -108,7 +108,7 @@ class RestoreCheck {
 
   Seams seams_;
   OwnMark own_;
-  std::size_t witnesses_;
+  std::size_t keepers_;
   // For each other node, the last mark that it has received from this node and stored.
   std::map<NodeId, wire::LifeMark> told_;
   // The nodes that were sent this node's mark and have not yet acknowledged it, each with the

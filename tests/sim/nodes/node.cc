@@ -56,7 +56,7 @@ struct SimNode::Running {
                    .build = build,
                    .gossip = {},
                    .has_data = node.has_data(),
-                   .witnesses = node.settings_.witnesses,
+                   .mark_keepers = node.settings_.mark_keepers,
                    .secret_bits = [&node] { return node.random_.next(); }},
                   random),
         gossip_transport(node.network_, node.index_, lifecycle.control()) {

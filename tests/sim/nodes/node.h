@@ -28,7 +28,7 @@ class SimNode final {
     std::uint16_t shards = 1;
     transfer::HintBook::Limits hints;
     /// The same as in Control::Options.
-    std::size_t witnesses = limits::witnesses;
+    std::size_t mark_keepers = limits::mark_keepers;
     /// Small limits, so that rare cases happen sooner. The node itself fills in the numbers of
     /// partitions and shards.
     LogStoreOptions store;

@@ -36,6 +36,18 @@ TEST_CASE("the peer door is for members of the epoch, under its cluster's id") {
   CHECK(refusal(*control, peer(ours, 77)) == ErrorCode::refused);
 }
 
+TEST_CASE("an empty node with a site does not let an earlier release make it a member") {
+  const wire::Hello old{.role = wire::Role::control};
+  World world;
+  CHECK(refusal(*world.control(), old) == std::nullopt);
+  world.site = "east";
+  CHECK(refusal(*world.control(), old) == ErrorCode::refused);
+  CHECK(refusal(*world.control(), {.role = wire::Role::control, .features = wire::own_features}) ==
+        std::nullopt);
+  world.keep_epoch();
+  CHECK(refusal(*world.control(), old) == std::nullopt);
+}
+
 TEST_CASE("the others are told which copies here count to no quorum") {
   World world;
   world.keep_epoch();

@@ -29,9 +29,11 @@ struct ControlWorld {
   NoLog log;
   NoDatagrams datagrams;
   NotingTransport transport;
+  std::string site;
 
   [[nodiscard]] std::unique_ptr<Control> control(bool has_data = false) {
     Config config = sample_config(0);
+    config.node.site = site;
     config.doors.gossip = *Address::parse(sample_epoch()->member(node_id(1))->address);
     auto out = std::make_unique<Control>(
         Control::Environment{.clock = clock, .timers = timers, .files = disk, .log = log},
@@ -41,7 +43,7 @@ struct ControlWorld {
                          .build = "test",
                          .gossip = {},
                          .has_data = has_data,
-                         .witnesses = 0},
+                         .mark_keepers = 0},
         Random(1), [](const auto&) {});
     REQUIRE(out->open());
     return out;

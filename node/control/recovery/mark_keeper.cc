@@ -1,4 +1,4 @@
-#include "node/control/recovery/witness.h"
+#include "node/control/recovery/mark_keeper.h"
 
 #include <memory>
 #include <utility>
@@ -13,7 +13,7 @@ constexpr const char* marks_path = "marks";
 
 }  // namespace
 
-Result<void> Witness::open() {
+Result<void> MarkKeeper::open() {
   const auto bytes = read_file(seams_.files, marks_path);
   if (!bytes) return std::unexpected(bytes.error());
   if (!*bytes) return {};
@@ -24,7 +24,7 @@ Result<void> Witness::open() {
   return {};
 }
 
-std::optional<wire::LifeMark> Witness::take(const wire::LifeMark& told) {
+std::optional<wire::LifeMark> MarkKeeper::take(const wire::LifeMark& told) {
   if (!seams_.takes_marks) return std::nullopt;
   const auto* known = told.is_recovering ? marks_.find(told.node) : &marks_.take(told);
   const auto out = known == nullptr ? std::nullopt : std::optional(*known);
@@ -32,11 +32,11 @@ std::optional<wire::LifeMark> Witness::take(const wire::LifeMark& told) {
   return out;
 }
 
-void Witness::on_interval() {
+void MarkKeeper::on_interval() {
   if (++intervals_ % limits::marks_kept_every == 0) keep(false);
 }
 
-void Witness::keep(bool at_once) {
+void MarkKeeper::keep(bool at_once) {
   if (!marks_.has_changed() || is_keeping_) return;
   auto bytes = marks_.encode();
   const auto complain = [this](const Result<void>& kept) {

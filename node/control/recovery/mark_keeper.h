@@ -15,7 +15,7 @@ namespace coterie {
 
 /// Remembers the marks of other nodes, so that a node can find out whether its disk was restored to
 /// an older state. Saves them in the file "marks" in the data directory.
-class Witness {
+class MarkKeeper {
  public:
   struct Seams {
     FileSystem& files;
@@ -26,7 +26,7 @@ class Witness {
     /// If false, this node does not record the marks of other nodes.
     bool takes_marks = true;
   };
-  explicit Witness(Seams seams) : seams_(seams) {}
+  explicit MarkKeeper(Seams seams) : seams_(seams) {}
 
   /// Loads the marks of other nodes from disk. A damaged file is treated as empty. Errors:
   /// unsupported_version, io.
