@@ -8,15 +8,20 @@
 namespace coterie::limits {
 
 // A frame for which no client waits is held back this long, so that others can join its bundle.
-inline constexpr auto bundle_wait = std::chrono::milliseconds(20);
-// A bundle of this size leaves at once.
+inline constexpr auto bundle_wait = std::chrono::milliseconds(100);
+// A bundle of this size, or with this many frames, leaves at once.
 inline constexpr std::size_t bundle_bytes = 128U << 10;
+inline constexpr std::size_t bundle_frames = 128;
 // A larger frame is neither bundled nor relayed.
 inline constexpr std::size_t bundled_frame_bytes = 32U << 20;
 // The default limit on a node's background traffic with other sites, in bytes per second.
 inline constexpr std::uint64_t site_link_rate_bytes = 16U << 20;
 // Handoff to another site has this many times more records in flight, because answers take longer.
 inline constexpr std::size_t far_window_factor = 8;
+// The most hints of a shard that are on their way to other sites. Other calls must still find room.
+inline constexpr std::size_t far_hints_in_flight = 1536;
+// If no other site confirms the change of a register in this time, its owners there are marked.
+inline constexpr auto change_confirmed_within = std::chrono::seconds(2);
 // After a start or a return, owners in different sites wait this long before they compare their
 // copies. Hints and the owners in the same site go first.
 inline constexpr auto far_comparison_delay = std::chrono::minutes(2);

@@ -1,6 +1,7 @@
 #include "client/core/target_choice.h"
 
 #include <algorithm>
+#include <climits>
 #include <tuple>
 #include <variant>
 
@@ -23,6 +24,12 @@ bool depends_on_site(const Call::Request& request, const Bucket& bucket) {
     return is_local(get->options.r, bucket.r_sites);
   const auto* scan = std::get_if<ScanCall>(&request);
   return scan != nullptr && is_local(scan->options.r, bucket.r_sites);
+}
+
+int position_of_site(const Epoch& epoch, NodeId owner) {
+  const auto sites = epoch.sites();
+  return static_cast<int>(std::ranges::find(sites, epoch.member(owner)->site, &Site::name) -
+                          sites.begin());
 }
 
 }  // namespace
@@ -70,7 +77,9 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
     // Only a retry avoids a lost link. New calls open it again, and so return to their own site.
     const bool is_spent = was_asked || (call.last_error && prospect.is_lost) ||
                           !prospect.is_usable || doubt == NodeHealth::doubt_most;
-    const int by_site = options.may_leave_site ? (is_spent ? 2 : int{is_elsewhere}) : 0;
+    // All calls prefer the same other site, so that local reads see the client's own writes.
+    const int distance = is_elsewhere ? 1 + position_of_site(*ring.epoch, owner) : 0;
+    const int by_site = options.may_leave_site ? (is_spent ? INT_MAX : distance) : 0;
     const std::tuple rank{by_site, doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
     if (best && rank >= best_rank) continue;
     best = target;

@@ -37,7 +37,7 @@ bool Bundles::send(ConnectionId connection, Bytes frame) {
   waiting.frames += frame;
   ++waiting.count;
   give_back(std::move(frame));
-  if (waiting.frames.size() >= limits::bundle_bytes) {
+  if (waiting.frames.size() >= limits::bundle_bytes || waiting.count >= limits::bundle_frames) {
     flush(connection, waiting);
   } else {
     alarm_.set(waiting.due);

@@ -1,6 +1,8 @@
 #include "node/peers/peer_calls.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +24,31 @@ std::uint64_t ask_id(std::uint64_t serial) {
   const std::uint64_t slot = (1ULL << Tags::slot_bits) - 2;
   return (serial << (Tags::slot_bits + Tags::detail_bits)) | (slot << Tags::detail_bits);
 }
+
+/// Passes the answers to one relayed write on. An owner for which the relay keeps a hint gets the
+/// relay's own answer, because the hint is of use only if the relay has the write.
+class RelayAnswers {
+ public:
+  RelayAnswers(NodeId relay, PeerCalls::Stored stored)
+      : relay_(relay), stored_(std::move(stored)) {}
+
+  void on_answer(NodeId owner, const Result<void>& answer) {
+    stored_(owner, answer);
+    if (owner != relay_) return;
+    of_relay_ = answer;
+    for (const NodeId each : hinted_) stored_(each, answer);
+  }
+  void on_hinted(NodeId owner) {
+    if (of_relay_) return stored_(owner, *of_relay_);
+    hinted_.push_back(owner);
+  }
+
+ private:
+  NodeId relay_;
+  PeerCalls::Stored stored_;
+  std::optional<Result<void>> of_relay_;
+  std::vector<NodeId> hinted_;
+};
 
 }  // namespace
 
@@ -68,16 +95,20 @@ bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& mess
   for (const NodeId node : to) recipients.push_back({node, ask_id(next_ + recipients.size())});
   const auto via = relays_.choose(recipients, message.scope.partition);
   if (!via) return false;
+  const auto answers = std::make_shared<RelayAnswers>(via->node, stored);
   for (const wire::Recipient& each : recipients) {
-    const auto settled = [stored, node = each.node](const Answer& answer) {
-      stored(node, answer ? Result<void>() : std::unexpected(answer.error()));
+    const auto settled = [answers, node = each.node](const Answer& answer) {
+      answers->on_answer(node, answer ? Result<void>() : std::unexpected(answer.error()));
     };
-    pending_.emplace(
-        each.request_id,
-        Pending{.asked = *via, .reply = wire::Kind::replica_write_reply, .settle = settled});
+    pending_.emplace(each.request_id, Pending{.asked = *via,
+                                              .reply = wire::Kind::replica_write_reply,
+                                              .settle = settled,
+                                              .on_hinted = [answers, node = each.node] {
+                                                answers->on_hinted(node);
+                                              }});
   }
   Bytes frame =
-      Relays::wrap(std::move(recipients), wire::encode(message, envelope(patience)), true);
+      Relays::wrap(std::move(recipients), wire::encode(message, envelope(patience)), false);
   const std::uint64_t first = std::exchange(next_, next_ + to.size());
   return send_or_hold({*via, std::move(frame), patience, first, to.size()}, true);
 }
@@ -136,15 +167,18 @@ bool PeerCalls::on_frame(const wire::FrameHeader& header, BytesView body) {
     settle(header.request_id, body);
   } else if (header.kind != wire::Kind::error) {
     settle(header.request_id, fail(ErrorCode::corrupt, "the node sent a wrong kind of answer"));
-  } else if (const auto error = wire::decode<wire::ErrorReply>(body); !error) {
-    settle(header.request_id, std::unexpected(error.error()));
   } else {
-    settle(header.request_id, std::unexpected(Error{.code = error->code,
-                                                    .message = std::string(error->message),
-                                                    .retry_after_ms = error->retry_after_ms,
-                                                    .generation = error->generation,
-                                                    .epoch = error->epoch}));
+    settle(header.request_id, std::unexpected(wire::decode_peer_error(body)));
   }
+  return true;
+}
+
+bool PeerCalls::on_hinted(std::uint64_t request_id) {
+  const auto found = pending_.find(request_id);
+  if (found == pending_.end() || !found->second.on_hinted) return false;
+  auto pending = pending_.extract(found);
+  timers_.cancel(pending.mapped().timer);
+  pending.mapped().on_hinted();
   return true;
 }
 

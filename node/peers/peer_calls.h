@@ -78,12 +78,15 @@ class PeerCalls {
 
   using Stored = std::function<void(NodeId, const Result<void>&)>;
   /// Sends a write to owners in one other site, through a relay. Returns false as ask() does.
-  /// Otherwise `stored` is called later, once for each of them.
+  /// Otherwise `stored` is called later, once for each of them. It also reports success if the
+  /// relay has the write, and a hint for that owner.
   [[nodiscard]] bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
                            Duration patience, const Stored& stored);
 
   /// If the frame is the reply to a pending call, completes that call and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
+  /// Like on_frame(), for the answer that the relay keeps a hint for an owner.
+  bool on_hinted(std::uint64_t request_id);
   void on_peer_lost(const PeerLinks::Target& peer);
   /// Ends the small broadcasts to this peer, because clients wait for them. Other calls keep
   /// waiting.
@@ -103,6 +106,7 @@ class PeerCalls {
     bool is_limited = false;
     TimerId timer = {};
     Settle settle;
+    std::function<void()> on_hinted = {};  // takes the place of `settle`; only for relayed writes
   };
   /// A frame that gets the answers of `answers` calls, from the call `first` on.
   struct Request {

@@ -27,6 +27,7 @@ class Relays {
   /// Wraps the frame of a ReplicaWrite. `may_wait` says that no client waits for the answers.
   [[nodiscard]] static Bytes wrap(std::vector<wire::Recipient> recipients, BytesView write,
                                   bool may_wait);
+  [[nodiscard]] NodeId self() const { return self_; }
 
  private:
   NodeId self_;

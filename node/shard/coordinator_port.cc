@@ -9,10 +9,37 @@
 #include "ring/sites.h"
 
 namespace coterie {
+namespace {
+
+/// Returns true if there are several sites, and that of `node` has a majority of the copies.
+bool decides_alone(const Epoch& epoch, NodeId node) {
+  const Member* member = epoch.sites().size() < 2 ? nullptr : epoch.member(node);
+  return member != nullptr && std::ranges::any_of(epoch.sites(), [&](const Site& site) {
+           return site.name == member->site && 2 * site.copies > epoch.replicas();
+         });
+}
+
+}  // namespace
 
 CoordinatorPort::CoordinatorPort(Parts parts)
     : parts_(std::move(parts)),
-      errands_due_(parts_.clock, parts_.timers, [this] { run_errands(); }) {}
+      errands_due_(parts_.clock, parts_.timers, [this] { run_errands(); }),
+      unconfirmed_(parts_.clock, parts_.timers,
+                   std::bind_front(&CoordinatorPort::mark_far_owners, this)) {}
+
+void CoordinatorPort::mark_far_owners(PartitionId partition, Instant sent) {
+  if (!view_->epoch->holds(parts_.relays.self(), partition)) return;
+  for (const NodeId owner : view_->epoch->holders(partition)) {
+    if (parts_.relays.is_far(owner)) parts_.mark(partition, owner, parts_.clock.now() - sent);
+  }
+}
+
+void CoordinatorPort::confirm_change(NodeId from, std::uint64_t request_id) {
+  if (unconfirmed_.is_empty()) return;
+  const auto tag = coordinator::split(coordinator::Tag{request_id});
+  if (tag.kind == coordinator::Kind::apply && parts_.relays.is_far(from))
+    unconfirmed_.confirm(tag.operation);
+}
 
 void CoordinatorPort::send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) {
   unsent_.push_back({id, bucket, std::move(errand)});
@@ -55,6 +82,7 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
   const ClampedClock::Hold hold(parts_.clock);
   switch (header.kind) {
     case wire::Kind::replica_write_reply:
+      confirm_change(from, header.request_id);
       return hand_over<wire::ReplicaWriteReply>(from, header, body);
     case wire::Kind::replica_read_reply:
       return hand_over<wire::ReplicaReadReply>(from, header, body);
@@ -63,14 +91,10 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
     case wire::Kind::register_prepare_reply:
       return hand_over<wire::RegisterPrepareReply>(from, header, body);
     case wire::Kind::error: {
-      const auto message = wire::decode<wire::ErrorReply>(body);
-      const Error error = message ? Error{.code = message->code,
-                                          .message = std::string(message->message),
-                                          .retry_after_ms = message->retry_after_ms,
-                                          .generation = message->generation,
-                                          .epoch = message->epoch}
-                                  : message.error();
+      const Error error = wire::decode_peer_error(body);
       if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
+      // Another coordinator has taken over, and sends the register's next change.
+      if (error.code == ErrorCode::outbid) confirm_change(from, header.request_id);
       parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
       return true;
     }
@@ -85,6 +109,13 @@ wire::Envelope CoordinatorPort::envelope(Instant deadline) const {
               std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31))};
 }
 
+bool CoordinatorPort::send_frame(const coordinator::Target& target, PartitionId partition,
+                                 Bytes frame) {
+  wire::set_request_id(target.tag.value, frame.data());
+  const auto to = parts_.links.shard_of(target.node, partition);
+  return to && parts_.links.send(*to, std::move(frame));
+}
+
 std::uint32_t CoordinatorPort::send_by_site(std::span<const coordinator::Target> targets,
                                             const wire::ReplicaWrite& message, Instant deadline,
                                             bool may_wait) {
@@ -95,9 +126,7 @@ std::uint32_t CoordinatorPort::send_by_site(std::span<const coordinator::Target>
   for (std::size_t i = 0; i < targets.size(); ++i) {
     if ((done >> i & 1) != 0) continue;
     if (!parts_.relays.is_far(targets[i].node)) {
-      wire::set_request_id(targets[i].tag.value, frame.data());
-      const auto to = parts_.links.shard_of(targets[i].node, message.scope.partition);
-      if (!to || !parts_.links.send(*to, spare_copy(frame))) not_sent |= 1U << i;
+      if (!send_frame(targets[i], message.scope.partition, spare_copy(frame))) not_sent |= 1U << i;
       continue;
     }
     std::uint32_t site = 0;
@@ -127,31 +156,23 @@ std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> tar
   Bytes frame = wire::encode(message, envelope(deadline));
   std::uint32_t not_sent = 0;
   for (std::size_t i = 0; i < targets.size(); ++i) {
-    wire::set_request_id(targets[i].tag.value, frame.data());
-    const auto to = parts_.links.shard_of(targets[i].node, message.scope.partition);
-    const bool is_last = i + 1 == targets.size();
-    const bool is_sent =
-        to && parts_.links.send(*to, is_last ? std::exchange(frame, {}) : spare_copy(frame));
-    if (!is_sent) not_sent |= 1U << i;
+    Bytes own = i + 1 == targets.size() ? std::exchange(frame, {}) : spare_copy(frame);
+    if (!send_frame(targets[i], message.scope.partition, std::move(own))) not_sent |= 1U << i;
   }
   return not_sent;
 }
 
+std::uint32_t CoordinatorPort::send_change(std::span<const coordinator::Target> targets,
+                                           const wire::ReplicaWrite& message, Instant deadline) {
+  if (decides_alone(*view_->epoch, parts_.relays.self())) {
+    unconfirmed_.add(coordinator::split(targets.front().tag).operation, message.scope.partition);
+  }
+  return send_all(targets, message, deadline);
+}
+
 std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
                                     const wire::ReplicaWrite& message, Instant deadline) {
-  const std::uint32_t not_sent = send_all(targets, message, deadline);
-  if (view_->epoch->sites().size() < 2 || targets.size() < 2) return not_sent;
-  // A site with most of the copies changes registers alone. These changes are then at risk.
-  const PartitionId partition = message.scope.partition;
-  for (std::size_t i = 0; i < targets.size(); ++i) {
-    if (!parts_.relays.is_far(targets[i].node) || (not_sent >> i & 1) != 0) continue;
-    if (!parts_.links.is_silent(*parts_.links.shard_of(targets[i].node, partition)))
-      return not_sent;
-  }
-  for (const auto& target : targets) {
-    if (parts_.relays.is_far(target.node)) parts_.mark(partition, target.node);
-  }
-  return not_sent;
+  return send_all(targets, message, deadline);
 }
 std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
                                     const wire::ReplicaRead& message, Instant deadline) {

@@ -19,6 +19,7 @@
 #include "node/service/mesh.h"
 #include "node/service/placements.h"
 #include "node/service/service.h"
+#include "node/shard/unconfirmed_changes.h"
 
 namespace coterie {
 
@@ -36,8 +37,8 @@ class CoordinatorPort final : public coordinator::Outbox {
     service::Service& service;
     /// Notes that `target` may lack the current record of `key`, since a write `age` ago.
     std::function<void(PartitionId, BytesView key, NodeId target, Duration age)> leave_hint;
-    /// Notes that `target` has missed a write to the partition, for which there is no hint.
-    std::function<void(PartitionId, NodeId target)> mark;
+    /// Notes that `target` has missed a write to the partition `age` ago, without a hint.
+    std::function<void(PartitionId, NodeId target, Duration age)> mark;
     coordinator::Coordinator& coordinator;
     Timers& timers;
     /// Makes the calls of transactions on other registers.
@@ -52,6 +53,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   bool on_frame(NodeId from, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] std::uint64_t hints_left() const { return hints_left_; }
   [[nodiscard]] std::uint64_t undecodable() const { return undecodable_; }
+  [[nodiscard]] const UnconfirmedChanges& unconfirmed() const { return unconfirmed_; }
 
   std::uint32_t send(std::span<const coordinator::Target> targets,
                      const wire::ReplicaWrite& message, Instant deadline) override;
@@ -64,6 +66,8 @@ class CoordinatorPort final : public coordinator::Outbox {
   std::uint32_t send_by_site(std::span<const coordinator::Target> targets,
                              const wire::ReplicaWrite& message, Instant deadline,
                              bool may_wait) override;
+  std::uint32_t send_change(std::span<const coordinator::Target> targets,
+                            const wire::ReplicaWrite& message, Instant deadline) override;
   void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) override;
   void reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::PutReply& reply) override;
@@ -84,7 +88,11 @@ class CoordinatorPort final : public coordinator::Outbox {
   };
 
   void run_errands();
+  void mark_far_owners(PartitionId partition, Instant sent);
+  void confirm_change(NodeId from, std::uint64_t request_id);
   [[nodiscard]] wire::Envelope envelope(Instant deadline) const;
+  [[nodiscard]] bool send_frame(const coordinator::Target& target, PartitionId partition,
+                                Bytes frame);
   template <class Message>
   std::uint32_t send_all(std::span<const coordinator::Target> targets, const Message& message,
                          Instant deadline);
@@ -98,6 +106,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   // leave in an event of their own.
   std::vector<Unsent> unsent_;
   Alarm errands_due_;
+  UnconfirmedChanges unconfirmed_;
   std::uint64_t hints_left_ = 0;
   std::uint64_t undecodable_ = 0;
 };

@@ -15,15 +15,6 @@ namespace {
 
 using WantedRecords = std::vector<Wanted>;
 
-Bytes error_frame(const Error& error, const wire::Envelope& envelope) {
-  return wire::encode(wire::ErrorReply{.code = error.code,
-                                       .retry_after_ms = error.retry_after_ms,
-                                       .message = error.message,
-                                       .generation = error.generation,
-                                       .epoch = error.epoch},
-                      envelope);
-}
-
 Wanted range_wanted(BytesView from, BytesView to, std::size_t records, std::size_t bytes,
                     Detail detail = Detail::whole) {
   return {
@@ -255,7 +246,7 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
   }
   const std::size_t bytes = answer->frame.size();
   if (bytes > limits::frame_bytes && bytes > parts_.connections.frame_limit(connection)) {
-    answer->frame = error_frame(
+    answer->frame = wire::encode_peer_error(
         {.code = ErrorCode::too_large,
          .message = "the record, or the first record of the page, is too large to send"},
         {.request_id = header.request_id});
@@ -306,7 +297,7 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     error.epoch = view_->epoch->number();
   }
-  parts_.connections.send(connection, error_frame(error, {.request_id = request_id}));
+  parts_.connections.send(connection, wire::encode_peer_error(error, {.request_id = request_id}));
 }
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,

@@ -9,15 +9,7 @@ namespace {
 void answer_for(Connections& connections, ConnectionId connection, const wire::Recipient& of,
                 const Error* error, bool is_hinted) {
   Bytes refusal;
-  if (error != nullptr) {
-    refusal = wire::encode(wire::ErrorReply{.code = error->code,
-                                            .retry_after_ms = error->retry_after_ms,
-                                            .message = error->message,
-                                            .generation = error->generation,
-                                            .epoch = error->epoch},
-                           {})
-                  .substr(wire::header_bytes);
-  }
+  if (error != nullptr) refusal = wire::encode_peer_error(*error, {}).substr(wire::header_bytes);
   connections.send(
       connection,
       wire::encode(wire::Relayed{.from = of.node, .is_hinted = is_hinted, .refusal = refusal},

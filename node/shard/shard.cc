@@ -114,8 +114,8 @@ CoordinatorPort::Parts Shard::port_parts() {
           .placements = placements_,
           .service = service_,
           .leave_hint = std::bind_front(&Shard::leave_hint, this),
-          .mark = [this](PartitionId partition,
-                         NodeId target) { upkeep_.handoff().mark(partition, target, true); },
+          .mark = [this](PartitionId partition, NodeId target,
+                         Duration age) { upkeep_.handoff().mark(partition, target, age); },
           .coordinator = coordinator_,
           .timers = env_.timers,
           .errands = make_local_client("", 0)};
@@ -124,6 +124,16 @@ CoordinatorPort::Parts Shard::port_parts() {
 void Shard::leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age) {
   if (is_of_deleted_bucket(*view_->epoch, key)) return;
   upkeep_.handoff().leave(partition, key, target, age);
+}
+
+bool Shard::keep_hint_as_relay(PartitionId partition, BytesView key, NodeId target) {
+  const Epoch& epoch = *view_->epoch;
+  if (partition.value >= epoch.partitions() || !epoch.holds(target, partition)) return false;
+  // Handoff cannot deliver a register, because the owner may have promised a higher ballot.
+  const Bucket* bucket = bucket_of(epoch, key);
+  if (bucket == nullptr || bucket->is_linearizable()) return false;
+  leave_hint(partition, key, target, {});
+  return true;
 }
 
 Upkeep::Parts Shard::upkeep_parts() {
@@ -267,13 +277,7 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     peer_requests_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::relay || header.kind == wire::Kind::relay_later) {
     const RelayParts parts{options_.node, connections_, calls_, peer_requests_,
-                           [this](PartitionId partition, BytesView key, NodeId target) {
-                             const Epoch& epoch = *view_->epoch;
-                             const bool is_owner = partition.value < epoch.partitions() &&
-                                                   epoch.holds(target, partition);
-                             if (is_owner) leave_hint(partition, key, target, {});
-                             return is_owner;
-                           }};
+                           std::bind_front(&Shard::keep_hint_as_relay, this)};
     if (!serve_relay(parts, connection, header, body)) ++frames_undecodable_;
   } else if (header.kind == wire::Kind::notes) {
     feeds_.requests().on_frame(connection, header, body);
@@ -315,6 +319,7 @@ bool Shard::on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView 
   const wire::FrameHeader direct{
       .kind = is_stored ? wire::Kind::replica_write_reply : wire::Kind::error,
       .request_id = header.request_id};
+  if (relayed->is_hinted && calls_.on_hinted(header.request_id)) return true;
   if (calls_.on_frame(direct, answer)) return true;
   if (!relayed->is_hinted) return port_.on_frame(relayed->from, direct, answer);
   coordinator_.on_hinted(coordinator::Tag{header.request_id},
@@ -352,7 +357,8 @@ std::vector<Unreached> Shard::check_links() {
 std::optional<WallTime> Shard::unconfirmed_since() const {
   if (view_->epoch->sites().size() < 2) return std::nullopt;
   WallTime out = upkeep_.handoff().unconfirmed_since();
-  if (const Instant sent = coordinator_.oldest_unconfirmed(); sent != Instant::max()) {
+  const Instant sent = std::min(coordinator_.oldest_unconfirmed(), port_.unconfirmed().oldest());
+  if (sent != Instant::max()) {
     const auto age = std::chrono::ceil<std::chrono::milliseconds>(clock_.now() - sent);
     out = std::min(out, clock_.wall_now() - age);
   }
@@ -473,6 +479,7 @@ ShardStatus Shard::status() const {
   out.clock_readings_clamped = clock_.readings_clamped();
   out.wall = clock_.wall_now();
   out.unconfirmed_since = unconfirmed_since();
+  out.unreached = links_.unreached();
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "node/common/ring_view.h"
 #include "node/coordinator/common/parts.h"
 #include "node/service/activity/report.h"
 #include "node/shard/copies/local_replicas.h"
@@ -53,6 +54,7 @@ struct ShardStatus {
   std::uint64_t clock_readings_clamped = 0;
   WallTime wall;  // the current time on the clock that the shard uses for timestamps
   std::optional<WallTime> unconfirmed_since;  ///< see Shard::unconfirmed_since()
+  std::vector<Unreached> unreached;           ///< see PeerLinks::unreached()
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;

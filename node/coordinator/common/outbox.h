@@ -54,6 +54,14 @@ class Outbox {
     return send(targets, message, deadline);
   }
 
+  /// Like send(), for the change of a register. It counts as at risk until an owner in another
+  /// site has accepted it.
+  [[nodiscard]] virtual std::uint32_t send_change(std::span<const Target> targets,
+                                                  const wire::ReplicaWrite& message,
+                                                  Instant deadline) {
+    return send(targets, message, deadline);
+  }
+
   /// Makes a transaction's call on another register of `bucket`, with retries. The result goes to
   /// Coordinator::on_errand() in a later event, together with `id`.
   virtual void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) = 0;

@@ -435,20 +435,24 @@ transition::Places Applies::send(Active& active, const Orders& orders, std::size
         .tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = place})};
   }
   if (count == 0) return 0;
-  const auto post = [&](const auto& message) {
-    const std::uint32_t not_sent = parts_.outbox.send({all.data(), count}, message, active.late_at);
-    transition::Places out = 0;
-    for (std::size_t i = 0; i < count; ++i) out |= (not_sent >> i & 1) << split(all[i].tag).owner;
-    return out;
-  };
+  const std::span<const Target> targets(all.data(), count);
   const auto scope = scope_of(active);
   const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
+  std::uint32_t not_sent = 0;
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
-    return post(
-        wire::ReplicaRead{.scope = scope, .key = key, .digest_only = orders.ask == Ask::read});
+    const wire::ReplicaRead read{
+        .scope = scope, .key = key, .digest_only = orders.ask == Ask::read};
+    not_sent = parts_.outbox.send(targets, read, active.late_at);
+  } else if (orders.ask == Ask::prepare) {
+    not_sent =
+        parts_.outbox.send(targets, prepare_of(scope, key, orders, active.full), active.late_at);
+  } else {
+    not_sent = parts_.outbox.send_change(targets, write_of(scope, key, orders, page, active.full),
+                                         active.late_at);
   }
-  if (orders.ask == Ask::prepare) return post(prepare_of(scope, key, orders, active.full));
-  return post(write_of(scope, key, orders, page, active.full));
+  transition::Places out = 0;
+  for (std::size_t i = 0; i < count; ++i) out |= (not_sent >> i & 1) << split(all[i].tag).owner;
+  return out;
 }
 
 /// Lets this node's own copy answer the Proposer's request. If the answer depends on data that is

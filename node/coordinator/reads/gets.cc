@@ -525,7 +525,7 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     // For a weak read, assume the lowest possible W, because the bucket's W may have been lowered
     // since the read began. With an outdated W, may_replace_damaged() could wrongly conclude that
     // the read has seen every acknowledged write. A normal read is safe, because it raises its R to
-    // match the new W.
+    // match the new W. A read with `local` or `each` has no W to compare with, and assumes 1, too.
     if (again.is_weak || again.r_sites != SiteQuorum::none) again.w = 1;
     again.plan(later.placement, later.owners, again, parts_.load);
     release(id, operation);

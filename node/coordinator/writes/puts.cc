@@ -417,8 +417,9 @@ void Puts::on_hinted(const TagParts& tag, Hinted hinted, const Now& now) {
   if (operation == nullptr || tag.owner >= operation->owners.total) return;
   if (operation->votes[tag.owner] != Vote::waiting) return;
   const transition::Places owner = transition::Places{1} << tag.owner;
+  if ((operation->relayed & owner) == 0) return;  // the answer to a direct write is still due
   // This node may reach the owner, although the relay does not.
-  if (!operation->is_answered && (operation->relayed & owner) != 0) {
+  if (!operation->is_answered) {
     operation->relayed &= ~owner;
     if (send_record(tag, *operation, {})) return;
   }
@@ -437,11 +438,11 @@ void Puts::bypass(NodeId peer, const Carried& carried) {
     const Owners& owners = operation.owners;
     const auto at = std::ranges::find(owners.nodes, peer) - owners.nodes.begin();
     if (at >= owners.count) return;
-    const auto site = owners.groups.beside(static_cast<std::size_t>(at)) & operation.relayed;
+    const auto site = owners.groups.beside(static_cast<std::size_t>(at)) & operation.relayed &
+                      ~(transition::Places{1} << at);
     operation.relayed &= ~site;
     for (std::uint8_t place = 0; place < owners.count; ++place) {
-      if (place == at || (site >> place & 1) == 0 || operation.votes[place] != Vote::waiting)
-        continue;
+      if ((site >> place & 1) == 0 || operation.votes[place] != Vote::waiting) continue;
       if (send_record({.operation = id, .kind = Kind::put, .owner = place}, operation, {}))
         continue;
       operation.last_error = "an owner cannot be reached";

@@ -191,8 +191,9 @@ void Handoff::tell_of_marks() {
   if (std::exchange(last_mark_told_, last) != last && env_.on_marks) env_.on_marks();
 }
 
-void Handoff::mark(PartitionId partition, NodeId target, bool is_certain) {
-  book_.marks().add(partition, target, env_.clock.wall_now(), is_certain);
+void Handoff::mark(PartitionId partition, NodeId target, std::optional<Duration> age) {
+  const auto back = std::chrono::ceil<std::chrono::milliseconds>(age.value_or(Duration()));
+  book_.marks().add(partition, target, env_.clock.wall_now() - back, age.has_value());
   wake_at(env_.clock.now());
 }
 
@@ -260,6 +261,14 @@ std::uint64_t HandoffStatus::hints(HintKind kind) const {
 
 bool Handoff::is_far(NodeId target) const {
   return are_apart(*epoch_, options_.self, target);
+}
+
+std::size_t Handoff::far_in_flight() const {
+  std::size_t out = 0;
+  for (const auto& [target, stream] : streams_) {
+    if (!stream.in_flight.empty() && is_far(target)) out += stream.in_flight.size();
+  }
+  return out;
 }
 
 WallTime Handoff::unconfirmed_since() const {
@@ -358,6 +367,8 @@ void Handoff::replay(NodeId target, Stream& stream, Instant now) {
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
     if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
     if (step == hints_a_turn) return wake_at(now);
+    if (is_far(target) && far_in_flight() >= limits::far_hints_in_flight)
+      return wake_at(now + pass_wait);
     if (const Instant ready = throttle_.ready(now); ready > now) return wake_at(ready);
     if (stream.queue.empty() && !fill(target, stream)) return end_pass(target, stream, now);
     send_next(target, stream, now);
@@ -371,7 +382,10 @@ bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
   if (is_paused_ || epoch_ == nullptr) return true;
   const auto reach = env_.port.reach(target);
   const bool is_ready = reach == HandoffPort::Reach::ready;
-  if (is_ready == stream.is_detour && stream.in_flight.empty()) {
+  // The records in flight to another site may be those that left with the hints of a neighbour.
+  const bool may_turn = stream.in_flight.empty() ||
+                        (is_far(target) && !env_.records.counts().targets().contains(target));
+  if (is_ready == stream.is_detour && may_turn) {
     // The target has just become reachable or unreachable. Restart from its first hint immediately,
     // ignoring any backoff from earlier failures.
     stream.is_detour = !is_ready;
@@ -493,6 +507,7 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
 }
 
 /// Returns the hint's target, and the other owners in its site that wait for the same record.
+/// This node need not reach them, because the relay passes the record on or keeps a hint.
 std::vector<NodeId> Handoff::lacking_beside(const HintKey& hint) const {
   auto out = holders_beside(*epoch_, hint.partition, hint.target);
   std::erase_if(out, [&](NodeId owner) {
@@ -501,7 +516,7 @@ std::vector<NodeId> Handoff::lacking_beside(const HintKey& hint) const {
         encode_hint_key({.target = owner, .partition = hint.partition, .key = hint.key});
     const auto stream = streams_.find(owner);
     return stream == streams_.end() || stream->second.in_flight.contains(theirs) ||
-           env_.port.reach(owner) != HandoffPort::Reach::ready || !book_.has(theirs);
+           !book_.has(theirs);
   });
   return out;
 }

@@ -118,8 +118,9 @@ class Handoff {
   /// is not possible yet.
   [[nodiscard]] bool discard(const Bytes& hint);
   /// Stores a mark, which says that `target` has missed writes to unknown keys of the partition.
-  /// Only comparing the copies can find those keys. Without `is_certain`, this is a precaution.
-  void mark(PartitionId partition, NodeId target, bool is_certain = false);
+  /// Only comparing the copies can find those keys. `age` is that of the oldest such write.
+  /// Without it, the mark is only a precaution.
+  void mark(PartitionId partition, NodeId target, std::optional<Duration> age = {});
 
   /// Stops delivering hints until resume() is called, even across restarts. New hints are still
   /// stored.
@@ -171,6 +172,7 @@ class Handoff {
   void end_pass(NodeId target, Stream& stream, Instant now);
   void send_next(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_far(NodeId target) const;
+  [[nodiscard]] std::size_t far_in_flight() const;
   [[nodiscard]] std::vector<NodeId> lacking_beside(const HintKey& hint) const;
   void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
   void back_off(Stream& stream, Instant now);

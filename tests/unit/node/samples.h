@@ -35,17 +35,17 @@ inline std::shared_ptr<const Epoch> sample_epoch(std::size_t nodes = 3,
   return std::make_shared<const Epoch>(*first_epoch(std::move(input)));
 }
 
-/// Returns an epoch with the nodes 1 to 3 in the east, and 4 to 6 in the west.
-inline std::shared_ptr<const Epoch> epoch_of_two_sites() {
+/// Returns an epoch with the nodes 1 to 3 in the east, and the next ones in the west.
+inline std::shared_ptr<const Epoch> epoch_of_two_sites(std::uint32_t west = 3) {
   BirthInput input{.cluster = {.high = 1, .low = 2}, .hash_seed = 3, .partitions = 16};
   input.replicas = 3;
-  for (std::uint64_t i = 1; i <= 6; ++i) {
+  for (std::uint64_t i = 1; i <= 3 + west; ++i) {
     input.members.push_back({.id = node_id(i),
                              .address = "127.0.0.1:" + std::to_string(7400 + i),
                              .site = i <= 3 ? "east" : "west"});
   }
   input.buckets = {{.id = BucketId{1}, .name = "commit"}};
-  input.sites = {{"east", 3}, {"west", 3}};
+  input.sites = {{"east", 3}, {"west", west}};
   return std::make_shared<const Epoch>(*first_epoch(std::move(input)));
 }
 

@@ -83,6 +83,15 @@ TEST_CASE("votes for which nobody waits are bundled, and a request takes them al
   CHECK(world.transport.sent.size() == 3);
 }
 
+TEST_CASE("a bundle with many frames does not wait") {
+  TwoSites world;
+  for (std::uint64_t id = 0; id < limits::bundle_frames; ++id) {
+    CHECK(world.transport.sent.empty());
+    REQUIRE(world.bundles.send(far, vote(id)));
+  }
+  CHECK(world.transport.sent.size() == 1);
+}
+
 TEST_CASE("a full queue refuses a frame, instead of losing its bundle later") {
   TwoSites world;
   world.transport.queued[far] = limits::peer_queue_bytes;

@@ -40,7 +40,9 @@ struct ShardWorld {
   static constexpr ConnectionId peer{2};
 
   explicit ShardWorld(std::size_t nodes = 3, std::uint16_t shards = 1)
-      : epoch(sample_epoch(nodes)),
+      : ShardWorld(sample_epoch(nodes), shards) {}
+  explicit ShardWorld(std::shared_ptr<const Epoch> ring, std::uint16_t shards = 1)
+      : epoch(std::move(ring)),
         shard(Shard::Environment{.clock = clock,
                                  .timers = timers,
                                  .turns = turns,
