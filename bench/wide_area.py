@@ -21,6 +21,7 @@ import time
 from typing import Any, Self
 
 HOSTS = {"east": "10.98.1.2", "west": "10.98.2.2"}
+CALLER = "10.98.1.1"  # both sites reach the caller at this address
 INSIDE = "--in-namespaces"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
 MTU = 1500
@@ -121,7 +122,8 @@ def add_site(stack: contextlib.ExitStack, site: str, other: str) -> None:
     shell(f"ip link set {site}-link netns {site}")
     for words in (f"address add {host}/24 dev caller", "link set caller up", "link set lo up",
                   f"link set {site}-link mtu {MTU} txqueuelen {PACKETS_MOST} up",
-                  f"route add {HOSTS[other]} dev {site}-link src {host}"):
+                  f"route add {HOSTS[other]} dev {site}-link src {host}",
+                  f"route add {CALLER} dev caller"):
         shell(f"ip -netns {site} {words}")
 
 

@@ -152,7 +152,8 @@ std::vector<NodeId> holders_beside(const Epoch& epoch, PartitionId partition, No
 
 std::uint32_t fewest_holders(const EpochContents& epoch, const Bucket& bucket) {
   if (bucket.w_sites != SiteQuorum::local || epoch.sites.empty()) return bucket.lowest_w();
-  return std::ranges::min(epoch.sites, {}, &Site::copies).copies / 2 + 1;
+  return std::min(bucket.lowest_w(),
+                  std::ranges::min(epoch.sites, {}, &Site::copies).copies / 2 + 1);
 }
 
 std::vector<SitePart> split_by_site(std::span<const Member> members, const Ownership& ring) {

@@ -148,6 +148,7 @@ void Lifecycle::begin_shards() {
           "the mailbox of a shard that has not begun is empty");
   });
   stage_ = Stage::serving;
+  look_at_unconfirmed();
   look_at_copies();
   if (parts_.look_at_machine) parts_.look_at_machine();  // reserves disk space for small files
   parts_.log.info("node", "ready");
@@ -177,7 +178,8 @@ void Lifecycle::look_at_unconfirmed() {
       const WallTime now = running.clock().wall_now();
       if (since > now - limits::unconfirmed_announced_after) since = {};
       since = std::chrono::floor<std::chrono::seconds>(since);
-      // Each announcement reaches all nodes, so small steps forward are left out.
+      // Zero means that there is nothing to announce. Each announcement reaches all nodes, so a
+      // step forward by less than a tenth of the age is left out.
       if (since == known ||
           (known != WallTime() && since > known && since - known < (now - known) / 10))
         return;

@@ -64,7 +64,8 @@ groups:
             Start its nodes, or repair the link. `cluster-admin status` says which requests go on.
 
       - alert: CoterieWritesAtRisk
-        expr: max by (job, site) (coterie_site_at_risk_seconds) > 60
+        # The figure of a site that is away grows without news from it, so it is left out.
+        expr: max by (job, site) (coterie_site_at_risk_seconds and coterie_site_nodes_alive > 0) > 60
         for: 30s
         labels: {severity: warning}
         annotations:

@@ -18,20 +18,25 @@ NOT_FOUND = 3
 
 
 class TwoSites(Cluster):
-    def __init__(self):
-        super().__init__(len(SITES), extra='[[bucket]]\nname = "carts"\nr = "local"\nw = "local"\n')
-        self.sites = {"east": self.peers[:3], "west": self.peers[3:]}
-        for site, peer in zip(SITES, self.peers):
+    def __init__(self, witnesses=0):
+        super().__init__(len(SITES) + witnesses,
+                         extra='[[bucket]]\nname = "carts"\nr = "local"\nw = "local"\n')
+        self.sites = {"east": self.peers[:3], "west": self.peers[3:6]}
+        settings = [f'site = "{site}"' for site in SITES] + ["witness = true"] * witnesses
+        for setting, peer in zip(settings, self.peers):
             config = pathlib.Path(peer.config)
-            config.write_text(config.read_text().replace("[node]\n", f'[node]\nsite = "{site}"\n'))
+            config.write_text(config.read_text().replace("[node]\n", f"[node]\n{setting}\n"))
 
     def make_peers(self, count):
+        places = [(wide_area.HOSTS[site], wide_area.within(site)) for site in SITES]
+        places += [(wide_area.CALLER, [])] * (count - len(SITES))
         return [Peer(self.directory, f"peer{i}", range(7400 + 10 * i, 7400 + 10 * i + len(DOORS)),
-                     wide_area.HOSTS[site], wide_area.within(site)) for i, site in enumerate(SITES)]
+                     *place) for i, place in enumerate(places)]
 
     def start(self):
         super().start()
-        wait_until(lambda: all(self.states(i) == ["alive"] * len(SITES) for i in range(len(SITES))),
+        count = len(self.peers)
+        wait_until(lambda: all(self.states(i) == ["alive"] * count for i in range(count)),
                    "all peers see each other")
 
     def tool(self, site, words):
@@ -108,15 +113,32 @@ class SiteLinks(unittest.TestCase):
             for site in cluster.sites:
                 self.assertEqual(cluster.values(site, "old"), [], site)
 
-    def test_no_peer_is_declared_dead_over_a_slow_link_with_loss(self):
+    def test_a_site_is_away_although_the_witness_reaches_it(self):
+        def problems():
+            status = cluster.peers[0].get("/v1/status") or {"problems": [{"code": "no answer"}]}
+            return [problem["code"] for problem in status["problems"]]
+
+        with TwoSites(witnesses=1) as cluster:
+            cluster.start()
+            self.succeed(cluster, "east", "put --w each ann tea")
+            self.link.cut()
+            self.succeed(cluster, "east", "put ann jam")
+            wait_until(lambda: "site_away" in problems() and cluster.states()[3:] == ["alive"] * 4,
+                       "the west is away, and alive")
+            self.assertEqual(cluster.values("east", "ann"), ["jam"])
+            self.link.heal()
+            wait_until(lambda: cluster.values("west", "ann") == ["jam"] and not problems(),
+                       "all is well again")
+
+    def test_a_cluster_forms_over_a_slow_link_with_loss_and_no_peer_is_declared_dead(self):
         def deaths():
             return sum(peer.metric("coterie_gossip_deaths_declared_total")
                        for peer in cluster.peers)
 
+        self.link.shape(delay_ms=200, loss=0.02)
         with TwoSites() as cluster:
             cluster.start()
             before = deaths()
-            self.link.shape(delay_ms=200, loss=0.02)
             for _ in range(15):
                 time.sleep(1)
                 for seen_by in range(len(SITES)):

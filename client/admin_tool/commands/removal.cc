@@ -57,10 +57,18 @@ std::string lost_site_lines(const Json& status, const std::string& name) {
   for (const auto& site : sites) {
     if (site.at("name") != name || site.value("nodes_alive", -1) != 0) continue;
     const auto seconds = site.at("seconds_at_risk").get<std::uint64_t>();
+    const bool is_forgotten = std::ranges::any_of(status.at("nodes"), [&name](const Json& node) {
+      return node.value("site", "") == name && node.at("state") == "unheard";
+    });
+    if (seconds == 0 && is_forgotten) {
+      return "    The last report of site " + name +
+             " is no longer known, so it is unknown how many\n"
+             "    of its local writes had not left it.\n";
+    }
     if (seconds == 0) {
       return "    Site " + name +
              " has announced no write that the other sites lack. But its local writes\n"
-             "    from about 2 s before it was last heard, and all later ones, may be lost.\n";
+             "    from about 3 s before it was last heard, and all later ones, may be lost.\n";
     }
     return "    The local writes of site " + name + " from at least the last " +
            seconds_text(seconds) +

@@ -58,6 +58,7 @@ void read_report(const Json& report, ExaminedNode& node) {
 
 ExaminedNode read_member(const Json& member) {
   ExaminedNode node{.id = text_at(member, "id"),
+                    .site = member.value("site", ""),
                     .zone = text_at(member, "zone"),
                     .build = text_at(member, "build"),
                     .partitions = number(member, "partitions")};

@@ -41,6 +41,7 @@ struct Work {
 
 struct ExaminedNode {
   std::string id;
+  std::string site{};
   std::string zone{};
   std::string build{};
   std::uint64_t partitions = 0;

@@ -147,6 +147,28 @@ void check_cpu_balance(const Examination& cluster, const std::vector<Burden>& bu
   out.findings.push_back(std::move(finding));
 }
 
+void check_balance_in_site(const Examination& cluster, Diagnosis& out) {
+  std::vector<Burden> disks;
+  std::vector<Burden> cpus;
+  for (const auto& node : cluster.nodes) {
+    // A node's weight is relative to the others, so proposing weights needs every node's load.
+    if (!node.work) return;
+    if (node.partitions == 0) continue;
+    const std::uint64_t free_bytes = node.disk.most - node.disk.used;
+    const std::uint64_t used_bytes = node.data.used + node.large_value_bytes;
+    disks.push_back({&node, Usage{used_bytes, used_bytes + free_bytes}.share()});
+    cpus.push_back({&node, node.work->cpu_share});
+  }
+  if (disks.empty()) return;
+  // Propose weights for disk use or for CPU use, but not both, since they could contradict each
+  // other. Disk use comes first, because a full disk is the greater danger.
+  if (const auto fullest = outlier_of(disks)) {
+    out.findings.push_back(uneven(cluster, disks, *fullest, "disk space"));
+  } else {
+    check_cpu_balance(cluster, cpus, out);
+  }
+}
+
 }  // namespace
 
 void check_speed(const Examination& cluster, Diagnosis& out) {
@@ -203,24 +225,18 @@ void check_overload(const Examination& cluster, Diagnosis& out) {
 
 void check_balance(const Examination& cluster, Diagnosis& out) {
   if (!cluster.is_settled) return;
-  std::vector<Burden> disks;
-  std::vector<Burden> cpus;
-  for (const auto& node : cluster.nodes) {
-    // A node's weight is relative to the others, so proposing weights needs every node's load.
-    if (!node.work) return;
-    if (node.partitions == 0) continue;
-    const std::uint64_t free_bytes = node.disk.most - node.disk.used;
-    const std::uint64_t used_bytes = node.data.used + node.large_value_bytes;
-    disks.push_back({&node, Usage{used_bytes, used_bytes + free_bytes}.share()});
-    cpus.push_back({&node, node.work->cpu_share});
-  }
-  if (disks.empty()) return;
-  // Propose weights for disk use or for CPU use, but not both, since they could contradict each
-  // other. Disk use comes first, because a full disk is the greater danger.
-  if (const auto fullest = outlier_of(disks)) {
-    out.findings.push_back(uneven(cluster, disks, *fullest, "disk space"));
-  } else {
-    check_cpu_balance(cluster, cpus, out);
+  // Partitions move only inside a site, and the sites may have very different clients.
+  std::map<std::string, std::vector<ExaminedNode>> sites;
+  for (const auto& node : cluster.nodes) sites[node.site].push_back(node);
+  Examination site = cluster;
+  for (auto& [name, nodes] : sites) {
+    site.nodes = std::move(nodes);
+    if (!name.empty()) {
+      std::uint64_t copies = 0;
+      for (const auto& node : site.nodes) copies += node.partitions;
+      site.replicas = copies / cluster.partitions;
+    }
+    check_balance_in_site(site, out);
   }
 }
 

@@ -101,6 +101,12 @@ class Holders {
     return out;
   }
 
+  [[nodiscard]] std::ptrdiff_t quorums_lost() const {
+    return std::ranges::count_if(needs_, [this](const Need& need) {
+      return static_cast<std::uint32_t>(std::popcount(need.owners & up_)) < need.needed;
+    });
+  }
+
   /// Returns how many whole zones the partition can lose in the worst case and still reach its
   /// quorums. Call this only if all quorums are currently reachable.
   [[nodiscard]] std::uint32_t spare_zones() const {
@@ -214,8 +220,11 @@ std::vector<PartitionId> resting_on(const Epoch& epoch, const std::set<NodeId>& 
   std::vector<PartitionId> out;
   for (const auto partition : epoch.partitions_held_by(node)) {
     const auto rests = [&](const MarkedCopies& mute) {
-      return Holders(epoch, partition, greatest, reachable, unsure, mute).spare().has_value() &&
-             !Holders(epoch, partition, greatest, others, unsure, mute).spare().has_value();
+      const Holders with(epoch, partition, greatest, reachable, unsure, mute);
+      const Holders without(epoch, partition, greatest, others, unsure, mute);
+      // While one site is away, the other sites still need their own majorities.
+      return without.quorums_lost() > with.quorums_lost() &&
+             (with.quorums_lost() == 0 || greatest.counts_sites);
     };
     // If linearizable buckets have lost their quorum already, the others may still need the node.
     if (rests(without_votes) || rests({})) out.push_back(partition);

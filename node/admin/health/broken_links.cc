@@ -4,6 +4,8 @@
 #include <map>
 #include <string>
 
+#include "ring/sites.h"
+
 namespace coterie::admin {
 namespace {
 
@@ -24,7 +26,12 @@ std::string senders_in_words(const std::vector<const LinkFacts*>& links) {
 
 void judge_links(const Facts& facts, std::vector<Problem>& out) {
   std::map<NodeId, std::vector<const LinkFacts*>> by_target;
-  for (const LinkFacts& link : facts.broken_links) by_target[link.to].push_back(&link);
+  const bool has_cut = std::ranges::any_of(facts.members, &MemberFacts::is_cut_off);
+  for (const LinkFacts& link : facts.broken_links) {
+    // A cut between sites breaks many links, and is reported once.
+    if (has_cut && are_apart(*facts.epoch, link.from, link.to)) continue;
+    by_target[link.to].push_back(&link);
+  }
   for (const auto& [target, links] : by_target) {
     const LinkFacts& first = *links.front();
     out.push_back({Level::degraded,

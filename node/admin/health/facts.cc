@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/env/posix/system.h"
+#include "ring/sites.h"
 
 namespace coterie::admin {
 namespace {
@@ -27,6 +28,12 @@ ShardFacts shard_facts(const ShardStatus& shard) {
 
 std::int64_t whole_ms(Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
+}
+
+bool is_unreached(const NodeStatus& status, NodeId node) {
+  return std::ranges::any_of(status.shards, [node](const ShardStatus& shard) {
+    return std::ranges::count(shard.unreached, node, &Unreached::node) != 0;
+  });
 }
 
 }  // namespace
@@ -55,6 +62,7 @@ Facts facts_of(const NodeStatus& status) {
   for (const auto& shard : status.shards) out.shards.push_back(shard_facts(shard));
   out.clock = {.ahead_ms = whole_ms(status.clock.ahead),
                .is_clamped = status.clock.clamped_by != Duration{0},
+               .clamped_by_ms = whole_ms(status.clock.clamped_by),
                .disputed_by_ms = whole_ms(status.clock.disputed_by.value_or(Duration{0}))};
   out.tls = status.tls;
   out.now = SystemClock().wall_now();
@@ -81,6 +89,8 @@ Facts facts_of(const NodeStatus& status) {
       facts.epoch = peer->epoch;
       facts.is_epoch_late = peer->is_epoch_late;
       facts.unconfirmed_since = peer->meta.unconfirmed_since;
+      facts.is_cut_off =
+          are_apart(*out.epoch, status.node, member.id) && is_unreached(status, member.id);
       facts.door = peer->gossip.text();
       const auto silence = status.silences.find(peer->gossip);
       if (silence != status.silences.end()) facts.silence = silence->second;

@@ -22,20 +22,28 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
   SiteHealth out{.name = site.name, .copies = site.copies};
   const auto voters = facts.epoch->voters();
   std::size_t voters_left = 0;
-  WallTime oldest = facts.now;
+  const WallTime now = facts.now - std::chrono::milliseconds(facts.clock.clamped_by_ms);
+  WallTime oldest = now;
+  WallTime oldest_of_living = now;
   for (const MemberFacts& each : facts.members) {
     const Member& member = *facts.epoch->member(each.node);
-    const bool is_alive = each.sight == Sight::alive;
     if (member.site != site.name) {
-      if (is_alive && std::ranges::binary_search(voters, each.node)) ++voters_left;
+      if (each.is_reachable() && std::ranges::binary_search(voters, each.node)) ++voters_left;
     } else if (!member.is_witness) {
       ++out.nodes;
-      if (is_alive) ++out.nodes_alive;
-      oldest = std::min(oldest, each.unconfirmed_since.value_or(oldest));
+      if (each.is_reachable()) ++out.nodes_alive;
+      const auto unsure = facts.unsure.find(each.node);
+      const bool is_starting = unsure != facts.unsure.end() && unsure->second == all_partitions;
+      if (each.sight != Sight::alive || is_starting) out.is_at_risk_complete = false;
+      const WallTime since = each.unconfirmed_since.value_or(now);
+      oldest = std::min(oldest, since);
+      if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);
     }
   }
   out.voters_survive = 2 * voters_left > voters.size();
-  out.at_risk = std::chrono::duration_cast<std::chrono::seconds>(facts.now - oldest);
+  // The last report of a dead node is soon outdated, because its neighbours deliver its writes.
+  out.at_risk = std::chrono::duration_cast<std::chrono::seconds>(
+      now - (out.is_away() ? oldest : oldest_of_living));
   return out;
 }
 
@@ -96,15 +104,17 @@ void try_site_losses(const Facts& facts, std::vector<SiteHealth>& sites) {
   const NumbersNeeded needed = numbers_needed_in(epoch);
   std::set<NodeId> reachable;
   for (const MemberFacts& member : facts.members) {
-    if (member.sight == Sight::alive) reachable.insert(member.node);
+    if (member.is_reachable()) reachable.insert(member.node);
   }
   std::vector<PlaceQuorum> local(sites.size());
   for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
     const auto configuration = epoch.at(PartitionId{p});
+    const CountingCopies all = copies_outside(facts, reachable, PartitionId{p}, "");
     for (std::size_t i = 0; i < sites.size(); ++i) {
       const auto seen = transition::groups_of(configuration, sites[i].name);
       // Owners that form a quorum for a local write also form one for a local read.
       local[i] = PlaceQuorum::of_write(seen, seen.needed_for(SiteQuorum::local));
+      if (!local[i].is_reached(all.up)) sites[i].has_local_quorums = false;
     }
     const auto groups = transition::groups_of(configuration);
     for (SiteHealth& lost : sites) {
@@ -128,7 +138,8 @@ std::vector<SiteHealth> health_of_sites(const Facts& facts) {
   for (const Site& site : epoch.sites()) out.push_back(members_in_site(facts, site));
   try_site_losses(facts, out);
   const bool needs_each = std::ranges::any_of(epoch.buckets(), [](const Bucket& bucket) {
-    return bucket.r_sites == SiteQuorum::each || bucket.w_sites == SiteQuorum::each;
+    const auto quorums = transition::quorums_of(bucket);
+    return quorums.r_sites == SiteQuorum::each || quorums.w_sites == SiteQuorum::each;
   });
   const bool needs_local = has_site_quorums(epoch.buckets());
   for (SiteHealth& site : out) {
@@ -143,11 +154,15 @@ bool is_away_with_site(const Member& member, std::span<const SiteHealth> sites) 
   return !member.is_witness && site != sites.end() && site->is_away();
 }
 
-std::optional<std::string> local_service_text(const Epoch& epoch,
+std::optional<std::string> local_service_text(const Facts& facts,
                                               std::span<const SiteHealth> sites) {
-  const auto away = std::ranges::find_if(sites, &SiteHealth::is_away);
-  if (away == sites.end() || !away->local_quorums_survive) return std::nullopt;
-  if (std::ranges::none_of(epoch.buckets(), &Bucket::is_local)) return std::nullopt;
+  if (std::ranges::none_of(facts.epoch->buckets(), &Bucket::is_local)) return std::nullopt;
+  if (std::ranges::count(sites, false, &SiteHealth::has_local_quorums) != 1) return std::nullopt;
+  const auto away = std::ranges::find(sites, false, &SiteHealth::has_local_quorums);
+  if (away->name == facts.epoch->member(facts.self)->site) return std::nullopt;
+  if (!away->is_away()) {
+    return "site " + away->name + " lacks a majority, but local requests go on in the other sites";
+  }
   return std::string("local requests go on in the remaining sites, but requests that need ") +
          (away->numbers_survive ? "" : "a majority of all copies or ") + "`each` are refused";
 }
@@ -160,7 +175,7 @@ void judge_writes_at_risk(std::span<const SiteHealth> sites, std::vector<Problem
     out.push_back({Level::degraded,
                    "writes_at_risk",
                    "if site " + site.name + " failed now, it could lose " +
-                       (site.is_at_risk_complete() ? "" : "at least ") +
+                       (site.is_at_risk_complete ? "" : "at least ") +
                        std::to_string(site.at_risk.count()) +
                        " s of writes, because no other site has confirmed them; check the link "
                        "between the sites, and run `cluster-admin handoff`",

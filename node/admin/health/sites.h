@@ -18,9 +18,10 @@ struct Problem;
 struct SiteHealth {
   std::string name;
   std::uint32_t copies = 0;
-  std::uint32_t nodes = 0;  ///< without witnesses
-  std::uint32_t nodes_alive = 0;
-  bool may_fail = false;  ///< all buckets go on without this site
+  std::uint32_t nodes = 0;        ///< without witnesses
+  std::uint32_t nodes_alive = 0;  ///< and not cut off from this node
+  bool has_local_quorums = true;  ///< now, in all partitions
+  bool may_fail = false;          ///< all buckets go on without this site
   /// The buckets whose R and W are numbers go on without this site. So do linearizable buckets.
   bool numbers_survive = true;
   /// Some other site is not away, and each such site keeps its local quorums without this one.
@@ -28,10 +29,10 @@ struct SiteHealth {
   bool voters_survive = false;  ///< a majority of the voters is alive outside of this site
   /// The age of the oldest write of this site that no other site has confirmed, or 0.
   std::chrono::seconds at_risk{0};
+  /// False if a node is not alive or still starts. Its latest writes are then unknown.
+  bool is_at_risk_complete = true;
 
   [[nodiscard]] bool is_away() const { return nodes_alive == 0; }
-  /// Returns false if a node is not alive. Its writes since its last announcement are unknown.
-  [[nodiscard]] bool is_at_risk_complete() const { return nodes_alive == nodes; }
 };
 
 /// Returns the sites in the order of the epoch, or none if there are fewer than two.
@@ -40,9 +41,9 @@ struct SiteHealth {
 /// Returns true if the member holds data in a site that is away.
 [[nodiscard]] bool is_away_with_site(const Member& member, std::span<const SiteHealth> sites);
 
-/// If a site is away and local buckets go on in the others, returns a text that says so and names
-/// the requests that stop. Otherwise returns nullopt.
-[[nodiscard]] std::optional<std::string> local_service_text(const Epoch& epoch,
+/// If one other site than this node's has lost its quorums, and local buckets go on in the rest,
+/// returns a text that says so. Otherwise returns nullopt.
+[[nodiscard]] std::optional<std::string> local_service_text(const Facts& facts,
                                                             std::span<const SiteHealth> sites);
 
 /// Adds a problem to `out` for each site whose writes do not reach another site that is alive.

@@ -57,12 +57,12 @@ struct Impact {
   std::string text;
 };
 
-Impact impact_of(const Epoch& epoch, const Verdict& verdict) {
-  if (const auto text = local_service_text(epoch, verdict.sites)) return {Level::degraded, *text};
+Impact impact_of(const Facts& facts, const Verdict& verdict) {
+  if (const auto text = local_service_text(facts, verdict.sites)) return {Level::degraded, *text};
   const Availability& now = verdict.availability;
   if (now.without_quorum == 0) return {Level::degraded, consequence(now)};
   const bool has_local =
-      !verdict.sites.empty() && std::ranges::any_of(epoch.buckets(), &Bucket::is_local);
+      !verdict.sites.empty() && std::ranges::any_of(facts.epoch->buckets(), &Bucket::is_local);
   return {
       Level::critical,
       consequence(now) + (has_local ? ", except local ones in sites that keep a majority" : "")};
@@ -113,6 +113,12 @@ void judge_member(const MemberFacts& member, const Impact& impact, std::vector<P
   }
   switch (member.sight) {
     case Sight::alive:
+      if (!member.is_cut_off) return;
+      out.push_back({level,
+                     "node_cut_off",
+                     title(member) + " is alive, but this node cannot reach it" + then +
+                         "check the link between the sites",
+                     {}});
       return;
     case Sight::suspect:
       out.push_back({level,
@@ -332,8 +338,8 @@ std::string all_is_well(const Epoch& epoch, const Availability& now) {
   for (const auto& member : epoch.members()) {
     if (!member.is_witness) zones.insert(member.whole_zone());
   }
-  // If all nodes are in one zone, the text does not mention zones.
-  if (now.zones_may_fail == 0 && zones.size() > 1) {
+  // If all nodes are in one zone, the text does not mention zones. Sites have their own table.
+  if (now.zones_may_fail == 0 && zones.size() > 1 && epoch.sites().size() < 2) {
     text += ", but not a whole zone, because the nodes are in only " +
             std::to_string(zones.size()) + " zones";
   }
@@ -416,11 +422,11 @@ Verdict judge(const Facts& facts) {
   }
   std::set<NodeId> reachable;
   for (const auto& member : facts.members) {
-    if (member.sight == Sight::alive) reachable.insert(member.node);
+    if (member.is_reachable()) reachable.insert(member.node);
   }
   out.availability = availability_of(*facts.epoch, reachable, facts.unsure, facts.without_votes);
   out.sites = health_of_sites(facts);
-  const Impact impact = impact_of(*facts.epoch, out);
+  const Impact impact = impact_of(facts, out);
   judge_silences(facts, impact, out.problems);
   judge_members(facts, out.sites, impact, out.problems);
   judge_refills(facts, out.availability, impact, out.problems);

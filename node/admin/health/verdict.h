@@ -38,6 +38,11 @@ struct MemberFacts {
   /// or if the member is down.
   std::optional<Silence> silence = std::nullopt;
   std::optional<WallTime> unconfirmed_since = std::nullopt;  // as in MemberMeta
+  /// True if the member is in another site, and this node cannot reach its peer port. Gossip may
+  /// still see it alive, through a witness or a third site.
+  bool is_cut_off = false;
+
+  [[nodiscard]] bool is_reachable() const { return sight == Sight::alive && !is_cut_off; }
 };
 
 /// A live member that cannot reach the peer port of another one.
@@ -65,6 +70,7 @@ struct ShardFacts {
 struct ClockFacts {
   std::int64_t ahead_ms = 0;  // how far this clock is ahead of the median; negative if it is behind
   bool is_clamped = false;
+  std::int64_t clamped_by_ms = 0;  // how far this clock is ahead of the one that stamps writes
   // If half of the cluster's clocks are far ahead of the other half, nobody can tell which half is
   // right. This is the gap between the halves, or 0 if it is within limits::max_clock_skew.
   std::int64_t disputed_by_ms = 0;

@@ -190,6 +190,17 @@ TEST_CASE("doctor gives half the weight to a node with half the capacity") {
   CHECK(is_quiet(cluster));
 }
 
+TEST_CASE("doctor compares the load only inside a site") {
+  auto cluster = healthy();
+  for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
+    cluster.nodes[i].site = i < 2 ? "east" : "west";
+    if (i < 2) cluster.nodes[i].work->cpu_share = 0.8;
+  }
+  CHECK(is_quiet(cluster));
+  cluster.nodes[0].work->cpu_share = 0.1;
+  only_finding(cluster, "uneven_load", "b");
+}
+
 TEST_CASE("doctor proposes no weights where they cannot help") {
   auto cluster = healthy();
   std::string code = "uneven_load";

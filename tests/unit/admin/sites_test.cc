@@ -96,6 +96,46 @@ TEST_CASE("sites: a site that is away is one problem, and a warning while local 
   CHECK(at_noon(status).level == Level::critical);
 }
 
+TEST_CASE("sites: a site without its majority is critical only for its own nodes") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  lose(status, {4, 5});
+  CHECK(at_noon(status).level == Level::degraded);
+  CHECK(at_noon(status).text.contains("site west lacks a majority"));
+  status.node = node_id(6);
+  CHECK(at_noon(status).level == Level::critical);
+}
+
+TEST_CASE("sites: a site is away if this node cannot reach it, although gossip does") {
+  auto status = status_with_sites({"east", "west"});
+  status.shards[0].unreached = {{node_id(2)}, {node_id(4)}};
+  CHECK(codes(at_noon(status)) == Codes{"node_cut_off"});
+  status.shards[1].unreached = {{node_id(5)}, {node_id(6)}};
+  CHECK(codes(at_noon(status)) == Codes{"site_away"});
+  CHECK(at_noon(status).level == Level::critical);
+  CHECK(at_noon(status).availability.without_quorum == 64);
+}
+
+TEST_CASE("sites: while a site is away, the majority of the other one still rests on its nodes") {
+  const auto epoch = status_with_sites({"east", "west"}, SiteQuorum::local).view->epoch;
+  CHECK(resting_on(*epoch, {node_id(1), node_id(2), node_id(3)}, {}, node_id(1)).empty());
+  CHECK(resting_on(*epoch, {node_id(1), node_id(2)}, {}, node_id(1)).size() == 64);
+}
+
+TEST_CASE("sites: the seconds at risk leave out dead nodes, and the error of this node's clock") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  announce(status, 4, seconds(900));
+  announce(status, 5, seconds(7));
+  lose(status, {4});
+  CHECK(at_noon(status).sites.at(1).at_risk == seconds(7));
+  CHECK_FALSE(at_noon(status).sites.at(1).is_at_risk_complete);
+  status.clock.clamped_by = seconds(-300);
+  CHECK(at_noon(status).sites.at(1).at_risk == seconds(307));
+
+  CHECK(at_noon(status).sites.at(0).is_at_risk_complete);
+  admin_samples::refill(status, 2);
+  CHECK_FALSE(at_noon(status).sites.at(0).is_at_risk_complete);
+}
+
 TEST_CASE("sites: the oldest unconfirmed write of a site gives its seconds at risk") {
   auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
   announce(status, 1, seconds(-5));  // This node's clock is ahead.
@@ -127,6 +167,11 @@ TEST_CASE("sites: the writes of a site that is away are known only in part") {
   };
   CHECK(shown().contains(" unknown\n"));
   CHECK(removal().contains("Site west has announced no write"));
+
+  auto view = std::make_shared<RingView>(*status.view);
+  view->peers.at(5).meta = {};
+  status.view = std::move(view);
+  CHECK(removal().contains("no longer known"));
 
   announce(status, 5, seconds(90));
   CHECK(codes(at_noon(status)) == Codes{"site_away"});
