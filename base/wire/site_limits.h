@@ -18,7 +18,8 @@ inline constexpr std::size_t bundled_frame_bytes = 32U << 20;
 inline constexpr std::uint64_t site_link_rate_bytes = 16U << 20;
 // Handoff to another site has this many times more records in flight, because answers take longer.
 inline constexpr std::size_t far_window_factor = 8;
-// The most hints of a shard that are on their way to other sites. Other calls must still find room.
+// A shard divides this many hints in flight among the nodes in other sites. Other calls need room,
+// too.
 inline constexpr std::size_t far_hints_in_flight = 1536;
 // If no other site confirms the change of a register in this time, its owners there are marked.
 inline constexpr auto change_confirmed_within = std::chrono::seconds(2);

@@ -107,6 +107,7 @@ bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& mess
                                                 answers->on_hinted(node);
                                               }});
   }
+  // The callers have only a window of records in flight, so each wait would slow them down.
   Bytes frame =
       Relays::wrap(std::move(recipients), wire::encode(message, envelope(patience)), false);
   const std::uint64_t first = std::exchange(next_, next_ + to.size());

@@ -24,7 +24,7 @@ class Relays {
   /// Chooses the relay among recipients in one site. Returns nullopt if none can be reached.
   [[nodiscard]] std::optional<PeerLinks::Target> choose(std::span<const wire::Recipient> recipients,
                                                         PartitionId partition);
-  /// Wraps the frame of a ReplicaWrite. `may_wait` says that no client waits for the answers.
+  /// Wraps the frame of a ReplicaWrite. `may_wait` lets it wait for a fuller bundle.
   [[nodiscard]] static Bytes wrap(std::vector<wire::Recipient> recipients, BytesView write,
                                   bool may_wait);
   [[nodiscard]] NodeId self() const { return self_; }

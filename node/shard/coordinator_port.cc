@@ -93,8 +93,6 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
     case wire::Kind::error: {
       const Error error = wire::decode_peer_error(body);
       if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
-      // Another coordinator has taken over, and sends the register's next change.
-      if (error.code == ErrorCode::outbid) confirm_change(from, header.request_id);
       parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
       return true;
     }
@@ -109,8 +107,8 @@ wire::Envelope CoordinatorPort::envelope(Instant deadline) const {
               std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31))};
 }
 
-bool CoordinatorPort::send_frame(const coordinator::Target& target, PartitionId partition,
-                                 Bytes frame) {
+inline bool CoordinatorPort::send_frame(const coordinator::Target& target, PartitionId partition,
+                                        Bytes&& frame) {
   wire::set_request_id(target.tag.value, frame.data());
   const auto to = parts_.links.shard_of(target.node, partition);
   return to && parts_.links.send(*to, std::move(frame));
@@ -164,7 +162,10 @@ std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> tar
 
 std::uint32_t CoordinatorPort::send_change(std::span<const coordinator::Target> targets,
                                            const wire::ReplicaWrite& message, Instant deadline) {
-  if (decides_alone(*view_->epoch, parts_.relays.self())) {
+  const auto is_far = [this](const coordinator::Target& to) {
+    return parts_.relays.is_far(to.node);
+  };
+  if (decides_alone(*view_->epoch, parts_.relays.self()) && std::ranges::any_of(targets, is_far)) {
     unconfirmed_.add(coordinator::split(targets.front().tag).operation, message.scope.partition);
   }
   return send_all(targets, message, deadline);

@@ -92,7 +92,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   void confirm_change(NodeId from, std::uint64_t request_id);
   [[nodiscard]] wire::Envelope envelope(Instant deadline) const;
   [[nodiscard]] bool send_frame(const coordinator::Target& target, PartitionId partition,
-                                Bytes frame);
+                                Bytes&& frame);
   template <class Message>
   std::uint32_t send_all(std::span<const coordinator::Target> targets, const Message& message,
                          Instant deadline);

@@ -28,7 +28,7 @@ void pass_on(const RelayParts& parts, ConnectionId connection, const wire::Recip
           });
   if (is_sent) return;
   // With a hint here, the record need not cross the link again when the owner is back.
-  const bool is_hinted = parts.leave_hint(write.scope.partition, write.key, to.node);
+  const bool is_hinted = parts.leave_hint(write, to.node);
   const Error away{.code = ErrorCode::unavailable, .message = "an owner cannot be reached"};
   answer_for(parts.connections, connection, to, &away, is_hinted);
 }

@@ -14,7 +14,7 @@ struct RelayParts {
   PeerCalls& calls;
   PeerRequests& requests;
   /// Returns false if the hint is not kept.
-  std::function<bool(PartitionId, BytesView key, NodeId target)> leave_hint;
+  std::function<bool(const wire::ReplicaWrite&, NodeId target)> leave_hint;
 };
 
 /// Passes a write from another site on to the owners in this site, and sends their answers back

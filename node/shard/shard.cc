@@ -126,13 +126,18 @@ void Shard::leave_hint(PartitionId partition, BytesView key, NodeId target, Dura
   upkeep_.handoff().leave(partition, key, target, age);
 }
 
-bool Shard::keep_hint_as_relay(PartitionId partition, BytesView key, NodeId target) {
+bool Shard::keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target) {
   const Epoch& epoch = *view_->epoch;
+  const PartitionId partition = write.scope.partition;
   if (partition.value >= epoch.partitions() || !epoch.holds(target, partition)) return false;
+  // If this node's own write waits for an epoch or the disk, handoff could send the old record.
+  if (write.scope.configuration > epoch.configuration(partition) ||
+      !env_.store.is_at_hand(Space::records, write.key))
+    return false;
   // Handoff cannot deliver a register, because the owner may have promised a higher ballot.
-  const Bucket* bucket = bucket_of(epoch, key);
+  const Bucket* bucket = bucket_of(epoch, write.key);
   if (bucket == nullptr || bucket->is_linearizable()) return false;
-  leave_hint(partition, key, target, {});
+  leave_hint(partition, write.key, target, {});
   return true;
 }
 

@@ -170,7 +170,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
   void leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age);
   /// Returns false if this node keeps no such hint.
-  [[nodiscard]] bool keep_hint_as_relay(PartitionId partition, BytesView key, NodeId target);
+  [[nodiscard]] bool keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target);
   void on_store_progress();
   /// Reports each link lost since the last call to the components that are waiting for answers on
   /// it.

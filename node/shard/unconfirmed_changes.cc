@@ -30,7 +30,8 @@ void UnconfirmedChanges::give_up_old() {
     missed_(change.partition, change.sent);
     return true;
   });
-  if (!changes_.empty()) alarm_.set(now + limits::change_confirmed_within);
+  // Each look passes over all changes, so it is not repeated for each single one.
+  if (!changes_.empty()) alarm_.set(now + limits::change_confirmed_within / 4);
 }
 
 }  // namespace coterie

@@ -227,8 +227,15 @@ void check_balance(const Examination& cluster, Diagnosis& out) {
   if (!cluster.is_settled) return;
   // Partitions move only inside a site, and the sites may have very different clients.
   std::map<std::string, std::vector<ExaminedNode>> sites;
-  for (const auto& node : cluster.nodes) sites[node.site].push_back(node);
+  double requests = 0;
+  for (const auto& node : cluster.nodes) {
+    sites[node.site].push_back(node);
+    if (node.work && node.partitions != 0) requests += node.work->requests_a_second;
+  }
   Examination site = cluster;
+  // The rates of keys are those of all sites together.
+  std::erase_if(site.requests_a_second_by_key,
+                [requests](const auto& key) { return key.second < requests * hot_key_share; });
   for (auto& [name, nodes] : sites) {
     site.nodes = std::move(nodes);
     if (!name.empty()) {

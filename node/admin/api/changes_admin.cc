@@ -29,6 +29,7 @@ std::unexpected<Error> wrong_order(std::string words) {
 std::set<NodeId> reachable_in(const NodeStatus& status) {
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {
+    if (is_cut_off(status, peer.node)) continue;
     if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
   }
   return out;

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
-
-#include "ring/sites.h"
 
 namespace coterie::admin {
 namespace {
@@ -26,10 +25,13 @@ std::string senders_in_words(const std::vector<const LinkFacts*>& links) {
 
 void judge_links(const Facts& facts, std::vector<Problem>& out) {
   std::map<NodeId, std::vector<const LinkFacts*>> by_target;
-  const bool has_cut = std::ranges::any_of(facts.members, &MemberFacts::is_cut_off);
+  std::set<NodeId> cut_off;
+  for (const MemberFacts& member : facts.members) {
+    if (member.is_cut_off) cut_off.insert(member.node);
+  }
   for (const LinkFacts& link : facts.broken_links) {
     // A cut between sites breaks many links, and is reported once.
-    if (has_cut && are_apart(*facts.epoch, link.from, link.to)) continue;
+    if (cut_off.contains(link.from) || cut_off.contains(link.to)) continue;
     by_target[link.to].push_back(&link);
   }
   for (const auto& [target, links] : by_target) {

@@ -30,13 +30,14 @@ std::int64_t whole_ms(Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
 }
 
-bool is_unreached(const NodeStatus& status, NodeId node) {
-  return std::ranges::any_of(status.shards, [node](const ShardStatus& shard) {
-    return std::ranges::count(shard.unreached, node, &Unreached::node) != 0;
-  });
-}
-
 }  // namespace
+
+bool is_cut_off(const NodeStatus& status, NodeId node) {
+  return are_apart(*status.view->epoch, status.node, node) &&
+         std::ranges::any_of(status.shards, [node](const ShardStatus& shard) {
+           return std::ranges::count(shard.unreached, node, &Unreached::node) != 0;
+         });
+}
 
 Sight sight_of(const PeerView& peer) {
   // The peer is listed in the epoch, but gossip has never heard from it.
@@ -89,8 +90,7 @@ Facts facts_of(const NodeStatus& status) {
       facts.epoch = peer->epoch;
       facts.is_epoch_late = peer->is_epoch_late;
       facts.unconfirmed_since = peer->meta.unconfirmed_since;
-      facts.is_cut_off =
-          are_apart(*out.epoch, status.node, member.id) && is_unreached(status, member.id);
+      facts.is_cut_off = is_cut_off(status, member.id);
       facts.door = peer->gossip.text();
       const auto silence = status.silences.find(peer->gossip);
       if (silence != status.silences.end()) facts.silence = silence->second;

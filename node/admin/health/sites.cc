@@ -98,14 +98,22 @@ CountingCopies copies_outside(const Facts& facts, const std::set<NodeId>& reacha
   return out;
 }
 
+bool numbers_are_reached(const Facts& facts) {
+  const NumbersNeeded needed = numbers_needed_in(*facts.epoch);
+  const std::set<NodeId> reachable = facts.reachable();
+  for (std::uint32_t p = 0; p < facts.epoch->partitions(); ++p) {
+    const auto groups = transition::groups_of(facts.epoch->at(PartitionId{p}));
+    if (!reaches_numbers(groups, needed, copies_outside(facts, reachable, PartitionId{p}, "")))
+      return false;
+  }
+  return true;
+}
+
 /// Tries the loss of each site on each partition, and notes in `sites` which quorums are lost.
 void try_site_losses(const Facts& facts, std::vector<SiteHealth>& sites) {
   const Epoch& epoch = *facts.epoch;
   const NumbersNeeded needed = numbers_needed_in(epoch);
-  std::set<NodeId> reachable;
-  for (const MemberFacts& member : facts.members) {
-    if (member.is_reachable()) reachable.insert(member.node);
-  }
+  const std::set<NodeId> reachable = facts.reachable();
   std::vector<PlaceQuorum> local(sites.size());
   for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
     const auto configuration = epoch.at(PartitionId{p});
@@ -160,11 +168,12 @@ std::optional<std::string> local_service_text(const Facts& facts,
   if (std::ranges::count(sites, false, &SiteHealth::has_local_quorums) != 1) return std::nullopt;
   const auto away = std::ranges::find(sites, false, &SiteHealth::has_local_quorums);
   if (away->name == facts.epoch->member(facts.self)->site) return std::nullopt;
-  if (!away->is_away()) {
-    return "site " + away->name + " lacks a majority, but local requests go on in the other sites";
-  }
-  return std::string("local requests go on in the remaining sites, but requests that need ") +
-         (away->numbers_survive ? "" : "a majority of all copies or ") + "`each` are refused";
+  const std::string others =
+      away->is_away()
+          ? "local requests go on in the remaining sites"
+          : "site " + away->name + " lacks a majority; local requests go on in the other sites";
+  return others + ", but requests that need " +
+         (numbers_are_reached(facts) ? "" : "a majority of all copies or ") + "`each` are refused";
 }
 
 void judge_writes_at_risk(std::span<const SiteHealth> sites, std::vector<Problem>& out) {

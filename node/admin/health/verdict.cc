@@ -360,6 +360,14 @@ void say_once(const std::string& consequence, std::vector<Problem>& problems) {
 
 }  // namespace
 
+std::set<NodeId> Facts::reachable() const {
+  std::set<NodeId> out;
+  for (const MemberFacts& member : members) {
+    if (member.is_reachable()) out.insert(member.node);
+  }
+  return out;
+}
+
 const char* name(Sight sight) {
   switch (sight) {
     case Sight::alive:
@@ -420,11 +428,8 @@ Verdict judge(const Facts& facts) {
     out.level = Level::degraded;
     return out;
   }
-  std::set<NodeId> reachable;
-  for (const auto& member : facts.members) {
-    if (member.is_reachable()) reachable.insert(member.node);
-  }
-  out.availability = availability_of(*facts.epoch, reachable, facts.unsure, facts.without_votes);
+  out.availability =
+      availability_of(*facts.epoch, facts.reachable(), facts.unsure, facts.without_votes);
   out.sites = health_of_sites(facts);
   const Impact impact = impact_of(facts, out);
   judge_silences(facts, impact, out.problems);

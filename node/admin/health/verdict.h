@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -100,6 +101,8 @@ struct Facts {
   TlsStatus tls = {};
   WallTime now = {};
   std::shared_ptr<const RingView> view = {};  // has the settings of the members; may be null
+
+  [[nodiscard]] std::set<NodeId> reachable() const;
 };
 
 /// The severity of a problem, in ascending order.

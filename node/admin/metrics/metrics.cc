@@ -103,9 +103,10 @@ void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealt
             [](const SiteHealth& site) { return site.may_fail ? 1 : 0; });
   each_site("site_nodes", "Number of members of the site, without witnesses.",
             [](const SiteHealth& site) { return site.nodes; });
-  each_site("site_nodes_alive",
-            "Number of live members of the site, without witnesses. 0 means that the site is away.",
-            [](const SiteHealth& site) { return site.nodes_alive; });
+  each_site(
+      "site_nodes_alive",
+      "Live members of the site that this node reaches, without witnesses. 0 means it is away.",
+      [](const SiteHealth& site) { return site.nodes_alive; });
   each_site("site_voters_survive", "1 if a majority of the voters would be left without this site.",
             [](const SiteHealth& site) { return site.voters_survive ? 1 : 0; });
   gauges(page, status, "unconfirmed_seconds",

@@ -427,8 +427,8 @@ void AntiEntropy::spread(const RoundResult& result) {
   const Job& job = running_->job;
   const auto is_far = [this](NodeId node) { return are_apart(*epoch_, options_.self, node); };
   for (const auto owner : other_owners(result.partition)) {
-    // The owners beside a far one get its writes there. Comparing with each in turn would never
-    // end while that site keeps writing a key.
+    // A far owner passes its writes on inside its own site. Comparing with its neighbours in turn
+    // would never end while that site keeps writing a key.
     if (is_far(owner) && !are_apart(*epoch_, job.other, owner)) continue;
     const bool is_due = job.reason == RepairReason::marked || (is_far(job.other) && !is_far(owner));
     if (is_due && owner != job.other) env_.may_lack(result.partition, owner);

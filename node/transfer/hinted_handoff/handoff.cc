@@ -109,8 +109,9 @@ void Handoff::run() {
     replay(at->first, at->second, now);
     const bool is_done = at->second.in_flight.empty() && !has_hints(at->first);
     if (is_done && at->second.replayed > 0) {
-      env_.log.info("handoff", "node " + short_name(at->first) + " received " +
-                                   std::to_string(at->second.replayed) +
+      env_.log.info("handoff", "node " + short_name(at->first) +
+                                   (is_far(at->first) ? ", or a relay in its site," : "") +
+                                   " received " + std::to_string(at->second.replayed) +
                                    " records from this node that it had missed");
     }
     if (is_done) streams_.erase(at);
@@ -263,12 +264,13 @@ bool Handoff::is_far(NodeId target) const {
   return are_apart(*epoch_, options_.self, target);
 }
 
-std::size_t Handoff::far_in_flight() const {
-  std::size_t out = 0;
-  for (const auto& [target, stream] : streams_) {
-    if (!stream.in_flight.empty() && is_far(target)) out += stream.in_flight.size();
-  }
-  return out;
+/// Returns how many records may be in flight to the target. Those in other sites share one limit.
+std::size_t Handoff::window_of(NodeId target) const {
+  if (!is_far(target)) return options_.window;
+  const auto far =
+      std::ranges::count_if(streams_, [this](const auto& each) { return is_far(each.first); });
+  return std::min(options_.window * limits::far_window_factor,
+                  limits::far_hints_in_flight / static_cast<std::size_t>(far));
 }
 
 WallTime Handoff::unconfirmed_since() const {
@@ -361,14 +363,12 @@ HandoffStatus::Target Handoff::status_of(NodeId target, HintKind kind, Instant n
 
 void Handoff::replay(NodeId target, Stream& stream, Instant now) {
   if (is_blocked(target, stream, now)) return;
-  const std::size_t most = options_.window * (is_far(target) ? limits::far_window_factor : 1);
+  const std::size_t most = window_of(target);
   const std::size_t window =
       std::max<std::size_t>(1, env_.port.is_busy() ? most / yield_factor : most);
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
     if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
     if (step == hints_a_turn) return wake_at(now);
-    if (is_far(target) && far_in_flight() >= limits::far_hints_in_flight)
-      return wake_at(now + pass_wait);
     if (const Instant ready = throttle_.ready(now); ready > now) return wake_at(ready);
     if (stream.queue.empty() && !fill(target, stream)) return end_pass(target, stream, now);
     send_next(target, stream, now);

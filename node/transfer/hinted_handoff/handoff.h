@@ -172,7 +172,7 @@ class Handoff {
   void end_pass(NodeId target, Stream& stream, Instant now);
   void send_next(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_far(NodeId target) const;
-  [[nodiscard]] std::size_t far_in_flight() const;
+  [[nodiscard]] std::size_t window_of(NodeId target) const;
   [[nodiscard]] std::vector<NodeId> lacking_beside(const HintKey& hint) const;
   void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
   void back_off(Stream& stream, Instant now);

@@ -6,6 +6,7 @@
 
 #include "client/admin_tool/commands/removal.h"
 #include "client/admin_tool/views/views.h"
+#include "node/admin/api/changes_admin.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
@@ -105,10 +106,26 @@ TEST_CASE("sites: a site without its majority is critical only for its own nodes
   CHECK(at_noon(status).level == Level::critical);
 }
 
+TEST_CASE("sites: the warning names the requests that are refused now") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  EpochContents contents = status.view->epoch->contents();
+  contents.buckets.push_back({.id = BucketId{2}, .name = "numbers", .r = 4, .w = 4});
+  auto view = std::make_shared<RingView>(*status.view);
+  view->epoch = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+  status.view = std::move(view);
+  lose(status, {4, 5});
+  CHECK(at_noon(status).text.contains("requests that need `each` are refused"));
+  lose(status, {2});
+  CHECK(at_noon(status).text.contains("a majority of all copies or `each` are refused"));
+}
+
 TEST_CASE("sites: a site is away if this node cannot reach it, although gossip does") {
   auto status = status_with_sites({"east", "west"});
   status.shards[0].unreached = {{node_id(2)}, {node_id(4)}};
   CHECK(codes(at_noon(status)) == Codes{"node_cut_off"});
+  CHECK(why_needed(status, node_id(1)).empty());
+  status.shards[1].unreached = {{node_id(5)}};
+  CHECK(why_needed(status, node_id(1)).contains("would have no quorum"));
   status.shards[1].unreached = {{node_id(5)}, {node_id(6)}};
   CHECK(codes(at_noon(status)) == Codes{"site_away"});
   CHECK(at_noon(status).level == Level::critical);

@@ -54,12 +54,12 @@ TEST_CASE("a client leaves its site only if it may, and returns when the site is
   for (const bool may_leave : {false, true}) {
     Bench bench({.site = "east", .may_leave_site = may_leave}, {FakeCluster::address(1)});
     BirthInput input{.cluster = {.high = 1, .low = 1}, .partitions = 16, .replicas = 1};
+    input.sites = {{"east", 1}, {"west", 1}, {"north", 1}};
     for (std::size_t i = 0; i < FakeCluster::nodes; ++i) {
       input.members.push_back(
-          {.id = bench.cluster.id(i), .address = "10.0.0.1:1", .site = i == 0 ? "east" : "west"});
+          {.id = bench.cluster.id(i), .address = "10.0.0.1:1", .site = input.sites[i].name});
     }
     input.buckets = {{.id = {}, .name = "words", .r = 1, .w = 1}};
-    input.sites = {{"east", 1}, {"west", 1}};
     bench.cluster.epoch = std::make_shared<const Epoch>(*first_epoch(std::move(input)));
     const auto site_asked = [&bench] {
       const auto got = bench.get("key");
@@ -68,7 +68,7 @@ TEST_CASE("a client leaves its site only if it may, and returns when the site is
     CHECK(site_asked().empty());
     bench.cluster.is_up[0] = false;
     bench.cluster.cut(0);
-    CHECK(site_asked() == (may_leave ? "west" : "no answer"));
+    for (int i = 0; i < 8; ++i) CHECK(site_asked() == (may_leave ? "west" : "no answer"));
     bench.cluster.is_up[0] = true;
     bench.time.pass(10s);
     CHECK(site_asked().empty());

@@ -138,6 +138,24 @@ TEST_CASE("a relay keeps a hint for an owner of its site that it cannot reach") 
   CHECK(is_hinted == std::map<std::uint64_t, bool>{{12, false}, {13, true}});
 }
 
+TEST_CASE("a relay keeps no hint for a register, or while its own write waits for an epoch") {
+  for (const bool is_register : {false, true}) {
+    EpochContents contents = epoch_of_two_sites()->contents();
+    if (is_register) contents.buckets[0].kind = BucketKind::linearizable;
+    EastShard world(std::make_shared<const Epoch>(*Epoch::make(std::move(contents))));
+    world.declare_dead(3, 3);
+    const Bytes key = world.key("a");
+    wire::ReplicaWrite write{.scope = world.scope(key), .key = key, .record = "record"};
+    if (!is_register) ++write.scope.configuration.value;
+    const Bytes body = wire::encode(write, {}).substr(wire::header_bytes);
+    const wire::Relay relay{.recipients = {{node_id(1), 11}, {node_id(3), 13}}, .write = body};
+    world.receive(ShardWorld::peer, wire::encode(relay, wire::Kind::relay, {.deadline_ms = 1000}));
+    CHECK(world.hinted().empty());
+    CHECK(std::ranges::count(world.take(ShardWorld::peer), wire::Kind::relayed,
+                             &ShardWorld::kind) == 1);
+  }
+}
+
 TEST_CASE("a put that needs each site goes directly to the neighbours of a lost relay") {
   EastShard world;
   world.write(wire::Quorum::each);
@@ -205,6 +223,7 @@ TEST_CASE("a change of a register is at risk until an owner in another site acce
     let_east_answer(wire::Kind::replica_write, wire::ReplicaWriteReply{});
     CHECK(world.is_answered(wire::Kind::apply_reply));
     CHECK(world.shard.status().unconfirmed_since == world.clock.wall_now());
+    world.answer(5, wire::Kind::replica_write, wire::ErrorReply{.code = ErrorCode::outbid});
     if (!is_cut) world.answer(4, wire::Kind::replica_write, wire::ReplicaWriteReply{});
     world.timers.advance(limits::change_confirmed_within);
     const WallTime sent = world.clock.wall_now() - limits::change_confirmed_within;

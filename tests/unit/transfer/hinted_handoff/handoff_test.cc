@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/wire/site_limits.h"
 #include "tests/unit/node/changes.h"
 #include "tests/unit/transfer/hinted_handoff/handoff_world.h"
 
@@ -350,6 +351,17 @@ TEST_CASE("a record crosses to another site once, for all owners there that lack
   world.port.answer();
   CHECK(world.port.relayed == 2);
   CHECK(world.hints_left() == 0);
+}
+
+TEST_CASE("the owners in other sites share one limit of records in flight") {
+  World world;
+  world.epoch = epoch_of_two_sites(4);
+  world.start();
+  for (int i = 0; i < 600; ++i) {
+    for (std::uint64_t owner = 4; owner <= 7; ++owner) (void)world.leave(node_id(owner));
+  }
+  world.timers.advance(1s);
+  CHECK(world.port.sent.size() == limits::far_hints_in_flight);
 }
 
 TEST_CASE(
