@@ -1,6 +1,5 @@
 #include "node/control/members/calls.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -31,6 +30,7 @@ Calls::Link& Calls::link_to(const Address& to) {
   auto found = links_.find(to);
   if (found == links_.end()) {
     found = links_.emplace(to, Link{.connection = transport_->dial(to, hello_())}).first;
+    addresses_.emplace(found->second.connection, to);
   }
   timers_.cancel(found->second.idle);
   return found->second;
@@ -48,8 +48,8 @@ void Calls::call(const Address& to, const MakeFrame& make, Duration timeout, Don
 }
 
 std::map<Address, Calls::Link>::iterator Calls::link_of(ConnectionId connection) {
-  return std::ranges::find_if(
-      links_, [connection](const auto& entry) { return entry.second.connection == connection; });
+  const auto address = addresses_.find(connection);
+  return address == addresses_.end() ? links_.end() : links_.find(address->second);
 }
 
 /// Handles a request timeout, and closes the connection after several in a row. The other node may
@@ -75,15 +75,15 @@ void Calls::finish(std::uint64_t request_id, Result<Reply> reply) {
 }
 
 void Calls::now_idle(ConnectionId connection) {
-  for (auto& [address, link] : links_) {
-    if (link.connection != connection || --link.waiting > 0) continue;
-    link.idle = timers_.start(idle_time, [this, key = address] {
-      const auto found = links_.find(key);
-      if (found == links_.end() || found->second.waiting > 0) return;
-      transport_->close(found->second.connection);
-      links_.erase(found);
-    });
-  }
+  const auto link = link_of(connection);
+  if (link == links_.end() || --link->second.waiting > 0) return;
+  link->second.idle = timers_.start(idle_time, [this, connection] {
+    const auto found = link_of(connection);
+    if (found == links_.end() || found->second.waiting > 0) return;
+    transport_->close(connection);
+    links_.erase(found);
+    addresses_.erase(connection);
+  });
 }
 
 NodeId Calls::node_at(const Address& address) const {
@@ -124,6 +124,7 @@ bool Calls::on_closed(ConnectionId connection, const Error& why) {
   if (link == links_.end()) return false;
   timers_.cancel(link->second.idle);
   links_.erase(link);
+  addresses_.erase(connection);
   std::vector<std::uint64_t> lost;
   for (const auto& [id, pending] : pending_) {
     if (pending.connection == connection) lost.push_back(id);

@@ -82,6 +82,7 @@ class Calls {
   std::uint64_t next_request_ = 1;
   std::map<std::uint64_t, Pending> pending_;
   std::map<Address, Link> links_;
+  std::map<ConnectionId, Address> addresses_;  // the key in links_ of each connection
 };
 
 }  // namespace coterie
