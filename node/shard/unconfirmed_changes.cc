@@ -31,7 +31,7 @@ void UnconfirmedChanges::give_up_old() {
     return true;
   });
   // Each look passes over all changes, so it is not repeated for each single one.
-  if (!changes_.empty()) alarm_.set(now + limits::change_confirmed_within / 4);
+  if (!changes_.empty()) alarm_.set(now + Duration{limits::change_confirmed_within} / 4);
 }
 
 }  // namespace coterie

@@ -201,6 +201,22 @@ TEST_CASE("handoff leaves the hint for an owner that is away to a relay that has
   }
 }
 
+TEST_CASE("each unconfirmed change is given up in its own time") {
+  HandClock clock;
+  HandTimers timers(clock);
+  std::vector<PartitionId> missed;
+  UnconfirmedChanges changes(
+      clock, timers, [&missed](PartitionId partition, Instant) { missed.push_back(partition); });
+  changes.add(1, PartitionId{1});
+  timers.advance(1s);
+  changes.add(2, PartitionId{2});
+  timers.advance(limits::change_confirmed_within - 1s);
+  CHECK(missed == std::vector{PartitionId{1}});
+  timers.advance(1s);
+  CHECK(missed.size() == 2);
+  CHECK(timers.waiting() == 0);
+}
+
 TEST_CASE("a change of a register is at risk until an owner in another site accepts it") {
   for (const bool is_cut : {false, true}) {
     EpochContents contents = epoch_of_two_sites(2)->contents();
