@@ -71,11 +71,14 @@ void FailureDetector::ask_others(Instant now, Outbox& out) {
   if (target == nullptr) return;
   // Pings the target once more, because a lost packet is more common than a dead member.
   ping(now, *target, probe_->sequence, out);
-  const auto helpers =
-      core_.table.pick(core_.random, core_.settings.indirect_probes, [&](const Member& member) {
-        return member.state == MemberState::alive && member.id != core_.self_id &&
-               member.id != probe_->target;
-      });
+  const auto may_help = [&](const Member& member) {
+    return member.state == MemberState::alive && member.id != core_.self_id &&
+           member.id != probe_->target;
+  };
+  auto helpers = core_.table.pick(core_.random, core_.settings.indirect_probes, may_help);
+  Member* last = core_.table.find(last_helper_);
+  if (last != nullptr && may_help(*last) && std::ranges::count(helpers, last) == 0)
+    helpers.push_back(last);
   for (const Member* helper : helpers) {
     sender_.send(
         helper->address, helper->id,
@@ -103,8 +106,9 @@ void FailureDetector::conclude(Instant now, Outbox& out) {
   claims_.accuse(now, probe.target, out);
 }
 
-void FailureDetector::on_ack(Instant now, const Ack& ack, Outbox& out) {
+void FailureDetector::on_ack(Instant now, const NodeId& from, const Ack& ack, Outbox& out) {
   if (probe_ && probe_->sequence == ack.sequence && probe_->target == ack.subject) {
+    if (core_.settings.keeps_helper && !probe_->acked && from != ack.subject) last_helper_ = from;
     probe_->acked = true;
   }
   if (dead_sequence_ == ack.sequence && dead_asked_ == ack.subject && !dead_asked_.is_zero()) {

@@ -31,7 +31,7 @@ class FailureDetector {
   /// have been missed.
   void start_over(Instant now);
 
-  void on_ack(Instant now, const Ack& ack, Outbox& out);
+  void on_ack(Instant now, const NodeId& from, const Ack& ack, Outbox& out);
   void on_nack(const Nack& nack);
   void on_ping_request(Instant now, const Address& from, const NodeId& asker,
                        const PingRequest& request, Outbox& out);
@@ -82,6 +82,7 @@ class FailureDetector {
   /// The probes that this node is running on behalf of other members, keyed by the sequence number
   /// of this node's ping.
   std::map<std::uint32_t, Errand> errands_;
+  NodeId last_helper_;  // see Settings::keeps_helper
   NodeId dead_asked_;
   std::uint32_t dead_sequence_ = 0;
 };

@@ -317,7 +317,7 @@ void Gossip::Parts::receive(Instant now, WallTime wall, const Address& from, con
     } else if (const auto* request = std::get_if<PingRequest>(&message)) {
       if (!asked.request) asked.request = *request;
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
-      detector.on_ack(now, *ack, out);
+      detector.on_ack(now, header.sender, *ack, out);
     } else if (const auto* nack = std::get_if<Nack>(&message)) {
       detector.on_nack(*nack);
     } else if (const auto* shown = std::get_if<ClockShown>(&message)) {

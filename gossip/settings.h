@@ -21,6 +21,8 @@ struct Settings {
   /// timeout must be longer than a round trip, and at most half of probe_interval.
   Duration probe_timeout = 80ms;
   std::uint32_t indirect_probes = 3;
+  /// If true, the member through which the last indirect probe succeeded is always asked, too.
+  bool keeps_helper = false;
 
   /// These three settings determine how long a suspected member has to show that it is alive before
   /// it is declared dead (Lifeguard, section IV-B). This timeout begins at `longest`, and shrinks
@@ -81,6 +83,8 @@ struct Settings {
   settings.probe_timeout = 500ms;
   // After the timeout, an indirect probe through a third site needs two more round trips.
   settings.probe_interval = 1500ms;
+  // If only the link between two sites is cut, a single witness may be the only way around it.
+  settings.keeps_helper = true;
   settings.suspicion_least = 3s;
   // The probes are much rarer, but rumours are not. Smaller factors and fewer confirmations keep
   // the detection of a crash from slowing down as much as the probes.

@@ -8,7 +8,7 @@ import sys
 import time
 import unittest
 
-from cluster import COTERIE, DOORS, Cluster, Peer, run, wait_until
+from cluster import ADMIN, COTERIE, DOORS, Cluster, Peer, run, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 import wide_area  # noqa: E402
@@ -121,6 +121,9 @@ class SiteLinks(unittest.TestCase):
         with TwoSites(witnesses=1) as cluster:
             cluster.start()
             self.succeed(cluster, "east", "put --w each ann tea")
+            # A new node has links only to the owners that it has needed so far.
+            code, out, errors = run([ADMIN, "verify", "--node", cluster.peers[0].address("admin")])
+            self.assertEqual(code, 0, out + errors)
             self.link.cut()
             self.succeed(cluster, "east", "put ann jam")
             wait_until(lambda: "site_away" in problems() and cluster.states()[3:] == ["alive"] * 4,

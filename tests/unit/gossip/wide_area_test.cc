@@ -76,6 +76,23 @@ TEST_CASE("a site that is cut off is dead within 30 seconds, and comes back") {
   }
 }
 
+TEST_CASE(
+    "if only the link between two sites is cut, the probes find their way through a witness") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    World world(7, seed, {.sites = 2, .far_delay = 200ms}, for_wide_area({}));
+    world.introduce_all();
+    world.run_for(20s);
+    for (const std::size_t east : {0U, 2U, 4U}) {
+      for (const std::size_t west : {1U, 3U, 5U}) world.cut(east, west);
+    }
+    world.run_for(1min);
+    world.seen().clear();
+    world.run_for(2min);
+    CHECK(world.seen().empty());
+    CHECK(world.all_alive());
+  }
+}
+
 TEST_CASE("a running node switches to the times for slow links, and reads far clocks") {
   World world(6, 1, slow_links(2));
   world.introduce_all();
