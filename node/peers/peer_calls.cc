@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/wire/peer_errors.h"
 #include "node/coordinator/common/slab.h"
 
 namespace coterie {

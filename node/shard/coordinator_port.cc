@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/spare_buffers.h"
+#include "base/wire/peer_errors.h"
 #include "base/wire/site_limits.h"
 #include "ring/sites.h"
 

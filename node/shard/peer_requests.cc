@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "base/wire/peer_errors.h"
 #include "node/coordinator/reads/backup_page.h"
 
 namespace coterie {

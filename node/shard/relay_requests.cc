@@ -2,6 +2,8 @@
 
 #include <chrono>
 
+#include "base/wire/peer_errors.h"
+
 namespace coterie {
 
 namespace {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/wire/batch.h"
+#include "base/wire/peer_errors.h"
 #include "base/wire/site_limits.h"
 #include "tests/unit/node/shard/shard_world.h"
 
