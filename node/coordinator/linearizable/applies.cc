@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"

@@ -269,8 +269,9 @@ std::size_t Handoff::window_of(NodeId target) const {
   if (!is_far(target)) return options_.window;
   const auto far =
       std::ranges::count_if(streams_, [this](const auto& each) { return is_far(each.first); });
-  return std::min(options_.window * limits::far_window_factor,
-                  limits::far_hints_in_flight / static_cast<std::size_t>(far));
+  return std::min(
+      options_.window * limits::far_window_factor,
+      limits::far_hints_in_flight / static_cast<std::size_t>(std::max<std::ptrdiff_t>(far, 1)));
 }
 
 WallTime Handoff::unconfirmed_since() const {

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/wire/codec.h"
+#include "base/wire/feature_bits.h"
 #include "ring/epoch_codec.h"
 #include "tests/unit/node/changes.h"
 #include "tests/unit/node/control/control_world.h"
