@@ -30,7 +30,7 @@ void UnconfirmedChanges::give_up_old() {
     missed_(change.partition, change.sent);
     return true;
   });
-  // Each look passes over all changes, so it is not repeated for each single one.
+  // This function reads all changes, so it runs at intervals and not once for each change.
   if (!changes_.empty()) alarm_.set(now + Duration{limits::change_confirmed_within} / 4);
 }
 
