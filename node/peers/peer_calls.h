@@ -78,8 +78,8 @@ class PeerCalls {
 
   using Stored = std::function<void(NodeId, const Result<void>&)>;
   /// Sends a write to owners in one other site, through a relay. Returns false as ask() does.
-  /// Otherwise `stored` is called later, once for each of them. It also reports success if the
-  /// relay has the write, and a hint for that owner.
+  /// Otherwise `stored` is called later, once for each of them. An owner that is away counts as
+  /// stored if the relay has both the write and a hint for it.
   [[nodiscard]] bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
                            Duration patience, const Stored& stored);
 

@@ -12,7 +12,7 @@
 namespace coterie {
 namespace {
 
-/// Returns true if there are several sites, and that of `node` has a majority of the copies.
+/// Returns true if the node's site is one of several, and holds a majority of all copies.
 bool decides_alone(const Epoch& epoch, NodeId node) {
   const Member* member = epoch.sites().size() < 2 ? nullptr : epoch.member(node);
   return member != nullptr && std::ranges::any_of(epoch.sites(), [&](const Site& site) {

@@ -37,7 +37,7 @@ class CoordinatorPort final : public coordinator::Outbox {
     service::Service& service;
     /// Notes that `target` may lack the current record of `key`, since a write `age` ago.
     std::function<void(PartitionId, BytesView key, NodeId target, Duration age)> leave_hint;
-    /// Notes that `target` has missed a write to the partition `age` ago, without a hint.
+    /// Marks the copy of `target` for anti-entropy. It has missed a write that is `age` old.
     std::function<void(PartitionId, NodeId target, Duration age)> mark;
     coordinator::Coordinator& coordinator;
     Timers& timers;

@@ -169,7 +169,7 @@ class Shard final : public TransportHandler {
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
   void leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age);
-  /// Returns false if this node keeps no such hint.
+  /// Stores a hint for an owner that has missed a relayed write. Returns false if it cannot.
   [[nodiscard]] bool keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target);
   void on_store_progress();
   /// Reports each link lost since the last call to the components that are waiting for answers on

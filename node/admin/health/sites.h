@@ -41,8 +41,8 @@ struct SiteHealth {
 /// Returns true if the member holds data in a site that is away.
 [[nodiscard]] bool is_away_with_site(const Member& member, std::span<const SiteHealth> sites);
 
-/// If one other site than this node's has lost its quorums, and local buckets go on in the rest,
-/// returns a text that says so. Otherwise returns nullopt.
+/// Returns a text that names the refused requests, if exactly one site lacks its local quorums.
+/// Returns nullopt if that is this node's site, or if no bucket is local.
 [[nodiscard]] std::optional<std::string> local_service_text(const Facts& facts,
                                                             std::span<const SiteHealth> sites);
 

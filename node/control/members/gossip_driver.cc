@@ -199,7 +199,7 @@ void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
   meta->without_votes = without_votes;
-  // With several sites, the time of an unconfirmed write must always find room.
+  // With several sites, keep room for `unconfirmed_since`, which may be set later.
   const std::size_t room = limits::gossip_meta_bytes -
                            (is_wide_area_ && !meta->unconfirmed_since ? sizeof(std::uint64_t) : 0);
   if (encode_meta(*meta).size() > room) meta->unreached.clear();
