@@ -32,6 +32,7 @@ struct Core {
   bool leaving = false;
 
   MemberTable table;
+  std::vector<NodeId> neighbours;  ///< sorted; see Gossip::set_neighbours()
   RumourQueue rumours;
   Suspicions suspicions;
   ProbeRound round;

@@ -109,13 +109,23 @@ void Gossip::Parts::gossip_tick(Instant now, Outbox& out) {
   next_gossip = now + core.settings.gossip_interval;
   if (!core.leaving) detector.ask_suspects(now, out);
   if (core.rumours.empty()) return;
-  const auto readers =
-      core.table.pick(core.random, core.settings.gossip_fanout, [&](const Member& member) {
-        if (member.id == core.self_id) return false;
-        return is_living(member) || (member.state == MemberState::dead &&
-                                     now - member.since < core.settings.gossip_to_the_dead);
-      });
-  for (const Member* reader : readers) sender.send_rumours(*reader, out);
+  const auto may_read = [&](const Member& member) {
+    if (member.id == core.self_id) return false;
+    return is_living(member) || (member.state == MemberState::dead &&
+                                 now - member.since < core.settings.gossip_to_the_dead);
+  };
+  const auto send_to_some = [&](const auto& is_wanted) {
+    for (const Member* reader :
+         core.table.pick(core.random, core.settings.gossip_fanout, is_wanted))
+      sender.send_rumours(*reader, out);
+  };
+  // While a site is cut off, most of its rumours would otherwise go to members that get nothing.
+  if (!core.neighbours.empty()) {
+    send_to_some([&](const Member& member) {
+      return may_read(member) && std::ranges::binary_search(core.neighbours, member.id);
+    });
+  }
+  send_to_some(may_read);
 }
 
 void Gossip::Parts::reconnect_tick(Instant now, Outbox& out) {
@@ -204,6 +214,11 @@ void Gossip::set_epoch(const EpochMark& epoch) {
         return is_living(member) && member.id != core.self_id && member.epoch != epoch;
       });
   for (const Member* reader : readers) core.newcomers.push_back(reader->id);
+}
+
+void Gossip::set_neighbours(std::vector<NodeId> neighbours) {
+  std::ranges::sort(neighbours);
+  parts_->core.neighbours = std::move(neighbours);
 }
 
 void Gossip::set_settings(const Settings& settings) {

@@ -82,6 +82,8 @@ class Gossip {
   void set_local_meta(Instant now, Bytes meta, Outbox& out);
   /// Sets the newest epoch that this node knows. Every packet from now on carries it.
   void set_epoch(const EpochMark& epoch);
+  /// Names the members in this node's site, if the cluster has several. Rumours go there first.
+  void set_neighbours(std::vector<NodeId> neighbours);
   /// Replaces Options::settings. A probe or a suspicion that has begun keeps its times.
   void set_settings(const Settings& settings);
   /// Sets the hash of the cluster's id, once the cluster has an id. From then on, all packets carry

@@ -85,6 +85,8 @@ struct Settings {
   settings.probe_interval = 1500ms;
   // If only the link between two sites is cut, a single witness may be the only way around it.
   settings.keeps_helper = true;
+  // Half of the copies of a rumour stay in the own site (Gossip::set_neighbours()).
+  settings.retransmit_factor *= 2;
   settings.suspicion_least = 3s;
   // The probes are much rarer, but rumours are not. Smaller factors and fewer confirmations keep
   // the detection of a crash from slowing down as much as the probes.

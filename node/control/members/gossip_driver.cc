@@ -166,6 +166,12 @@ void GossipDriver::set_wide_area(bool is_wide) {
 void GossipDriver::on_epoch(const Epoch& epoch) {
   gossip_.set_cluster_id(epoch.cluster().is_zero() ? 0 : hash64(to_hex(epoch.cluster())));
   gossip_.set_epoch({.number = epoch.number(), .hash = epoch.hash()});
+  std::vector<NodeId> neighbours;
+  const Member* self = is_wide_area_ ? epoch.member(gossip_.self().id) : nullptr;
+  for (const Member& member : epoch.members()) {
+    if (self != nullptr && member.site == self->site) neighbours.push_back(member.id);
+  }
+  gossip_.set_neighbours(std::move(neighbours));
 }
 
 void GossipDriver::note_unreached(std::vector<Unreached> unreached) {

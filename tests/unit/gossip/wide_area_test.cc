@@ -21,6 +21,9 @@ Network slow_links(std::size_t sites) {
 struct TwoSites : World {
   explicit TwoSites(std::uint64_t seed) : World(6, seed, slow_links(2), for_wide_area({})) {
     introduce_all();
+    for (std::size_t node = 0; node < size(); ++node) {
+      at(node).set_neighbours({id_of((node + 2) % size()), id_of((node + 4) % size())});
+    }
     run_for(20s);
   }
 
@@ -72,6 +75,18 @@ TEST_CASE("a site that is cut off is dead within 30 seconds, and comes back") {
     CHECK(world.run_until([&] { return world.all_alive(); }, 10s));
     for (std::size_t node = 0; node < world.size(); ++node) {
       CHECK(world.count(EventKind::dead, node) == 0);
+    }
+  }
+}
+
+TEST_CASE("a rumour reaches the own site at once, although the other site has just been cut off") {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    TwoSites world(seed);
+    for (const std::size_t node : {1U, 3U, 5U}) world.set_side(node, 1);
+    world.set_meta(0, "news");
+    world.run_for(150ms);
+    for (const std::size_t node : {2U, 4U}) {
+      CHECK(world.at(node).find(World::id_of(0))->meta == "news");
     }
   }
 }
