@@ -76,7 +76,7 @@ void FailureDetector::ask_others(Instant now, Outbox& out) {
            member.id != probe_->target;
   };
   auto helpers = core_.table.pick(core_.random, core_.settings.indirect_probes, may_help);
-  Member* last = core_.table.find(last_helper_);
+  Member* last = core_.settings.keeps_helper ? core_.table.find(last_helper_) : nullptr;
   if (last != nullptr && may_help(*last) && std::ranges::count(helpers, last) == 0)
     helpers.push_back(last);
   for (const Member* helper : helpers) {
@@ -108,7 +108,7 @@ void FailureDetector::conclude(Instant now, Outbox& out) {
 
 void FailureDetector::on_ack(Instant now, const NodeId& from, const Ack& ack, Outbox& out) {
   if (probe_ && probe_->sequence == ack.sequence && probe_->target == ack.subject) {
-    if (core_.settings.keeps_helper && !probe_->acked && from != ack.subject) last_helper_ = from;
+    if (!probe_->acked && from != ack.subject) last_helper_ = from;
     probe_->acked = true;
   }
   if (dead_sequence_ == ack.sequence && dead_asked_ == ack.subject && !dead_asked_.is_zero()) {

@@ -7,7 +7,7 @@
 /// The limits of the traffic between sites.
 namespace coterie::limits {
 
-// A frame for which no client waits is held back this long, so that others can join its bundle.
+// A local write or its vote is held back this long, so that other frames can join its bundle.
 inline constexpr auto bundle_wait = std::chrono::milliseconds(100);
 // A bundle of this size, or with this many frames, leaves at once.
 inline constexpr std::size_t bundle_bytes = 128U << 10;

@@ -108,7 +108,7 @@ bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& mess
                                                 answers->on_hinted(node);
                                               }});
   }
-  // The callers have only a window of records in flight, so each wait would slow them down.
+  // Send at once. Waiting for a fuller bundle would stall the caller's window of records.
   Bytes frame =
       Relays::wrap(std::move(recipients), wire::encode(message, envelope(patience)), false);
   const std::uint64_t first = std::exchange(next_, next_ + to.size());

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -240,6 +241,39 @@ void PeerLinks::look_at_idle() {
     }
   }
   if (quietest != nullptr && now - quietest->heard_at > idle_probe_after) probe(*quietest);
+}
+
+void PeerLinks::look_at_sites(NodeId self) {
+  const Epoch& epoch = *view_->epoch;
+  for (const Site& site : epoch.sites()) {
+    std::vector<NodeId> nodes;
+    for (const Member& member : epoch.members()) {
+      if (member.site == site.name && are_apart(epoch, self, member.id) &&
+          should_answer(view_->peer(member.id)))
+        nodes.push_back(member.id);
+    }
+    if (!nodes.empty()) look_at_site(nodes);
+  }
+}
+
+void PeerLinks::look_at_site(const std::vector<NodeId>& nodes) {
+  Link* calm = nullptr;
+  bool is_failing = false;
+  for (const NodeId node : nodes) {
+    for (Link* link : peer(node)->links) {
+      if (link == nullptr) continue;
+      if (link->is_open && clock_.now() - link->heard_at <= idle_probe_after) return;
+      is_failing = is_failing || link->failing_since;
+      if (link->is_open && link->watch == Link::Watch::calm) calm = link;
+    }
+  }
+  if (is_failing) {
+    for (const NodeId node : nodes) doubt(node);
+  } else if (calm != nullptr) {
+    probe(*calm);
+  } else {
+    doubt(nodes[static_cast<std::size_t>(random_.below(nodes.size()))]);
+  }
 }
 
 void PeerLinks::expect_answer(const Target& from) {

@@ -120,6 +120,9 @@ class PeerLinks {
   /// Checks the links that no request uses: probes one of them, and closes those that have been
   /// silent for long. Call this about once a second.
   void look_at_idle();
+  /// Keeps a link to each other site, and tries all nodes of a site if that link fails. A witness
+  /// may hide such a cut from gossip. Call this about once a second.
+  void look_at_sites(NodeId self);
 
  private:
   struct Link {
@@ -181,6 +184,7 @@ class PeerLinks {
   [[nodiscard]] const Link* find(const Target& target) const;
   void dial(const Target& target, Link& link);
   void probe(Link& link);
+  void look_at_site(const std::vector<NodeId>& nodes);
   void hear(Link& link);
   bool hear_part_of_frame(Link& link);
   [[nodiscard]] Instant due(const Target& target, const Link& link) const;

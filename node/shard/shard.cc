@@ -355,6 +355,7 @@ void Shard::settle() {
 
 std::vector<Unreached> Shard::check_links() {
   links_.look_at_idle();
+  if (options_.shard == ShardIndex{0}) links_.look_at_sites(options_.node);
   settle();
   return links_.unreached();
 }

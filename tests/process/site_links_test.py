@@ -8,7 +8,7 @@ import sys
 import time
 import unittest
 
-from cluster import ADMIN, COTERIE, DOORS, Cluster, Peer, run, wait_until
+from cluster import COTERIE, DOORS, Cluster, Peer, run, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 import wide_area  # noqa: E402
@@ -120,14 +120,11 @@ class SiteLinks(unittest.TestCase):
 
         with TwoSites(witnesses=1) as cluster:
             cluster.start()
-            self.succeed(cluster, "east", "put --w each ann tea")
-            # A new node has links only to the owners that it has needed so far.
-            code, out, errors = run([ADMIN, "verify", "--node", cluster.peers[0].address("admin")])
-            self.assertEqual(code, 0, out + errors)
+            # No request has needed the other site yet.
             self.link.cut()
-            self.succeed(cluster, "east", "put ann jam")
             wait_until(lambda: "site_away" in problems() and cluster.states()[3:] == ["alive"] * 4,
                        "the west is away, and alive")
+            self.succeed(cluster, "east", "put ann jam")
             self.assertEqual(cluster.values("east", "ann"), ["jam"])
             self.link.heal()
             wait_until(lambda: cluster.values("west", "ann") == ["jam"] and not problems(),

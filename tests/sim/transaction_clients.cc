@@ -106,6 +106,7 @@ void TransactionClients::send(std::size_t session, ListTransaction uses, Duratio
 void TransactionClients::take(std::size_t number, const Result<client::Applied>& result) {
   ListTransaction& entry = history_[number];
   entry.is_refused = !result && executed(result.error().code) == Executed::no;
+  last_error_ = result ? "no answer" : result.error().message;
   if (!result) return;
   ++answered_;
   entry.end = ++moments_;
@@ -122,7 +123,8 @@ std::optional<Violation> TransactionClients::use_all() {
     send(0, std::move(all), healthy_bound, false);
     world_.run_until([this] { return is_idle(); }, 2 * healthy_bound);
     if (history_.back().uses[0].seen) continue;
-    return Violation{"progress", "the healed cluster runs no transaction over all accounts"};
+    return Violation{"progress",
+                     "the healed cluster runs no transaction over all accounts: " + last_error_};
   }
   return std::nullopt;
 }

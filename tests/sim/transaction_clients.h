@@ -54,6 +54,7 @@ class TransactionClients {
   std::size_t running_ = 0;
   std::uint64_t moments_ = 0;  // counts begins and ends
   std::uint64_t answered_ = 0;
+  std::string last_error_;
   std::vector<ListTransaction> history_;
   std::vector<Money> money_;  // for each transaction
 };

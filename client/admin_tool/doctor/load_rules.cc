@@ -233,7 +233,7 @@ void check_balance(const Examination& cluster, Diagnosis& out) {
     if (node.work && node.partitions != 0) requests += node.work->requests_a_second;
   }
   Examination site = cluster;
-  // The rates of keys are those of all sites together.
+  // The rate of a key counts all sites. Beside the requests of one site it would seem too high.
   std::erase_if(site.requests_a_second_by_key,
                 [requests](const auto& key) { return key.second < requests * hot_key_share; });
   for (auto& [name, nodes] : sites) {

@@ -26,10 +26,13 @@ std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }
 
-std::set<NodeId> reachable_in(const NodeStatus& status) {
+/// Returns the nodes with which `node` can form quorums. If it is beyond a cut link itself, this
+/// node knows only which of them are alive.
+std::set<NodeId> reachable_from(const NodeStatus& status, NodeId node) {
+  const bool is_beyond = is_cut_off(status, node);
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {
-    if (is_cut_off(status, peer.node)) continue;
+    if (!is_beyond && is_cut_off(status, peer.node)) continue;
     if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
   }
   return out;
@@ -61,10 +64,11 @@ Result<void> check_dead(const NodeStatus& status, NodeId node) {
 /// Says what an operator must do before `node` can be stopped or leave.
 std::string what_first(const NodeStatus& status, NodeId node) {
   std::string away;
+  std::string cut_off;
   std::string removed;
   std::string refilling;
   std::string mute;
-  const auto reachable = reachable_in(status);
+  const auto reachable = reachable_from(status, node);
   const auto unsure = status.view->unsure_copies();
   const auto add = [](std::string& names, NodeId one) {
     names += (names.empty() ? "" : ", ") + short_name(one);
@@ -72,7 +76,9 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   for (const auto& member : status.view->epoch->members()) {
     if (member.id == node) continue;
     const auto* peer = status.view->peer(member.id);
-    if (!reachable.contains(member.id)) {
+    if (!reachable.contains(member.id) && is_cut_off(status, member.id)) {
+      add(cut_off, member.id);
+    } else if (!reachable.contains(member.id)) {
       add(peer != nullptr && peer->is_removed ? removed : away, member.id);
     } else if (unsure.contains(member.id)) {
       add(refilling, member.id);
@@ -85,6 +91,7 @@ std::string what_first(const NodeStatus& status, NodeId node) {
     if (!names.empty()) out += (out.empty() ? "" : " and ") + (before + names) + after;
   };
   say("start ", away, " first");
+  say("repair the link to ", cut_off, "");
   say("wait until ", removed, " has been removed");
   say("wait until ", refilling, " has been refilled");
   say("wait until ", mute, " votes in linearizable buckets again");
@@ -238,8 +245,8 @@ Result<std::string> document_of(const NodeStatus& status, const Result<topology:
 
 std::string why_needed(const NodeStatus& status, NodeId node) {
   const auto rest =
-      resting_on(*status.view->epoch, reachable_in(status), status.view->unsure_copies(), node,
-                 status.view->copies_without_votes());
+      resting_on(*status.view->epoch, reachable_from(status, node), status.view->unsure_copies(),
+                 node, status.view->copies_without_votes());
   if (rest.empty()) return {};
   return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +
          std::to_string(status.view->epoch->partitions()) + " partitions would have no quorum";

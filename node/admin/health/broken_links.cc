@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+#include "ring/sites.h"
+
 namespace coterie::admin {
 namespace {
 
@@ -31,7 +33,9 @@ void judge_links(const Facts& facts, std::vector<Problem>& out) {
   }
   for (const LinkFacts& link : facts.broken_links) {
     // A cut between sites breaks many links, and is reported once.
-    if (cut_off.contains(link.from) || cut_off.contains(link.to)) continue;
+    if ((cut_off.contains(link.from) || cut_off.contains(link.to)) &&
+        are_apart(*facts.epoch, link.from, link.to))
+      continue;
     by_target[link.to].push_back(&link);
   }
   for (const auto& [target, links] : by_target) {

@@ -104,6 +104,7 @@ void Handoff::run() {
   tell_of_marks();
   for (const auto& [target, groups] : book_.counts().targets()) streams_.try_emplace(target);
   for (const auto& [target, groups] : env_.records.counts().targets()) streams_.try_emplace(target);
+  if (epoch_ != nullptr) share_far_window();
   for (auto at = streams_.begin(); at != streams_.end();) {
     const auto next = std::next(at);
     replay(at->first, at->second, now);
@@ -264,12 +265,12 @@ bool Handoff::is_far(NodeId target) const {
   return are_apart(*epoch_, options_.self, target);
 }
 
-/// Returns how many records may be in flight to the target. Those in other sites share one limit.
-std::size_t Handoff::window_of(NodeId target) const {
-  if (!is_far(target)) return options_.window;
-  const auto far =
-      std::ranges::count_if(streams_, [this](const auto& each) { return is_far(each.first); });
-  return std::min(
+/// The targets in other sites share one limit. Those that cannot be reached take no share.
+void Handoff::share_far_window() {
+  const auto far = std::ranges::count_if(streams_, [this](const auto& each) {
+    return is_far(each.first) && env_.port.reach(each.first) == HandoffPort::Reach::ready;
+  });
+  far_window_ = std::min(
       options_.window * limits::far_window_factor,
       limits::far_hints_in_flight / static_cast<std::size_t>(std::max<std::ptrdiff_t>(far, 1)));
 }
@@ -364,7 +365,7 @@ HandoffStatus::Target Handoff::status_of(NodeId target, HintKind kind, Instant n
 
 void Handoff::replay(NodeId target, Stream& stream, Instant now) {
   if (is_blocked(target, stream, now)) return;
-  const std::size_t most = window_of(target);
+  const std::size_t most = is_far(target) ? far_window_ : options_.window;
   const std::size_t window =
       std::max<std::size_t>(1, env_.port.is_busy() ? most / yield_factor : most);
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {

@@ -172,7 +172,7 @@ class Handoff {
   void end_pass(NodeId target, Stream& stream, Instant now);
   void send_next(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_far(NodeId target) const;
-  [[nodiscard]] std::size_t window_of(NodeId target) const;
+  void share_far_window();
   [[nodiscard]] std::vector<NodeId> lacking_beside(const HintKey& hint) const;
   void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
   void back_off(Stream& stream, Instant now);
@@ -197,6 +197,7 @@ class Handoff {
   HintBook book_;
   std::shared_ptr<const Epoch> epoch_;
   std::map<NodeId, Stream> streams_;
+  std::size_t far_window_ = 0;  // how many records may be in flight to a target in another site
   bool is_paused_ = false;
   HandoffStatus counts_;
   TimerId timer_;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands/removal.h"
@@ -130,6 +131,23 @@ TEST_CASE("sites: a site is away if this node cannot reach it, although gossip d
   CHECK(codes(at_noon(status)) == Codes{"site_away"});
   CHECK(at_noon(status).level == Level::critical);
   CHECK(at_noon(status).availability.without_quorum == 64);
+}
+
+TEST_CASE("sites: a node beyond a cut link may still be needed in its own site") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  status.shards[0].unreached = {{node_id(5)}, {node_id(6)}};
+  lose(status, {4});
+  CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+}
+
+TEST_CASE("sites: a broken link inside another site is not taken for a cut") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  status.shards[0].unreached = {{node_id(4)}};
+  Facts facts = facts_of(status);
+  facts.broken_links = {{node_id(1), node_id(4), "10.0.0.4:7401", true}};
+  CHECK(codes(judge(facts)) == Codes{"node_cut_off"});
+  facts.broken_links.push_back({node_id(5), node_id(4), "10.0.0.4:7401", true});
+  CHECK(std::ranges::count(codes(judge(facts)), "link_broken") == 1);
 }
 
 TEST_CASE("sites: while a site is away, the majority of the other one still rests on its nodes") {

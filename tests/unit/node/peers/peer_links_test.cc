@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <utility>
 #include <vector>
 
 #include "base/limits.h"
@@ -16,10 +17,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::shared_ptr<const RingView> view(wire::Liveness liveness = wire::Liveness::alive) {
+std::shared_ptr<const RingView> view(wire::Liveness liveness = wire::Liveness::alive,
+                                     std::shared_ptr<const Epoch> epoch = sample_epoch()) {
   auto out = std::make_shared<RingView>();
-  out->epoch = sample_epoch();
-  for (std::uint64_t i = 1; i <= 3; ++i) {
+  out->epoch = std::move(epoch);
+  for (std::uint64_t i = 1; i <= out->epoch->members().size(); ++i) {
     PeerView peer{.node = node_id(i), .liveness = liveness};
     peer.meta.peer = {.host = "127.0.0.1", .port = static_cast<std::uint16_t>(7000 + i)};
     peer.meta.shards = 2;
@@ -369,6 +371,33 @@ TEST_CASE("a link that no request uses is checked, too") {
   CHECK(world.pass(11s) == 1);
   world.links.look_at_idle();
   CHECK(world.links.take_lost() == std::vector{world.two});
+}
+
+TEST_CASE("one node of another site is watched without requests, and all if that one is silent") {
+  World world;
+  const auto watch = [&world] {
+    world.links.look_at_sites(node_id(1));
+    world.pass(10ms);
+  };
+  watch();
+  CHECK(world.transport.dialled.empty());
+
+  world.links.set_view(view(wire::Liveness::alive, epoch_of_two_sites()));
+  watch();
+  REQUIRE(world.transport.dialled.size() == 2);  // both shards of one node
+  const NodeId far = world.links.target_of(NotingTransport::link(1))->node;
+  CHECK(far >= node_id(4));
+  world.open(1, far);
+  world.open(2, far);
+  watch();
+  world.pass(4s);
+  watch();
+  CHECK(world.transport.dialled.size() == 2);
+
+  world.pass(4s);
+  watch();
+  world.pass(5s);
+  CHECK(world.links.unreached().size() == 3);
 }
 
 TEST_CASE("refusals in the background are reported, and do not delay a request") {

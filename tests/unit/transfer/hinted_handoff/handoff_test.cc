@@ -364,6 +364,19 @@ TEST_CASE("the owners in other sites share one limit of records in flight") {
   CHECK(world.port.sent.size() == limits::far_hints_in_flight);
 }
 
+TEST_CASE("owners that are away take no share of the records in flight") {
+  World world;
+  world.epoch = epoch_of_two_sites(6);
+  world.start();
+  for (std::uint64_t owner = 5; owner <= 9; ++owner) {
+    world.port.reaches[node_id(owner)] = HandoffPort::Reach::unreachable;
+    (void)world.leave(node_id(owner));
+  }
+  for (int i = 0; i < 600; ++i) (void)world.leave(node_id(4));
+  world.timers.advance(1s);
+  CHECK(world.port.sent.size() == Handoff::Options{}.window * limits::far_window_factor);
+}
+
 TEST_CASE(
     "a write is unconfirmed while all owners in other sites lack it, also without its hints") {
   World world;
