@@ -33,6 +33,17 @@ constexpr int slow_answers = 4;
 /// A refused log-in is tried at other nodes, because one node may not know a new password yet.
 constexpr std::uint32_t log_in_tries = 3;
 
+/// A linearizable call may cross the link between sites several times.
+constexpr int attempt_factor_between_sites = 5;
+
+/// Returns how long one attempt waits for its answer. After that, a second owner coordinates a
+/// linearizable call too, and the two hinder each other.
+Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
+  if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
+    return usual;
+  return std::clamp((call.deadline - call.began) / 2, usual, attempt_factor_between_sites * usual);
+}
+
 std::uint32_t wire_deadline_ms(Duration left) {
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
   const auto margin = std::min(left_ms / 10, answer_margin_most);
@@ -506,9 +517,10 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
   // write without that number counts as bound: it cannot be retried at another node.
   Bytes frame = frame_of(*call, *bucket, try_id, now);
+  const Duration attempt = attempt_time(*call, epoch, *bucket, options_.retry.read_attempt);
   call->next_step = call->is_bound() || call->is_watch() || call->only_target()
                         ? call->deadline
-                        : std::min(call->deadline, now + options_.retry.read_attempt);
+                        : std::min(call->deadline, now + attempt);
   arm(*call, call->next_step, now);
   ++counters_.tries;
   return frame;
