@@ -18,7 +18,7 @@ constexpr auto back_off_most = std::chrono::seconds(2);
 /// - `silence_of_asked` applies if a request is unanswered. It is the longer limit, because a slow
 ///   disk must not look like a lost connection.
 constexpr auto silence_of_dead = std::chrono::seconds(1);
-constexpr auto silence_of_asked = std::chrono::seconds(3);
+constexpr Duration silence_of_asked = std::chrono::seconds(3);
 /// How long a connection may stay open after the peer has announced that it is shutting down. The
 /// peer normally closes the connection sooner.
 constexpr Duration parting = 2 * Duration(limits::drain_most);
@@ -158,8 +158,8 @@ void PeerLinks::probe(Link& link) {
   link.unanswered = 1;
   look_by(link.probed_at + probe_patience);
   // If the queue is full, the answers to the queued requests show whether the peer is running.
-  static_cast<void>(transport_->send(
-      link.connection, wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {})));
+  Bytes frame = wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {});
+  if (transport_->send(link.connection, std::move(frame))) link.probes.push_back(link.probed_at);
 }
 
 void PeerLinks::hear(Link& link) {
@@ -411,7 +411,13 @@ void PeerLinks::on_probe_answered(ConnectionId connection) {
   const auto found = targets_.find(connection);
   if (found == targets_.end()) return;
   Link& link = *found->second.link;
-  const Duration took = std::min<Duration>(clock_.now() - link.probed_at, silence_of_asked / 4);
+  // Answers come in the order of the probes. A probe without an answer must not shift them for
+  // good.
+  const Instant now = clock_.now();
+  std::erase_if(link.probes, [now](Instant sent) { return now - sent > silence_of_asked; });
+  if (link.probes.empty()) return;
+  const Duration took = std::min(now - link.probes.front(), silence_of_asked / 4);
+  link.probes.erase(link.probes.begin());
   link.round_trip = std::min(took, std::exchange(link.last_round_trip, took));
   // A second probe shows whether the link has become slower, or the peer has only paused.
   if (took > link.round_trip + probe_after) probe(link);
@@ -462,6 +468,7 @@ void PeerLinks::lose(const Target& target, Link& link) {
   link.unheard_since.reset();
   link.unheard_bytes = 0;
   link.unanswered = 0;
+  link.probes.clear();
   const Instant now = clock_.now();
   // If the peer has refused or closed the connection in time, the link is not silent any more.
   if (now - link.probed_at < probe_patience) link.watch = Link::Watch::calm;

@@ -156,6 +156,7 @@ class PeerLinks {
     bool is_doubted = false;
     std::optional<Instant> failing_since;  // when the link became silent or was lost
     Instant probed_at;
+    std::vector<Instant> probes;  // when the unanswered probes were sent; the oldest is first
     Duration last_round_trip{0};
     // The shorter one of the last two round trips, so that a single pause of the peer does not
     // count.

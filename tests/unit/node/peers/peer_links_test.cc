@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -310,6 +311,26 @@ TEST_CASE("a silent link stays doubted while it is opened again, until the node 
   world.open(2, node_id(2));
   CHECK_FALSE(world.links.is_doubted(world.two));
   CHECK(world.links.unreached().empty());
+}
+
+TEST_CASE("a long round trip is learned, although other answers arrive between the probes") {
+  for (const int answer_pause_ms : {170, 330, 430, 610, 810}) {
+    World world;
+    world.use_two();
+    std::deque<Instant> answers;
+    std::size_t silences_later = 0;
+    for (int ms = 10; ms <= 20'000; ms += 10) {
+      if (ms % 100 == 0) world.links.expect_answer(world.two);
+      silences_later += world.pass(10ms) * (ms > 3000 ? 1U : 0U);
+      answers.insert(answers.end(), world.transport.sent.size(), world.clock.time + 400ms);
+      world.transport.sent.clear();
+      if (ms % answer_pause_ms == 0) world.links.on_heard(NotingTransport::link(1));
+      for (; !answers.empty() && answers.front() <= world.clock.time; answers.pop_front()) {
+        world.answer_probe(1);
+      }
+    }
+    CHECK(silences_later == 0);
+  }
 }
 
 TEST_CASE("a shard that was stopped itself reads its sockets before it calls a link silent") {

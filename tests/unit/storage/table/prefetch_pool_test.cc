@@ -53,7 +53,7 @@ TEST_CASE("reads are cold from a fault on, for a while after the last one of any
   CHECK_FALSE(rig.pool.is_cold());  // the pool checks for faults only now and then
   rig.pass(limits::cold_look);
   CHECK(rig.pool.is_cold());
-  rig.pass(limits::cold_time / 2);
+  rig.pass(Duration{limits::cold_time} / 2);
   int done = 0;
   REQUIRE(rig.pool.fetch({Wanted{.key = "a"}}, Instant::max(), [&done] { ++done; }));
   CHECK(rig.pool.fetching() == 1);
