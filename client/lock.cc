@@ -261,7 +261,7 @@ Result<Lock> Lock::acquire(LockOptions options) {
   if (auto good = check_lock(options); !good) return std::unexpected(good.error());
   options.client.background_thread = false;
   // A renewal must succeed within a third of the lock's time to live. Use a short timeout per
-  // attempt, to leave time to try other nodes if one does not respond.
+  // attempt, to leave time to try another node if one does not respond.
   auto& attempt = options.client.retry.read_attempt;
   attempt = std::min(attempt, options.time_to_live / 15);
   auto client = Client::connect(options.client);

@@ -39,7 +39,8 @@ struct RetryOptions {
   /// is left, the client does not retry.
   double budget_ratio = 0.1;
   double budget_burst = 100;
-  /// If a read has no answer after this long, the client asks another owner.
+  /// If a read has no answer after this long, the client asks another owner. With several sites, a
+  /// linearizable call waits five times as long, but at most half of its deadline.
   std::chrono::milliseconds read_attempt{400};
 };
 

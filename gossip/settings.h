@@ -21,7 +21,7 @@ struct Settings {
   /// timeout must be longer than a round trip, and at most half of probe_interval.
   Duration probe_timeout = 80ms;
   std::uint32_t indirect_probes = 3;
-  /// If true, each indirect probe also asks the helper of the last one that succeeded.
+  /// If true, each indirect probe also asks the helper of the last successful indirect probe.
   bool keeps_helper = false;
 
   /// These three settings determine how long a suspected member has to show that it is alive before

@@ -36,8 +36,8 @@ constexpr std::uint32_t log_in_tries = 3;
 /// A linearizable call may cross the link between sites several times.
 constexpr int attempt_factor_between_sites = 5;
 
-/// Returns how long one attempt waits for its answer. After that, a second owner coordinates a
-/// linearizable call too, and the two hinder each other.
+/// Returns how long one attempt waits for its answer. Then the client asks a second owner, which
+/// competes with the first if the call is linearizable.
 Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
   if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
     return usual;

@@ -231,16 +231,21 @@ std::vector<PeerLinks::Silence> PeerLinks::look() {
 void PeerLinks::look_at_idle() {
   const Instant now = clock_.now();
   Link* quietest = nullptr;
+  Link* slow = nullptr;
   for (auto& [target, link] : links_) {
     if (!link.is_open || hear_part_of_frame(link)) continue;
     if (link.watch == Link::Watch::silent && now - link.probed_at > idle_silence) {
       give_up(target, link);
-    } else if (link.watch == Link::Watch::calm &&
-               (quietest == nullptr || link.heard_at < quietest->heard_at)) {
-      quietest = &link;
+    } else if (link.watch == Link::Watch::calm) {
+      if (quietest == nullptr || link.heard_at < quietest->heard_at) quietest = &link;
+      if (link.round_trip > probe_after && (slow == nullptr || link.probed_at < slow->probed_at))
+        slow = &link;
     }
   }
-  if (quietest != nullptr && now - quietest->heard_at > idle_probe_after) probe(*quietest);
+  // A busy link needs no probes, so it would keep the long round trip of an overload for ever.
+  if (slow != nullptr && now - slow->probed_at > idle_probe_after) probe(*slow);
+  if (quietest != nullptr && quietest != slow && now - quietest->heard_at > idle_probe_after)
+    probe(*quietest);
 }
 
 void PeerLinks::look_at_sites(NodeId self) {
@@ -257,22 +262,27 @@ void PeerLinks::look_at_sites(NodeId self) {
 }
 
 void PeerLinks::look_at_site(const std::vector<NodeId>& nodes) {
-  Link* calm = nullptr;
+  std::vector<Link*> calm;  // one link for each node that has such a link
+  std::vector<NodeId> others;
   bool is_failing = false;
   for (const NodeId node : nodes) {
+    Link* found = nullptr;
     for (Link* link : peer(node)->links) {
       if (link == nullptr) continue;
       if (link->is_open && clock_.now() - link->heard_at <= idle_probe_after) return;
       is_failing = is_failing || link->failing_since;
-      if (link->is_open && link->watch == Link::Watch::calm) calm = link;
+      if (link->is_open && link->watch == Link::Watch::calm) found = link;
     }
+    if (found != nullptr) calm.push_back(found);
+    if (found == nullptr) others.push_back(node);
   }
   if (is_failing) {
-    for (const NodeId node : nodes) doubt(node);
-  } else if (calm != nullptr) {
-    probe(*calm);
+    for (Link* link : calm) probe(*link);
+    for (const NodeId node : others) doubt(node);
+  } else if (!calm.empty()) {
+    probe(*calm.front());
   } else {
-    doubt(nodes[static_cast<std::size_t>(random_.below(nodes.size()))]);
+    doubt(others[static_cast<std::size_t>(random_.below(others.size()))]);
   }
 }
 
@@ -411,8 +421,7 @@ void PeerLinks::on_probe_answered(ConnectionId connection) {
   const auto found = targets_.find(connection);
   if (found == targets_.end()) return;
   Link& link = *found->second.link;
-  // Answers come in the order of the probes. A probe without an answer must not shift them for
-  // good.
+  // Forget old probes, or one lost answer would pair every later answer with the wrong probe.
   const Instant now = clock_.now();
   std::erase_if(link.probes, [now](Instant sent) { return now - sent > silence_of_asked; });
   if (link.probes.empty()) return;

@@ -26,13 +26,9 @@ std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }
 
-/// Returns the nodes with which `node` can form quorums. If it is beyond a cut link itself, this
-/// node knows only which of them are alive.
-std::set<NodeId> reachable_from(const NodeStatus& status, NodeId node) {
-  const bool is_beyond = is_cut_off(status, node);
+std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {
-    if (!is_beyond && is_cut_off(status, peer.node)) continue;
     if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
   }
   return out;
@@ -68,7 +64,7 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   std::string removed;
   std::string refilling;
   std::string mute;
-  const auto reachable = reachable_from(status, node);
+  const auto alive = alive_in(status);
   const auto unsure = status.view->unsure_copies();
   const auto add = [](std::string& names, NodeId one) {
     names += (names.empty() ? "" : ", ") + short_name(one);
@@ -76,10 +72,10 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   for (const auto& member : status.view->epoch->members()) {
     if (member.id == node) continue;
     const auto* peer = status.view->peer(member.id);
-    if (!reachable.contains(member.id) && is_cut_off(status, member.id)) {
-      add(cut_off, member.id);
-    } else if (!reachable.contains(member.id)) {
+    if (!alive.contains(member.id)) {
       add(peer != nullptr && peer->is_removed ? removed : away, member.id);
+    } else if (is_cut_off(status, member.id)) {
+      add(cut_off, member.id);
     } else if (unsure.contains(member.id)) {
       add(refilling, member.id);
     } else if (peer != nullptr && !peer->meta.without_votes.empty()) {
@@ -244,9 +240,17 @@ Result<std::string> document_of(const NodeStatus& status, const Result<topology:
 }  // namespace
 
 std::string why_needed(const NodeStatus& status, NodeId node) {
-  const auto rest =
-      resting_on(*status.view->epoch, reachable_from(status, node), status.view->unsure_copies(),
-                 node, status.view->copies_without_votes());
+  const auto resting_among = [&](const std::set<NodeId>& nodes) {
+    return resting_on(*status.view->epoch, nodes, status.view->unsure_copies(), node,
+                      status.view->copies_without_votes());
+  };
+  // If a link between sites is cut, `node` forms quorums with the nodes on its own side.
+  const bool is_beyond = is_cut_off(status, node);
+  auto side = alive_in(status);
+  std::erase_if(side, [&](NodeId other) { return is_cut_off(status, other) != is_beyond; });
+  auto rest = resting_among(side);
+  // A node that the asked node cannot reach may still reach all others.
+  if (rest.empty() && is_beyond) rest = resting_among(alive_in(status));
   if (rest.empty()) return {};
   return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +
          std::to_string(status.view->epoch->partitions()) + " partitions would have no quorum";

@@ -265,10 +265,11 @@ bool Handoff::is_far(NodeId target) const {
   return are_apart(*epoch_, options_.self, target);
 }
 
-/// The targets in other sites share one limit. Those that cannot be reached take no share.
+/// The targets in other sites share one limit. Those for which nothing is sent take no share.
 void Handoff::share_far_window() {
   const auto far = std::ranges::count_if(streams_, [this](const auto& each) {
-    return is_far(each.first) && env_.port.reach(each.first) == HandoffPort::Reach::ready;
+    return is_far(each.first) && (env_.port.reach(each.first) == HandoffPort::Reach::ready ||
+                                  env_.records.counts().targets().contains(each.first));
   });
   far_window_ = std::min(
       options_.window * limits::far_window_factor,

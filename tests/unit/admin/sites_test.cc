@@ -138,6 +138,14 @@ TEST_CASE("sites: a node beyond a cut link may still be needed in its own site")
   status.shards[0].unreached = {{node_id(5)}, {node_id(6)}};
   lose(status, {4});
   CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+  status.shards[0].unreached = {{node_id(5)}};
+  CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+
+  // The two other sites have a majority of five without the asked node's site, until one more goes.
+  status = status_with_sites({"a", "b", "c"});
+  lose(status, {9});
+  for (std::uint64_t far = 4; far <= 8; ++far) status.shards[0].unreached.push_back({node_id(far)});
+  CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
 }
 
 TEST_CASE("sites: a broken link inside another site is not taken for a cut") {

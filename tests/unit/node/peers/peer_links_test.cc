@@ -333,6 +333,25 @@ TEST_CASE("a long round trip is learned, although other answers arrive between t
   }
 }
 
+TEST_CASE("a busy link forgets the long round trip of an overload") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, "b"));
+  for (int probe = 0; probe < 2; ++probe) {
+    world.pass(600ms);
+    world.answer_probe(1);
+  }
+  for (int second = 0; second < 5; ++second) {
+    world.pass(1s);
+    world.links.on_heard(NotingTransport::link(1));
+    world.transport.sent.clear();
+    world.links.look_at_idle();
+    if (!world.transport.sent.empty()) world.answer_probe(1);
+  }
+  REQUIRE(world.links.send(world.two, "c"));
+  CHECK(world.pass(350ms) == 1);
+}
+
 TEST_CASE("a shard that was stopped itself reads its sockets before it calls a link silent") {
   World world;
   world.use_two();
