@@ -435,8 +435,14 @@ void SimFileSystem::lose_power() {
 }
 
 std::shared_ptr<const SimFileSystem::Snapshot> SimFileSystem::snapshot() const {
+  Names names = durable_names_;
+  for (const auto& [directory, changes] : pending_names_) {
+    for (const NameChange& change : changes) {
+      if (change.durable_at <= world_.now()) apply(names, change);
+    }
+  }
   auto copy = std::make_shared<Snapshot>();
-  for (const auto& [path, inode] : durable_names_) {
+  for (const auto& [path, inode] : names) {
     auto clone = std::make_shared<Inode>(*inode);
     settle(*clone);
     clone->pending.clear();

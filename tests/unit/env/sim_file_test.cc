@@ -247,6 +247,20 @@ TEST_CASE("simulated disk: an old snapshot can be restored") {
   }
 }
 
+TEST_CASE("simulated disk: a snapshot has a name as soon as a worker's sync of it has ended") {
+  Machine machine;
+  machine.world.faults(machine.node).disk.sync_least = 1ms;
+  machine.disk.begin_work();
+  machine.durable("log", "old");
+  const Duration took = machine.disk.end_work();
+  const auto early = machine.disk.snapshot();
+  machine.world.run_for(took);
+  machine.disk.restore(*machine.disk.snapshot());
+  CHECK(machine.content("log") == "old");
+  machine.disk.restore(*early);
+  CHECK(machine.content("log").empty());
+}
+
 TEST_CASE("simulated worker: what its syncs made durable is so when done comes, not before") {
   int lost_before = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
