@@ -249,7 +249,7 @@ std::string why_needed(const NodeStatus& status, NodeId node) {
   auto side = alive_in(status);
   std::erase_if(side, [&](NodeId other) { return is_cut_off(status, other) != is_beyond; });
   auto rest = resting_among(side);
-  // A node that the asked node cannot reach may still reach all others.
+  // Perhaps only the link from this node is broken, and `node` reaches all others.
   if (rest.empty() && is_beyond) rest = resting_among(alive_in(status));
   if (rest.empty()) return {};
   return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +

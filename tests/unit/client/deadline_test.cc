@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/wire/batch.h"
-#include "ring/birth.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::deadline_test {
@@ -112,14 +111,7 @@ TEST_CASE("a first owner that sends no hello delays one call, and is used again 
 TEST_CASE("a linearizable call gets time to cross between sites, and time for a second owner") {
   const auto tries_of_put = [](Duration answer_time, std::chrono::milliseconds deadline) {
     Bench bench({.deadline = deadline});
-    BirthInput input{.cluster = {.high = 1, .low = 1}, .partitions = 16, .replicas = 1};
-    input.sites = {{"east", 1}, {"west", 1}, {"north", 1}};
-    for (std::size_t i = 0; i < FakeCluster::nodes; ++i) {
-      input.members.push_back(
-          {.id = bench.cluster.id(i), .address = "10.0.0.1:1", .site = input.sites[i].name});
-    }
-    input.buckets = {{.id = {}, .name = "words", .r = 2, .w = 2}};
-    bench.cluster.epoch = std::make_shared<const Epoch>(*first_epoch(std::move(input)));
+    bench.cluster.use_three_sites(2);
     make_linearizable(bench);
     bench.cluster.answer = [&](const Request&) {
       return batch_answer(true, bench.cluster.requests.size() == 1 ? answer_time : 0s);

@@ -213,4 +213,14 @@ client::Key key_of(const std::string& key) {
   return {.bucket = "words", .partition_key = key};
 }
 
+void FakeCluster::use_three_sites(std::uint8_t quorum) {
+  BirthInput input{.cluster = {.high = 1, .low = 1}, .partitions = 16, .replicas = 1};
+  input.sites = {{"east", 1}, {"west", 1}, {"north", 1}};
+  for (std::size_t i = 0; i < nodes; ++i) {
+    input.members.push_back({.id = id(i), .address = "10.0.0.1:1", .site = input.sites[i].name});
+  }
+  input.buckets = {{.id = {}, .name = "words", .r = quorum, .w = quorum}};
+  epoch = std::make_shared<const Epoch>(*first_epoch(std::move(input)));
+}
+
 }  // namespace coterie::client_tests

@@ -57,6 +57,8 @@ class FakeCluster final : public Transport {
   static constexpr Duration latency = std::chrono::microseconds(100);
 
   explicit FakeCluster(FakeTime& time);
+  /// Puts the nodes into the sites east, west and north. `quorum` is the bucket's R and W.
+  void use_three_sites(std::uint8_t quorum);
 
   // The test sets these members.
   std::function<Answer(const Request&)> answer;

@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 
-#include "ring/birth.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::routing_test {
@@ -53,14 +52,7 @@ TEST_CASE("a node that is not alive is asked only where no owner lives") {
 TEST_CASE("a client leaves its site only if it may, and returns when the site is back") {
   for (const bool may_leave : {false, true}) {
     Bench bench({.site = "east", .may_leave_site = may_leave}, {FakeCluster::address(1)});
-    BirthInput input{.cluster = {.high = 1, .low = 1}, .partitions = 16, .replicas = 1};
-    input.sites = {{"east", 1}, {"west", 1}, {"north", 1}};
-    for (std::size_t i = 0; i < FakeCluster::nodes; ++i) {
-      input.members.push_back(
-          {.id = bench.cluster.id(i), .address = "10.0.0.1:1", .site = input.sites[i].name});
-    }
-    input.buckets = {{.id = {}, .name = "words", .r = 1, .w = 1}};
-    bench.cluster.epoch = std::make_shared<const Epoch>(*first_epoch(std::move(input)));
+    bench.cluster.use_three_sites(1);
     const auto site_asked = [&bench] {
       const auto got = bench.get("key");
       return got ? got->other_site : "no answer";
