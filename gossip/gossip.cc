@@ -119,7 +119,7 @@ void Gossip::Parts::gossip_tick(Instant now, Outbox& out) {
          core.table.pick(core.random, core.settings.gossip_fanout, is_wanted))
       sender.send_rumours(*reader, out);
   };
-  // While a site is cut off, most of its rumours would otherwise go to members that get nothing.
+  // Tell this site first. During a cut, most packets to random members would get lost.
   if (!core.neighbours.empty()) {
     send_to_some([&](const Member& member) {
       return may_read(member) && std::ranges::binary_search(core.neighbours, member.id);

@@ -21,7 +21,7 @@ struct Settings {
   /// timeout must be longer than a round trip, and at most half of probe_interval.
   Duration probe_timeout = 80ms;
   std::uint32_t indirect_probes = 3;
-  /// If true, each indirect probe also asks the helper of the last successful indirect probe.
+  /// If true, a member that has just passed on an ack is asked again in the next indirect probe.
   bool keeps_helper = false;
 
   /// These three settings determine how long a suspected member has to show that it is alive before
@@ -85,7 +85,7 @@ struct Settings {
   settings.probe_interval = 1500ms;
   // If only the link between two sites is cut, a single witness may be the only way around it.
   settings.keeps_helper = true;
-  // Half of the copies of a rumour stay in the own site (Gossip::set_neighbours()).
+  // Rumours also go to this node's own site first, so each must be sent more often.
   settings.retransmit_factor *= 2;
   settings.suspicion_least = 3s;
   // The probes are much rarer, but rumours are not. Smaller factors and fewer confirmations keep

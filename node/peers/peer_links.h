@@ -117,11 +117,11 @@ class PeerLinks {
   [[nodiscard]] std::vector<Silence> look();
   /// Returns Instant::max() if look() has nothing to do.
   [[nodiscard]] Instant next_look() const { return next_look_; }
-  /// Checks the links that no request uses: probes one of them, and closes those that have been
-  /// silent for long. Call this about once a second.
+  /// Probes one idle link and one slow link, and closes the links that have been silent for long.
+  /// Call this about once a second.
   void look_at_idle();
-  /// Keeps a link to each other site, and tries all nodes of a site if that link fails. A witness
-  /// may hide such a cut from gossip. Call this about once a second.
+  /// Finds a cut between sites, which gossip misses if a witness reaches both. Probes one node of
+  /// each other site, and all of its nodes if that fails. Call this about once a second.
   void look_at_sites(NodeId self);
 
  private:

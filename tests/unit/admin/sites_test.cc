@@ -141,7 +141,7 @@ TEST_CASE("sites: a node beyond a cut link may still be needed in its own site")
   status.shards[0].unreached = {{node_id(5)}};
   CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
 
-  // The two other sites have a majority of five without the asked node's site, until one more goes.
+  // Site a is cut off and node 9 is dead. The five nodes left are just a majority of nine.
   status = status_with_sites({"a", "b", "c"});
   lose(status, {9});
   for (std::uint64_t far = 4; far <= 8; ++far) status.shards[0].unreached.push_back({node_id(far)});
