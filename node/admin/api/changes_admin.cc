@@ -72,10 +72,9 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   for (const auto& member : status.view->epoch->members()) {
     if (member.id == node) continue;
     const auto* peer = status.view->peer(member.id);
+    if (alive.contains(member.id) && is_cut_off(status, member.id)) add(cut_off, member.id);
     if (!alive.contains(member.id)) {
       add(peer != nullptr && peer->is_removed ? removed : away, member.id);
-    } else if (is_cut_off(status, member.id)) {
-      add(cut_off, member.id);
     } else if (unsure.contains(member.id)) {
       add(refilling, member.id);
     } else if (peer != nullptr && !peer->meta.without_votes.empty()) {
@@ -247,7 +246,9 @@ std::string why_needed(const NodeStatus& status, NodeId node) {
   // If a link between sites is cut, `node` forms quorums with the nodes on its own side.
   const bool is_beyond = is_cut_off(status, node);
   auto side = alive_in(status);
-  std::erase_if(side, [&](NodeId other) { return is_cut_off(status, other) != is_beyond; });
+  std::erase_if(side, [&](NodeId other) {
+    return is_cut_off(status, other) != is_beyond && are_apart(*status.view->epoch, node, other);
+  });
   auto rest = resting_among(side);
   // Perhaps only the link from this node is broken, and `node` reaches all others.
   if (rest.empty() && is_beyond) rest = resting_among(alive_in(status));

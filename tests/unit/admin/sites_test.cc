@@ -136,6 +136,7 @@ TEST_CASE("sites: a site is away if this node cannot reach it, although gossip d
 TEST_CASE("sites: a node beyond a cut link may still be needed in its own site") {
   auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
   status.shards[0].unreached = {{node_id(5)}, {node_id(6)}};
+  CHECK(why_needed(status, node_id(5)).empty());
   lose(status, {4});
   CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
   status.shards[0].unreached = {{node_id(5)}};
