@@ -141,6 +141,11 @@ struct Put {
   bool want_evidence = false;
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
+  /// The put is refused if its timestamp would be after this wall-clock time. 0 allows any time.
+  std::uint64_t not_after_ms = 0;
+  /// If not 0, this put replaces attempts that may have been executed up to this time. In a bucket
+  /// that keeps siblings, their ids have the same `high` as this put's id, and a smaller `low`.
+  std::uint64_t repeats_after_ms = 0;
 };
 
 struct PutReply {
@@ -218,6 +223,8 @@ struct RingReply {
   std::vector<RingMember> members;
   /// The epoch of a client lacks these numbers, because older clients cannot decode them there.
   std::vector<RedisDatabase> redis_databases = {};
+  /// The node's wall-clock time, from which clients count Put::not_after_ms. 0 from older nodes.
+  std::uint64_t clock_ms = 0;
 };
 
 /// The sender's view of the partition. Every request to a replica carries it.

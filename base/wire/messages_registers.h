@@ -26,6 +26,8 @@ struct Apply {
   /// shortly before the deadline. Only allowed for read-only calls.
   std::uint64_t until_revision = 0;
   bool forwarded = false;
+  /// The call is refused if it arrives after this wall-clock time. 0 allows any time.
+  std::uint64_t not_after_ms = 0;
 };
 
 struct ApplyReply {

@@ -140,6 +140,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   if (parts_.connections.peer(connection) != nullptr) {
     return wire::encode(reply, {.request_id = request_id});
   }
+  reply.clock_ms = static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
   if (request.have != epoch.number()) {
     const auto* client = parts_.connections.find(connection);
     reply.epoch = epochs_.encoded_for(client == nullptr ? 0 : client->features);

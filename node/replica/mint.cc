@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/backup.h"
+#include "base/write_window.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -52,11 +53,34 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
   return put(before, context.seen, write, request.resolver);
 }
 
+/// Returns the versions that the put replaces: those that its client has seen, and its own earlier
+/// attempts. These may be on an owner that is away.
+Result<ClientContext> replaced_by(const MintRequest& request, BytesView key) {
+  Result<ClientContext> context = decode_context(key, request.context);
+  if (!context || request.repeats_after_ms == 0) return context;
+  if (request.repeats_after_ms >= limits::timestamp_most >> 16 || request.id.low > sequence_most) {
+    return fail(ErrorCode::invalid_argument,
+                "the put repeats an attempt that cannot have been made: repeats_after_ms or the "
+                "low half of its id is too large");
+  }
+  if (request.resolver == Resolver::lww) {
+    const Timestamp last{request.repeats_after_ms << 16 | UINT16_MAX};
+    context->greatest = std::max(context->greatest, last);
+  } else if (request.id.low > 1) {
+    context->seen.add(dot_of_attempt({.high = request.id.high, .low = request.id.low - 1}));
+  }
+  return context;
+}
+
 /// Adds a sibling from a backup. Its dot depends only on its index among the siblings, so retrying
 /// the put, even at another owner, creates no duplicate.
 Result<Minted> restore(BytesView key, std::optional<BytesView> local, const MintRequest& request) {
   const auto origin = wire::decode_restored_sibling(request.context);
   if (!origin) return fail(ErrorCode::refused, "only a restore may write to a staging bucket");
+  const auto now_ms = static_cast<std::uint64_t>(request.now.time_since_epoch().count());
+  if (auto in_time = check_window(request.not_after_ms, now_ms); !in_time) {
+    return std::unexpected(in_time.error());
+  }
   const Result<Record> before = local ? decode_record(key, *local) : Record{};
   if (!before) return fail(ErrorCode::corrupt, before.error().message);
   const Sibling sibling{.dot = {.actor = ActorId{origin->index + 1U}, .sequence = 1},
@@ -90,7 +114,7 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                     std::optional<BytesView> local, const MintRequest& request) {
   check(copy.state() == CopyState::full, "an unsure copy mints nothing");
   if (request.is_restore) return restore(key, local, request);
-  const Result<ClientContext> context = decode_context(key, request.context);
+  const Result<ClientContext> context = replaced_by(request, key);
   if (!context) return std::unexpected(context.error());
   Record before;
   if (local) {
@@ -118,6 +142,9 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                                   ? clock.make_above(request.now, floor)
                                   : clock.make(request.now);
 #endif
+  if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms()); !in_time) {
+    return std::unexpected(in_time.error());
+  }
   const Dot dot = copy.next_dot();
   const Result<Record> after = apply(before, *context, request, dot, timestamp);
   if (!after) return std::unexpected(after.error());

@@ -29,6 +29,8 @@ struct MintRequest {
   std::uint64_t minted_before = 0;
   /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
   bool is_restore = false;
+  std::uint64_t not_after_ms = 0;      ///< as in wire::Put
+  std::uint64_t repeats_after_ms = 0;  ///< as in wire::Put
 };
 
 struct Minted {
@@ -62,6 +64,7 @@ struct Minted {
 /// nothing and give the copy a new actor.
 /// Errors:
 /// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
+/// - expired: the put has missed its window (base/write_window.h).
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.
 [[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,

@@ -10,8 +10,11 @@ namespace coterie::replica {
 std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, WallTime now) {
   const auto long_ago =
       static_cast<std::uint64_t>((now - limits::expired_before_purge).time_since_epoch().count());
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   const bool shows_nothing = std::ranges::all_of(record.siblings, [&](const Sibling& sibling) {
-    const bool is_removed = resolver == Resolver::lww && sibling.is_delete;
+    // Until this node's clock has reached the delete, only the tombstone stops a late put.
+    const bool is_removed =
+        resolver == Resolver::lww && sibling.is_delete && sibling.timestamp.wall_ms() <= now_ms;
     return is_removed || (sibling.expires_ms != 0 && sibling.expires_ms < long_ago);
   });
   if (shows_nothing) {

@@ -35,11 +35,12 @@ Result<service::AnyRequest> decode_as(BytesView body) {
   return service::AnyRequest(*request);
 }
 
-/// Returns the get, scan or apply in `frame` as its client sent it.
+/// Returns the request in `frame` as its client sent it.
 Result<service::AnyRequest> request_in(BytesView frame) {
   const wire::Kind kind = wire::decode_header(frame)->kind;
   const BytesView body = frame.substr(wire::header_bytes);
   if (kind == wire::Kind::get) return decode_as<wire::Get>(body);
+  if (kind == wire::Kind::put) return decode_as<wire::Put>(body);
   return kind == wire::Kind::scan ? decode_as<wire::Scan>(body) : decode_as<wire::Apply>(body);
 }
 
@@ -204,11 +205,11 @@ std::vector<std::uint64_t> Forwards::sent_to(const PeerLinks::Target& peer) cons
 /// the retry, so its answer must not reach the client.
 bool Forwards::move_away(std::uint64_t id) {
   const auto found = pending_.find(id);
-  if (found == pending_.end() || found->second.is_put) return false;
+  if (found == pending_.end()) return false;
   const Pending& pending = found->second;
   auto request = request_in(pending.frame);
   if (!request) return false;
-  if (pending.may_change) {
+  if (pending.may_change && !pending.is_put) {
     const auto waited = std::chrono::ceil<std::chrono::milliseconds>(clock_.now() - pending.sent);
     std::uint32_t& age_ms = std::get<wire::Apply>(*request).age_ms;
     age_ms = static_cast<std::uint32_t>(
@@ -243,7 +244,7 @@ void Forwards::on_peer_silent(const PeerLinks::Target& peer) {
 
 void Forwards::on_peer_lost(const PeerLinks::Target& peer) {
   for (const auto id : sent_to(peer)) {
-    if (move_away(id) || move_unsent_put(id)) continue;
+    if (move_unsent_put(id) || move_away(id)) continue;
     fail(id, "the connection to the owner was lost");
   }
   for (auto& [request, asked] : puts_) {

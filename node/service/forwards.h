@@ -27,7 +27,7 @@ class Forwards {
       std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)>;
   using OnFailed = std::function<void(coordinator::ClientHandle, const Error&)>;
   /// Offers a request whose owner is silent or was lost. The callee returns true if it has sent the
-  /// request to another owner or executed it. The first owner's answer is then ignored.
+  /// request to another owner, executed it or ended it. The first owner's answer is then ignored.
   using OnStuck =
       std::function<bool(coordinator::ClientHandle, const service::AnyRequest&, Instant deadline)>;
 
@@ -60,7 +60,7 @@ class Forwards {
   /// If the frame is the answer to a forwarded request, handles it and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
-  /// Offers the peer's requests to OnStuck. Puts stay: no other owner would recognize them.
+  /// Offers the peer's requests to OnStuck.
   void on_peer_silent(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
   /// Returns the owner that the most recently finished request was forwarded to. The answer and

@@ -24,7 +24,7 @@ void use_views(wire::Get& get, const auto& use) {
 
 void use_views(wire::Put& put, const auto& use) {
   auto& [id, key, context, value, is_delete, w, durability, time_to_live_ms, want_evidence,
-         forwarded, sloppy] = put;
+         forwarded, sloppy, not_after_ms, repeats_after_ms] = put;
   use_views(key, use);
   use(context);
   use(value);
@@ -37,7 +37,8 @@ void use_views(wire::Scan& scan, const auto& use) {
 }
 
 void use_views(wire::Apply& apply, const auto& use) {
-  auto& [id, key, function, arguments, answered_through, age_ms, until_revision, forwarded] = apply;
+  auto& [id, key, function, arguments, answered_through, age_ms, until_revision, forwarded,
+         not_after_ms] = apply;
   use_views(key, use);
   use(function);
   use(arguments);

@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "base/limits.h"
-#include "base/wire/feature_bits.h"
 
 namespace coterie::service {
 
@@ -52,12 +51,11 @@ bool Placements::has_ready_owner(PartitionId partition) {
                              [&](NodeId node) { return is_ready(node, partition); });
 }
 
-bool Placements::has_owner_without_pins(PartitionId partition) const {
-  return std::ranges::any_of(view_->epoch->readers(partition), [this](NodeId node) {
+bool Placements::has_owner_without(std::uint64_t feature, PartitionId partition) const {
+  return std::ranges::any_of(view_->epoch->readers(partition), [&](NodeId node) {
     const PeerView* peer = view_->peer(node);
-    // Pins came with the same release as large frames.
     return node != self_ && peer != nullptr && peer->meta.shards != 0 &&
-           (peer->meta.features & wire::large_frames_feature) == 0;
+           (peer->meta.features & feature) == 0;
   });
 }
 

@@ -42,8 +42,8 @@ class Placements {
   [[nodiscard]] bool has_reader_in_own_site(PartitionId partition) const;
   /// Returns true if this node is an owner, or if another owner is likely to answer.
   [[nodiscard]] bool has_ready_owner(PartitionId partition);
-  /// Returns true if an owner runs a release that does not know registers::Outcomes::pin().
-  [[nodiscard]] bool has_owner_without_pins(PartitionId partition) const;
+  /// Returns true if an owner runs a release that lacks this bit of base/wire/feature_bits.h.
+  [[nodiscard]] bool has_owner_without(std::uint64_t feature, PartitionId partition) const;
   /// Returns true if this node coordinates requests in place of the owners. It does so if it can
   /// reach none of them and is one of the first fallbacks. All other nodes pass requests for the
   /// partition on to one of these fallbacks.

@@ -67,7 +67,7 @@ RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::u
     : parts_(parts),
       name_(name),
       protocol_(parts.service.add(*this)),
-      client_(id),
+      put_names_(id),
       numbers_(numbers != nullptr ? std::move(numbers) : std::make_shared<ChangeNumbers>(id)),
       guest_pauses_(limits::register_guest_groups, Instant::min()),
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
@@ -107,7 +107,9 @@ void RetryingClient::get(const wire::Get& get, Then<wire::GetReply> then) {
   start({.only_reads = true}, OwnedRequest(get), std::move(then));
 }
 void RetryingClient::put(const wire::Put& put, Then<wire::PutReply> then) {
-  start({}, OwnedRequest(put), std::move(then));
+  wire::Put named = put;
+  named.id.high = put_names_.next();
+  start({}, OwnedRequest(named), std::move(then));
 }
 void RetryingClient::scan(const wire::Scan& scan, Then<wire::ScanReply> then) {
   start({.only_reads = true}, OwnedRequest(scan), std::move(then));
@@ -126,11 +128,18 @@ void RetryingClient::try_once(std::uint64_t id) {
   parts_.service.settle();
 }
 
+/// If this node was frozen during the pause, its client may have given the request up long ago.
+void RetryingClient::try_after_pause(std::uint64_t id) {
+  const Duration age = parts_.clock.now() - pending_.find(id)->began;
+  if (age < limits::local_retry_time + limits::local_try_time) return try_once(id);
+  on_error(id, {.code = ErrorCode::expired, .message = "this node has paused for too long"});
+}
+
 Instant& RetryingClient::guest_pause_of(const Call& call) {
   return guest_pauses_[hash64(call.partition_key) % guest_pauses_.size()];
 }
 
-void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
+void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   const Call& call = pending.call;
   const Instant now = parts_.turns.began();
   const Duration age = now - pending.began;
@@ -149,7 +158,8 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
                            .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
                                                                         : call.arguments.size()),
                            .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
-                           .may_be_guest = pending.may_be_guest};
+                           .may_be_guest = pending.may_be_guest,
+                           .is_repeatable = pending.tries <= limits::local_put_moves};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,
@@ -159,15 +169,27 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
       request.id = {.high = numbers_->client(), .low = pending.number};
       request.answered_through = numbers_->answered_through(pending.number);
       request.age_ms = pending.may_have_run ? std::max(whole_ms(age), 1U) : 0;
+      request.not_after_ms =
+          pending.window.open(now, parts_.service.wall_now(), patience + extra_time_of(call));
     }
     return parts_.service.serve(from, request);
   }
   AnyRequest request = pending.plain->request();
-  // Give each attempt of a put a new id. Reusing the id would not help: a retry may go to any
-  // owner, and only the owner that received the original could recognize it. If several attempts
-  // succeed, the last write wins.
-  if (auto* write = std::get_if<wire::Put>(&request)) write->id = {.high = client_, .low = ++puts_};
+  if (auto* write = std::get_if<wire::Put>(&request)) name_attempt(*write, pending);
   std::visit([&](const auto& typed) { parts_.service.serve(from, typed); }, request);
+}
+
+/// Gives an attempt of a put its id and its window. The id is new, because a retry may go to any
+/// owner, and only the owner that received the earlier attempt knows that attempt's id.
+void RetryingClient::name_attempt(wire::Put& put, Pending& pending) const {
+  put.id.low = pending.tries;
+  WriteWindow& window = pending.window;
+  // A block of a file never changes, and the sweep erases one that arrives after its file is gone.
+  if (parts_.service.holds_files(put.key.bucket)) return;
+  put.repeats_after_ms = window.abandoned_ms();
+  put.not_after_ms = window.open(
+      parts_.clock.now(), parts_.service.wall_now(),
+      limits::local_put_window + std::ssize(put.value) * limits::local_put_window_a_byte);
 }
 
 void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id, Answer&& answer) {
@@ -196,20 +218,23 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
     guest_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
   }
+  const Instant now = parts_.clock.now();
+  if (pending.window.widen(error, now)) error.retry_after_ms = 0;
+  Duration pause =
+      std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
   if (executed(error.code) == Executed::unknown) {
+    if (pending.plain) pause = std::max(pause, pending.window.abandon() - now);
     pending.may_have_run = !pending.call.only_reads;
     if (pending.call.only_reads) error.code = ErrorCode::unavailable;
   }
-  const Duration pause =
-      std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
-  const Duration age = parts_.clock.now() - pending.began;
+  const Duration age = now - pending.began;
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
   const BucketId bucket =
       pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket)) {
     error.message = "the bucket was deleted, or replaced by a restore";
   } else if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
-    pending.pause = parts_.timers.start(pause, [this, id] { try_once(id); });
+    pending.pause = parts_.timers.start(pause, [this, id] { try_after_pause(id); });
     return;
   }
   // If an earlier attempt may have run, the client must learn that the result is unknown. The

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "base/env/turns.h"
+#include "base/random.h"
+#include "base/write_window.h"
 #include "node/common/alarm.h"
 #include "node/coordinator/common/slab.h"
 #include "node/service/change_numbers.h"
@@ -63,6 +65,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     unsigned tries = 0;
     bool may_have_run = false;
     bool may_be_guest = false;  // as in Service::Call, for the current attempt
+    WriteWindow window;
     TimerId pause;
     coordinator::Admission::Connection load;
     void reset() { *this = {}; }
@@ -75,7 +78,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   template <class Reply>
   void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
   void try_once(std::uint64_t id);
-  void serve(std::uint64_t id, const Pending& pending);
+  void try_after_pause(std::uint64_t id);
+  void serve(std::uint64_t id, Pending& pending);
+  void name_attempt(wire::Put& put, Pending& pending) const;
   [[nodiscard]] Instant& guest_pause_of(const Call& call);
   void deliver();
   void on_error(std::uint64_t id, Error error);
@@ -84,8 +89,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   Parts parts_;
   std::string_view name_;
   ProtocolId protocol_;
-  std::uint64_t client_;  // the client id in the request ids of puts
-  std::uint64_t puts_ = 0;
+  Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
   std::shared_ptr<ChangeNumbers> numbers_;
   // For each group of keys, the time until which its reads go to the first owner. Reads of a key
   // that changes all the time would otherwise be tried twice.

@@ -6,6 +6,8 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "base/wire/feature_bits.h"
+#include "base/write_window.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/service/backup_range.h"
 #include "ring/bucket_kinds.h"
@@ -25,6 +27,7 @@ constexpr std::uint8_t moves_most = 2;
 /// says nothing about that owner. A final refusal does, because the register knows all attempts.
 Error in_doubt(Error error) {
   if (retryable(error.code) || error.code == ErrorCode::expired) {
+    if (error.code == ErrorCode::expired) error.retry_after_ms = 0;  // see check_window()
     error.code = ErrorCode::unknown_outcome;
     error.message =
         "an owner that got the change does not answer, and the next try failed: " + error.message;
@@ -222,6 +225,12 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   if (!apply.id.is_zero() && parts_.store.backlog() >= Backlog::clients_wait) {
     return refuse(in, disk_is_behind());
   }
+  if (apply.not_after_ms != 0 && !in.client) {
+    const auto now_ms = static_cast<std::uint64_t>(wall_now().time_since_epoch().count());
+    if (auto in_time = check_window(apply.not_after_ms, now_ms); !in_time) {
+      return refuse(in, in_time.error());
+    }
+  }
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
@@ -283,12 +292,15 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
       !parts_.placements.has_ready_owner(client->timing.subject.partition)) {
     return false;
   }
+  if (std::holds_alternative<wire::Put>(request)) return give_back_put(handle, *client);
   const auto* apply = std::get_if<wire::Apply>(&request);
   const bool is_change = apply != nullptr && !apply->id.is_zero();
   // The client would not know of the second try, and would say goodbye while the first one may
   // still run. Only a pin makes that harmless. The Redis port never says goodbye.
+  // Pins came with the same release as large frames.
   if (is_change && apply->function != "redis" &&
-      parts_.placements.has_owner_without_pins(client->timing.subject.partition)) {
+      parts_.placements.has_owner_without(wire::large_frames_feature,
+                                          client->timing.subject.partition)) {
     return false;
   }
   ++client->moves;
@@ -303,6 +315,16 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
                     .client = handle,
                     .may_have_run = client->may_have_run};
   std::visit([&](const auto& typed) { execute(in, typed); }, request);
+  return true;
+}
+
+/// Ends a put whose owner is silent, if its client can repeat it safely. Returns true if it did.
+bool Service::give_back_put(ClientHandle handle, const Client& client) {
+  if (!client.is_repeatable || parts_.placements.has_owner_without(
+                                   wire::write_windows_feature, client.timing.subject.partition)) {
+    return false;
+  }
+  fail(handle, {.code = ErrorCode::unknown_outcome, .message = "the owner does not answer"});
   return true;
 }
 
@@ -490,6 +512,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.moves = 0;
   client.may_have_run = in.may_have_run;
   client.may_be_guest = in.call.may_be_guest;
+  client.is_repeatable = in.call.is_repeatable;
   client.timing.begin(request, route, now);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;

@@ -81,6 +81,9 @@ class Service {
     /// If true, any owner may coordinate this read of a register. If that fails with not_owner, the
     /// caller must repeat the request without this flag.
     bool may_be_guest = false;
+    /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
+    /// the caller can repeat it at another owner.
+    bool is_repeatable = false;
   };
 
   Service(const Parts& parts, const Options& options);
@@ -98,6 +101,12 @@ class Service {
   [[nodiscard]] bool was_deleted(BucketId bucket) const {
     return view_->epoch->was_deleted(bucket);
   }
+  [[nodiscard]] bool holds_files(BucketId id) const {
+    const Bucket* bucket = view_->epoch->bucket(id);
+    return bucket != nullptr && bucket->holds_files();
+  }
+  /// Returns the time from which this node makes timestamps.
+  [[nodiscard]] WallTime wall_now() const { return parts_.clock.wall_now(); }
 
   void serve(const Call& call, const wire::Get& get);
   void serve(const Call& call, const wire::Put& put);
@@ -157,9 +166,10 @@ class Service {
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
-    std::uint8_t moves = 0;     // how often the request was taken away from a silent owner
-    bool may_have_run = false;  // true for a change that such an owner may have executed
-    bool may_be_guest = false;  // as in Call
+    std::uint8_t moves = 0;      // how often the request was taken away from a silent owner
+    bool may_have_run = false;   // true for a change that such an owner may have executed
+    bool may_be_guest = false;   // as in Call
+    bool is_repeatable = false;  // as in Call
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -207,6 +217,7 @@ class Service {
 
   /// Starts a forwarded request anew if another owner is likely to answer; see Forwards::OnStuck.
   [[nodiscard]] bool start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline);
+  [[nodiscard]] bool give_back_put(ClientHandle handle, const Client& client);
   void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,

@@ -15,6 +15,11 @@ bool holds(const Record& record, const Dot& dot) {
   return std::ranges::binary_search(record.siblings, dot, {}, &Sibling::dot);
 }
 
+bool overwrites(const VersionVector& context, const Sibling& sibling) {
+  return context.covers(sibling.dot) ||
+         (sibling.request.low != 0 && context.covers(dot_of_attempt(sibling.request)));
+}
+
 /// In an lww bucket the sibling with the greatest rank wins.
 std::tuple<Timestamp, Dot> rank(const Sibling& sibling) {
   return {sibling.timestamp, sibling.dot};
@@ -34,7 +39,7 @@ Record without(const Record& record, const VersionVector& seen) {
   out.context.join(seen);
   out.siblings.reserve(record.siblings.size() + 1);
   std::ranges::copy_if(record.siblings, std::back_inserter(out.siblings),
-                       [&](const Sibling& sibling) { return !seen.covers(sibling.dot); });
+                       [&](const Sibling& sibling) { return !overwrites(seen, sibling); });
   return out;
 }
 
@@ -42,7 +47,7 @@ bool has_overwritten(const Record& record, const Sibling& sibling) {
 #ifdef COTERIE_PLANT_KEEP_COVERED  // a bug planted on purpose, which a test must find
   return false;
 #endif
-  return record.context.covers(sibling.dot);
+  return overwrites(record.context, sibling);
 }
 
 /// Returns the siblings of both records that neither record has overwritten, sorted by dot.
@@ -73,7 +78,7 @@ Record::Siblings surviving(const Record& a, const Record& b) {
 [[maybe_unused]] bool keeps(const Record& merged, const Record& mine, const Record& other,
                             Resolver resolver) {
   const auto is_right = [&](const Sibling& sibling) {
-    const bool is_overwritten = other.context.covers(sibling.dot) && !holds(other, sibling.dot);
+    const bool is_overwritten = overwrites(other.context, sibling) && !holds(other, sibling.dot);
     if (holds(merged, sibling.dot)) return !is_overwritten;
     return is_overwritten || (resolver == Resolver::lww && merged.siblings.size() == 1 &&
                               rank(merged.siblings.front()) > rank(sibling));
@@ -102,6 +107,11 @@ Result<void> admits_context(const Record& record, const VersionVector& seen, con
 
 }  // namespace
 
+Dot dot_of_attempt(RequestId attempt) {
+  // Clients may use small ids, and a restore uses small actors. The constant keeps them apart.
+  return {.actor = ActorId{attempt.high ^ 0x9e3779b97f4a7c15U}, .sequence = attempt.low};
+}
+
 Record put(const Record& record, const VersionVector& seen, const Sibling& write,
            Resolver resolver) {
   Record out = without(record, seen);
@@ -127,7 +137,7 @@ Result<void> admits_put(const Record& record, const VersionVector& seen, const S
   std::size_t bytes_before = 0;
   for (const Sibling& sibling : record.siblings) {
     bytes_before += sibling.value.size();
-    if (seen.covers(sibling.dot)) continue;
+    if (overwrites(seen, sibling)) continue;
     ++count;
     bytes += sibling.value.size();
   }
@@ -183,7 +193,7 @@ bool descends(const Record& a, const Record& b) {
   return a.context.covers(b.context) &&
          std::ranges::all_of(a.siblings,
                              [&](const Sibling& sibling) {
-                               return !b.context.covers(sibling.dot) || holds(b, sibling.dot);
+                               return !overwrites(b.context, sibling) || holds(b, sibling.dot);
                              }) &&
          std::ranges::includes(a.optional_fields, b.optional_fields);
 }

@@ -15,6 +15,10 @@ namespace coterie {
 /// All functions are pure. They do not copy values: the values in a result point to the same bytes
 /// as those in the arguments.
 
+/// Returns the dot that stands for an attempt of a write, whatever dot its owner has minted. A
+/// context that covers this dot overwrites the attempt's value, even if it has never seen it.
+[[nodiscard]] Dot dot_of_attempt(RequestId attempt);
+
 /// Returns the record after a put: `write` replaces the siblings that `seen` covers. Requirements:
 /// - The write's dot is new.
 /// - `record` reflects every earlier dot that the same actor created for this key.

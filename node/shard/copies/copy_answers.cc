@@ -41,7 +41,9 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .resolver = put.resolver,
           .now = put.now,
           .minted_before = minted_before,
-          .is_restore = put.is_restore};
+          .is_restore = put.is_restore,
+          .not_after_ms = put.put.not_after_ms,
+          .repeats_after_ms = put.put.repeats_after_ms};
 }
 
 Result<void> check_backlog(const Store& store) {

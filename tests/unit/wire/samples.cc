@@ -75,6 +75,12 @@ void add_client(std::vector<SampleFrame>& out) {
       {"put_sloppy",
        encode(Put{.id = {.high = 1, .low = 2}, .key = key(), .value = "v", .sloppy = Sloppy::yes},
               envelope)});
+  out.push_back({"put_repeated", encode(Put{.id = {.high = 1, .low = 2},
+                                            .key = key(),
+                                            .not_after_ms = 2000,
+                                            .repeats_after_ms = 1000},
+                                        envelope)});
+  out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
   out.push_back({"put_reply_hinted",
                  encode(PutReply{.context = "seen", .siblings = 1, .stand_ins = 2}, envelope)});
   out.push_back(
@@ -159,6 +165,10 @@ void add_registers(std::vector<SampleFrame>& out) {
                                        .until_revision = 7,
                                        .forwarded = true},
                                  envelope)});
+  out.push_back(
+      {"apply_window",
+       encode(Apply{.key = {.partition_key = "user"}, .function = "batch", .not_after_ms = 2000},
+              envelope)});
   out.push_back({"apply_reply", encode(ApplyReply{.revision = 9, .result = "done"}, envelope)});
   out.push_back({"register_prepare",
                  encode(RegisterPrepare{.scope = scope,

@@ -260,3 +260,49 @@ TEST_CASE("a local client decodes what another node answers") {
     CHECK(world.failure == ErrorCode::unknown_outcome);
   }
 }
+
+TEST_CASE("a put in doubt is repeated only after its window, and says what it repeats") {
+  LocalWorld world(5);
+  world.write(world.key_where([&](PartitionId id) { return !world.epoch->owns(node_id(1), id); }),
+              "v");
+  const auto [link, frame] = world.transport.sent.at(0);
+  const Bytes first = frame.substr(wire::header_bytes);
+  world.hear(link, wire::ErrorReply{.code = ErrorCode::unknown_outcome},
+             wire::decode_header(frame)->request_id);
+  world.transport.sent.clear();
+  const auto puts_after = [&world](Duration time) {
+    world.timers.advance(time);
+    std::erase_if(world.transport.sent, [](const auto& sent) {
+      return ShardWorld::kind(sent.second) != wire::Kind::put;
+    });
+    return world.transport.sent.size();
+  };
+  CHECK(puts_after(limits::local_put_window) == 0);
+  SUBCASE("in time") {
+    REQUIRE(puts_after(10ms) == 1);
+    const Bytes second = world.transport.sent[0].second.substr(wire::header_bytes);
+    CHECK(wire::decode<wire::Put>(first)->not_after_ms != 0);
+    CHECK(wire::decode<wire::Put>(second)->repeats_after_ms ==
+          wire::decode<wire::Put>(first)->not_after_ms);
+  }
+  SUBCASE("but not if this node was frozen meanwhile") {
+    world.clock.time += 1min;
+    CHECK(puts_after(10ms) == 0);
+    CHECK(world.failure == ErrorCode::unknown_outcome);
+  }
+}
+
+TEST_CASE("a change of a register is refused after its window, when its answer may be forgotten") {
+  LocalWorld sender(5);
+  sender.make_linearizable();
+  sender.apply(
+      sender.key_where([&](PartitionId id) { return !sender.epoch->owns(node_id(1), id); }),
+      {.steps = {{.action = wire::Action::put, .value = "v"}}});
+  const Bytes body = sender.transport.sent.at(0).second.substr(wire::header_bytes);
+  wire::Apply change = wire::decode<wire::Apply>(body).value();
+  change.not_after_ms -= 60'000;  // as if it had been under way for a minute
+  LocalWorld owner;
+  owner.make_linearizable();
+  owner.hear(ShardWorld::client, change);
+  CHECK(ShardWorld::error(owner.take(ShardWorld::client).at(0)) == ErrorCode::expired);
+}
