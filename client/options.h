@@ -114,6 +114,10 @@ struct PutOptions {
   Sloppy sloppy = Sloppy::bucket_default;
   /// How long the value lives. Zero means the bucket's default.
   std::chrono::milliseconds time_to_live{0};
+  /// Set this on all writes that you repeat yourself after `unknown_outcome`. If such a write ends
+  /// in doubt, this client's next such write of the key takes its place, so that the first can
+  /// never come back. That next write waits about two seconds before it is sent.
+  bool replaces_in_doubt = false;
 };
 
 struct ScanOptions {

@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/small_vector.h"
+#include "base/write_window.h"
 #include "client/callback.h"
 #include "client/changes.h"
 #include "client/core/backup_request.h"
@@ -116,6 +117,9 @@ struct Call {
   Instant first_sent;  // when the first attempt was sent; set only for a change of a register
   /// The last attempt of such a change that was not marked as a retry (ChangeName::age_ms).
   TryId first_try;
+  WriteWindow window;
+  /// A write that replaces one in doubt is not sent before this time.
+  Instant not_before;
 
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;

@@ -216,6 +216,7 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   call.began = now;
   call.deadline = now + time;
   bytes_ += call.bytes;
+  in_doubt_.on_start(call);
   if (!accepted) {
     call.is_refused = true;
     call.last_error = accepted.error();
@@ -265,7 +266,7 @@ void ClientCore::start_queued() {
     if (call == nullptr) continue;
     call->is_started = true;
     ++started_;
-    route(*call);
+    try_after(*call, std::max(Duration::zero(), call->not_before - call->began));
   }
 }
 
@@ -365,6 +366,7 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
+  in_doubt_.on_failed(call);
   error = causes_.explain(call, std::move(error));
   // If an owner refuses a register change with a final error, we know that no earlier attempt was
   // executed either. Had one been executed, even by another owner, this owner would have recognised
@@ -532,7 +534,13 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   const auto* scan = std::get_if<ScanCall>(&call.request);
   const bool is_plain = std::holds_alternative<FrameCall>(call.request) ||
                         (scan != nullptr && scan->range.partition_key.empty());
-  if (is_plain || !bucket.is_linearizable()) return encode(call.request, bucket.id, envelope);
+  const auto window = [&] {
+    return open_window(call, source_.ring(), links_.latency(call.target));
+  };
+  if (is_plain || !bucket.is_linearizable()) {
+    return encode(call.request, bucket.id, envelope,
+                  {call.is_write() ? window() : 0, call.window.abandoned_ms()});
+  }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
   if (!call.is_write()) {
     return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},
@@ -549,7 +557,8 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
       {.id = changes_.id(call.change),
        .answered_through = changes_.answered_through(),
        .age_ms = call.is_in_doubt ? static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)) : 0,
-       .follows_silence = follows_silence},
+       .follows_silence = follows_silence,
+       .not_after_ms = window()},
       envelope);
 }
 
@@ -636,6 +645,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 }
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
+  if (call.window.widen(error, env_.clock.now())) return wait_for(call, call.target);
   if (was_sent) health_.on_failure(call.target.node, error.code, env_.clock.now());
   if (was_sent && error.code == ErrorCode::overloaded) {
     links_.on_refusal(call.target, std::chrono::milliseconds(error.retry_after_ms));
@@ -696,7 +706,7 @@ void ClientCore::try_after(Call& call, Duration pause) {
   call.state = Call::State::pausing;
   const Instant now = env_.clock.now();
   call.next_step = now + pause;
-  arm(call, call.next_step, now);
+  arm(call, std::min(call.next_step, call.deadline), now);
 }
 
 Duration ClientCore::patience(const Target& target) const {

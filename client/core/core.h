@@ -26,6 +26,7 @@
 #include "client/core/retry_rules.h"
 #include "client/core/ring_source.h"
 #include "client/core/target_choice.h"
+#include "client/core/write_attempts.h"
 #include "client/options.h"
 #include "client/requests.h"
 
@@ -170,6 +171,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   ChangeNumbers changes_;
   Causes causes_{links_, source_};
   Goodbyes goodbyes_;
+  WritesInDoubt in_doubt_;
   TimerId goodbye_timer_;
   bool is_ending_ = false;  // true once say_goodbye() or close() is called
   bool is_closed_ = false;

@@ -348,7 +348,8 @@ Result<void> validate(const Call::Request& request) {
                     request);
 }
 
-Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope) {
+Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
+             const PutTimes& times) {
   return std::visit(
       Visitor{[&](const GetCall& get) {
                 return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
@@ -368,7 +369,9 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                               .w = call.options.w,
                               .durability = call.options.durability,
                               .time_to_live_ms = static_cast<std::uint64_t>(time_to_live),
-                              .sloppy = call.options.sloppy},
+                              .sloppy = call.options.sloppy,
+                              .not_after_ms = times.not_after_ms,
+                              .repeats_after_ms = times.repeats_after_ms},
                     envelope);
               },
               [&](const ScanCall& scan) {
@@ -418,7 +421,8 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
                     .function = "batch",
                     .answered_through = name.answered_through,
                     .age_ms = name.age_ms,
-                    .forwarded = name.follows_silence};
+                    .forwarded = name.follows_silence,
+                    .not_after_ms = name.not_after_ms};
   if (const auto* backup = std::get_if<BackupCall>(&request)) {
     return encode_backup(backup->request, apply, envelope);
   }

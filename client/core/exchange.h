@@ -23,8 +23,13 @@ namespace coterie::client {
 /// Runs the checks on a request that do not need a node, such as the size limits for key, value and
 /// context.
 [[nodiscard]] Result<void> validate(const Call::Request& request);
+/// The fields of wire::Put that differ between its attempts.
+struct PutTimes {
+  std::uint64_t not_after_ms = 0;
+  std::uint64_t repeats_after_ms = 0;
+};
 [[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
-                           const wire::Envelope& envelope);
+                           const wire::Envelope& envelope, const PutTimes& times = {});
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {
@@ -37,6 +42,7 @@ struct ChangeName {
   /// True if the previous attempt went to a node that did not answer. The owner that receives this
   /// retry must then coordinate the request itself, instead of forwarding it to the silent node.
   bool follows_silence = false;
+  std::uint64_t not_after_ms = 0;  ///< as in wire::Apply
 };
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.
 [[nodiscard]] Bytes encode_apply(const Call::Request& request, BucketId bucket,

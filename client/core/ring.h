@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/instant.h"
 #include "base/wire/messages.h"
 #include "ring/epoch.h"
 
@@ -42,6 +43,8 @@ struct Ring {
   std::vector<Node> nodes;  // sorted by node id
   std::string told_by;      // address of the node that sent this ring
   std::vector<wire::RedisDatabase> redis_databases = {};
+  WallTime clock = {};  ///< the node's time when it answered; zero if it runs an older release
+  Instant received = {};
 
   [[nodiscard]] const Node* node(NodeId id) const;
 };

@@ -153,6 +153,8 @@ void RingSource::take(BytesView body) {
     return try_next(ring.error().message);
   }
   ring->told_by = address_->text();
+  ring->clock = WallTime(std::chrono::milliseconds(reply->clock_ms));
+  ring->received = env_.clock.now();
   const Ring before = std::exchange(ring_, std::move(*ring));
   if (before.epoch != ring_.epoch) {
     ++env_.counters.ring_changes;

@@ -20,8 +20,8 @@ RecordFlow::Options flow_options(const Import::Options& options) {
   return flow;
 }
 
-bool has_value(const client::GetResult& result, const Bytes& value) {
-  return std::ranges::any_of(result.siblings,
+bool has_only(const client::GetResult& result, const Bytes& value) {
+  return std::ranges::all_of(result.siblings,
                              [&value](const auto& sibling) { return sibling.value == value; });
 }
 
@@ -54,6 +54,11 @@ void Import::write(RecordFlow::Job& job) {
                    written.is_in_doubt = true;
                    written.step = read_first;
                  }
+                 // In a linearizable bucket, the write in doubt may take effect after the read.
+                 if (written.is_in_doubt && result.error().code == ErrorCode::condition_failed) {
+                   written.step = read_first;
+                   result.error().code = ErrorCode::unavailable;
+                 }
                  flow_.failed(written, result.error());
                });
 }
@@ -67,10 +72,9 @@ void Import::read(RecordFlow::Job& job) {
 
 void Import::on_read(RecordFlow::Job& job, Result<client::GetResult> result) {
   if (!result) return flow_.failed(job, result.error());
-  if (job.is_in_doubt && has_value(*result, job.record.value)) {
-    return flow_.good(job, result->siblings.size());
-  }
-  if (options_.overwrite || !result->is_found()) {
+  // A write in doubt is repeated even if the read shows its value. The value may come from another
+  // write, and only a repetition keeps a hidden attempt from coming back.
+  if (options_.overwrite || has_only(*result, job.record.value)) {
     job.context = std::move(result->context);
     job.step = write_again;
   } else {

@@ -32,6 +32,7 @@ class ClientCalls final : public RecordCalls {
              client::Callback<client::PutResult> done) override {
     client::PutOptions put = put_;
     put.time_to_live = time_to_live;
+    put.replaces_in_doubt = true;
     client_.write(std::move(write), put, std::move(done));
   }
 

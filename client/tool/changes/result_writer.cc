@@ -180,7 +180,8 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
   }
   const std::int64_t expires_ms =
       place_.keep.count() == 0 ? 0 : wall_clock_ms() + place_.keep.count();
-  const auto results = client_.write_many(std::move(writes), {.time_to_live = place_.keep});
+  const auto results = client_.write_many(std::move(writes),
+                                          {.time_to_live = place_.keep, .replaces_in_doubt = true});
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto entry = wanted.find(written[i]);
     if (!results[i]) {

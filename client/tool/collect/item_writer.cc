@@ -71,12 +71,8 @@ client::Key ItemWriter::key_of(const Job& job) const {
 }
 
 void ItemWriter::read(Job& job) {
-  // A write in doubt may be on one owner only. If the read missed it, it would become a sibling.
-  client::GetOptions options;
-  const bool asks_all = std::exchange(job.is_in_doubt, false);
-  if (asks_all) options.r = {client::Quorum::all};
-  client_.get(key_of(job), options, [this, &job, asks_all](Result<client::GetResult> found) {
-    if (!found) return asks_all ? read(job) : on_error(job, found.error());
+  client_.get(key_of(job), {}, [this, &job](Result<client::GetResult> found) {
+    if (!found) return on_error(job, found.error());
     std::erase_if(job.items.back()->values, [](const client::Sibling& value) {
       return value.expires_ms != 0 && time_left(value).count() <= 0;
     });
@@ -92,7 +88,7 @@ void ItemWriter::write(Job& job, const client::Context& context, std::size_t ind
   };
   const auto& values = job.items.back()->values;
   if (values.empty() && context.is_empty()) return succeed();
-  client::PutOptions options{.w = arguments_.w};
+  client::PutOptions options{.w = arguments_.w, .replaces_in_doubt = true};
   if (!values.empty() && values[index].expires_ms != 0) {
     options.time_to_live = std::clamp<std::chrono::milliseconds>(
         time_left(values[index]), std::chrono::milliseconds(1), limits::time_to_live_most);
@@ -100,10 +96,7 @@ void ItemWriter::write(Job& job, const client::Context& context, std::size_t ind
   client_.write(values.empty() ? client::Write::remove(key_of(job), context)
                                : client::Write::put(key_of(job), values[index].value, context),
                 options, [this, &job, index, succeed](Result<client::PutResult> written) {
-                  if (!written) {
-                    job.is_in_doubt = client::in_doubt(written.error());
-                    return on_error(job, written.error());
-                  }
+                  if (!written) return on_error(job, written.error());
                   if (index == 0) return succeed();
                   const bool is_linearizable = written->revision != 0;
                   write(job, is_linearizable ? written->context : client::Context(), index - 1);

@@ -122,6 +122,7 @@ Bytes FakeCluster::ring_reply(const wire::RingRequest& request, std::size_t node
   const auto& known = node == 0 && other_cluster ? other_cluster : epoch;
   Bytes bytes = encode_epoch(*known);
   wire::RingReply reply{.number = known->number(), .self = id(node)};
+  reply.clock_ms = clock_ms();
   if (request.have != known->number()) reply.epoch = bytes;
   std::vector<std::string> addresses;
   for (std::size_t i = 0; i < nodes; ++i) addresses.push_back(is_unheard[i] ? "" : address(i));

@@ -80,6 +80,11 @@ class FakeCluster final : public Transport {
   [[nodiscard]] static std::string address(std::size_t node);
   [[nodiscard]] NodeId id(std::size_t node) const { return epoch->members()[node].id; }
   [[nodiscard]] std::size_t node_of(NodeId id) const { return *epoch->member_index(id); }
+  /// The time of the nodes, which is far from that of the client.
+  [[nodiscard]] std::uint64_t clock_ms() const {
+    return 777'000'000 + static_cast<std::uint64_t>(time_.now().time_since_epoch() /
+                                                    std::chrono::milliseconds(1));
+  }
   /// Breaks all connections to a node.
   void cut(std::size_t node);
   /// Sends a frame that nobody asked for, on all open connections to a node.

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/write_window.h"
 #include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
 #include "tests/unit/client/fake_cluster.h"
@@ -255,4 +256,44 @@ TEST_CASE("an answer that cannot be read is a failed try, and leaves a write in 
   bench.cluster.requests.clear();
   bench.cluster.answer = [&](const Request&) { return Answer(wrong_kind); };
   CHECK(bench.put("k", "v").error().code == ErrorCode::unknown_outcome);
+}
+
+TEST_CASE("a put that has missed its window is sent again, however far the owner is ahead") {
+  for (const std::uint64_t ahead_ms : {0UL, 3000UL, 3'600'000UL, 50 * 365 * 86'400'000UL}) {
+    CAPTURE(ahead_ms);
+    Bench bench;
+    bench.cluster.answer = [&](const Request& request) {
+      const auto in_time =
+          check_window(request.put().not_after_ms, bench.cluster.clock_ms() + ahead_ms);
+      return in_time ? Answer::of(wire::PutReply{})
+                     : Answer::error(in_time.error().code, in_time.error().retry_after_ms);
+    };
+    CHECK(bench.put("k", "v"));
+    if (ahead_ms > UINT32_MAX) continue;
+    CHECK(bench.cluster.requests.size() == (ahead_ms == 0 ? 1 : 2));
+    CHECK(bench.cluster.requests.back().put().not_after_ms <
+          bench.cluster.clock_ms() + ahead_ms + 1100);
+  }
+}
+
+TEST_CASE("a write replaces one in doubt only if asked to, and after that one's window") {
+  Bench bench;
+  fail_first(bench, 1, Answer::silence());
+  const client::PutOptions hasty{.deadline = 100ms, .replaces_in_doubt = true};
+  REQUIRE(bench.put("k", "v", hasty).error().code == ErrorCode::unknown_outcome);
+  const auto& sent = bench.cluster.requests;
+  const RequestId id = sent[0].put().id;
+  const std::uint64_t not_after_ms = sent[0].put().not_after_ms;
+  REQUIRE(bench.put("k", "plain"));
+  REQUIRE(bench.put("other", "v", hasty));
+  CHECK(bench.put("k", "v", hasty).error().code == ErrorCode::expired);
+  REQUIRE(bench.put("k", "v", {.replaces_in_doubt = true}));
+  CHECK(bench.cluster.clock_ms() > not_after_ms + 1000);
+  REQUIRE(bench.put("k", "next", hasty));
+  REQUIRE(sent.size() == 5);
+  for (std::size_t i = 1; i < sent.size(); ++i) {
+    CHECK(sent[i].put().repeats_after_ms == (i == 3 ? not_after_ms : 0));
+    CHECK((sent[i].put().id.high == id.high) == (i == 3));
+  }
+  CHECK(sent[3].put().id.low > id.low);
 }

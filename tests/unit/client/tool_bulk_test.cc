@@ -123,14 +123,19 @@ TEST_CASE("import writes every record blindly, a bounded number at once") {
   CHECK(fixture.store.gets == 0);
 }
 
-TEST_CASE("a write of unknown outcome is settled by reading") {
+TEST_CASE("a write of unknown outcome is repeated, and leaves one value") {
   Fixture fixture;
   fixture.add(1);
   Import import({}, fixture.store, fixture.source(), fixture.time);
   SUBCASE("it had been done") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
     fixture.run(import.flow());
-    CHECK(fixture.store.writes == 1);
+    CHECK(fixture.store.writes == 2);
+  }
+  SUBCASE("it was done after the read, in a linearizable bucket") {
+    fixture.store.fates = {{ErrorCode::unknown_outcome}, {}, {ErrorCode::condition_failed}};
+    fixture.run(import.flow());
+    CHECK(fixture.store.gets == 2);
   }
   SUBCASE("it had not") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, false}};
@@ -145,7 +150,7 @@ TEST_CASE("a write of unknown outcome is settled by reading") {
                            {},
                            {ErrorCode::unknown_outcome, true}};
     fixture.run(import.flow());
-    CHECK(fixture.store.writes == 2);
+    CHECK(fixture.store.writes == 3);
   }
   CHECK(fixture.store.data["k0"] == std::vector<Bytes>{"v0"});
   CHECK(import.flow().tally().good == 1);

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+
+#include "base/write_window.h"
+#include "client/core/call.h"
+#include "client/core/ring.h"
+
+namespace coterie::client {
+
+/// Opens the window for the attempt of a write that is being sent, and returns its end. Returns 0
+/// if the nodes do not tell their time. `latency` is the usual answer time of the asked node.
+[[nodiscard]] std::uint64_t open_window(Call& call, const Ring& ring, Duration latency);
+
+/// Remembers the writes with PutOptions::replaces_in_doubt whose outcome is unknown, until the next
+/// such write of the same key takes their place. It holds at most limits::client_calls writes.
+class WritesInDoubt {
+ public:
+  /// Makes the call the next attempt of its key's write in doubt, if there is one.
+  void on_start(Call& call);
+  void on_failed(const Call& call);
+
+ private:
+  struct Entry {
+    RequestId id;
+    WriteWindow window;
+    Instant over;  // after this time, no owner begins the write
+  };
+  std::multimap<std::tuple<std::string, Bytes, Bytes>, Entry, std::less<>> entries_;
+};
+
+}  // namespace coterie::client
