@@ -52,7 +52,7 @@ foreach name, suites : {
     'redis_tools': ['process', 'tsan'],
     'redis_transactions': ['process'],
     'growth': ['process'], 'replanning': ['process'],
-    'daily': ['process'],
+    'daily': ['process'], 'late_writes': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'], 'values': ['process'],
     'redis_server': ['process', 'tsan'],
