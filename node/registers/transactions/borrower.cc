@@ -189,8 +189,8 @@ bool Borrower::is_ready_to_borrow(const Queued& each) const {
 void Borrower::give_way(std::span<Queued> calls) {
   if (loan_->phase() != Loan::Phase::gathering || loan_->is_lively(seen_ms_)) return;
   const auto is_held_up = [this](const Queued& each) {
-    return is_member(each) ? !loan_->waits_for(each.needs) && loan_->fruitless_runs == 0
-                           : is_ready_to_borrow(each);
+    if (is_member(each)) return !loan_->waits_for(each.needs) && loan_->fruitless_runs == 0;
+    return is_ready_to_borrow(each) && !(loan_->covers(each.needs) && loan_->waits_for(each.needs));
   };
   if (std::ranges::none_of(calls, is_held_up)) return;
   for (Queued& each : calls) {
