@@ -57,12 +57,16 @@ inline constexpr std::uint64_t sites_feature = 1048576;
 /// The node refuses a write that arrives after its `not_after_ms`.
 inline constexpr std::uint64_t write_windows_feature = 2097152;
 
+/// The node's gossip lists the nodes that answer it late, and it lets other owners coordinate in
+/// place of such nodes.
+inline constexpr std::uint64_t slow_nodes_feature = 4194304;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
     transactions_feature | packing_feature | files_feature | feeds_feature | sites_feature |
-    write_windows_feature;
+    write_windows_feature | slow_nodes_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

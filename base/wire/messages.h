@@ -207,6 +207,7 @@ struct RingMember {
   BytesView client_address;  // where clients connect, as host:port; empty if unknown
   BytesView peer_address;
   BytesView redis_address = {};  // empty if the member does not serve Redis clients
+  bool is_slow = false;          // true if clients should prefer other owners
 };
 
 struct RedisDatabase {

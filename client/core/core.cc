@@ -746,6 +746,7 @@ void ClientCore::on_silence(Call& call) {
   const Instant now = env_.clock.now();
   if (now - call.sent >= slow_answers * links_.latency(call.target)) {
     health_.on_failure(call.target.node, call.last_error->code, now);
+    source_.refresh();  // The ring may say by now that the node is slow.
   }
   if (is_silent(call.target, now)) links_.on_overdue(call.target);
   note_silence(call, now);

@@ -37,7 +37,8 @@ Result<Ring> read_ring(const wire::RingReply& reply, const Ring& before) {
     ring.nodes.push_back({.id = member.node,
                           .liveness = member.liveness,
                           .shards = member.shards,
-                          .address = address ? std::optional(std::move(*address)) : std::nullopt});
+                          .address = address ? std::optional(std::move(*address)) : std::nullopt,
+                          .is_slow = member.is_slow});
     if (auto redis = Address::parse(member.redis_address)) {
       ring.nodes.back().redis_address = *std::move(redis);
     }

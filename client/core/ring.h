@@ -33,6 +33,8 @@ struct Ring {
     std::optional<Address> address;
     /// The address of the node's Redis port, or nullopt if it has none.
     std::optional<Address> redis_address = {};
+    /// True if the node answers other nodes late, so that other owners are quicker.
+    bool is_slow = false;
 
     /// Returns the connection target for `partition`: the shard of this node that holds it. Returns
     /// nullopt if the client cannot connect to the node yet.

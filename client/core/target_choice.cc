@@ -59,7 +59,7 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
       (ring.epoch->sites().empty() &&
        std::ranges::all_of(owners, [this](NodeId node) { return is_far(node); }));
   std::optional<Target> best;
-  std::tuple<int, int, bool, std::size_t> best_rank;
+  std::tuple<int, bool, bool, int, bool, std::size_t> best_rank;
   // In a linearizable bucket, all clients prefer the owners in the same order. Changes are fastest
   // if the same node coordinates all changes of a partition key.
   const std::size_t first = bucket.is_linearizable() ? 0 : random.below(owners.size());
@@ -80,12 +80,16 @@ std::optional<Target> TargetChoice::choose(const Call& call, const Bucket& bucke
     // All calls prefer the same other site, so that local reads see the client's own writes.
     const int distance = is_elsewhere ? 1 + position_of_site(*ring.epoch, owner) : 0;
     const int by_site = options.may_leave_site ? (is_spent ? INT_MAX : distance) : 0;
-    const std::tuple rank{by_site, doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
+    // A slow owner gets its turn when the others have had theirs.
+    const bool is_put_off = node->is_slow && (was_asked || call.asked.size() + 1 < owners.size());
+    const std::tuple rank{by_site,    doubt == NodeHealth::doubt_most,
+                          is_put_off, doubt,
+                          was_asked,  bucket.is_linearizable() ? i : prospect.load};
     if (best && rank >= best_rank) continue;
     best = target;
     best_rank = rank;
   }
-  const bool is_hopeless = !best || std::get<1>(best_rank) == NodeHealth::doubt_most;
+  const bool is_hopeless = !best || std::get<1>(best_rank);
   if (!is_hopeless || !bucket.sloppy) return best;
   const auto fallback = fallback_of(partition);
   return fallback ? fallback : best;

@@ -1,10 +1,13 @@
 #include "node/common/ring_view.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <map>
 
 #include "base/codec.h"
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -23,22 +26,24 @@ Address read_address(ByteReader& reader) {
   return out;
 }
 
-Bytes encode_unreached(const std::vector<Unreached>& all) {
+/// An Entry consists of a node and a flag.
+template <class Entry>
+Bytes encode_flagged(const std::vector<Entry>& all) {
   Bytes out;
   ByteWriter writer(out);
-  for (const Unreached& each : all) {
-    writer.u64(each.node.high);
-    writer.u64(each.node.low);
-    writer.u8(each.is_silent ? 1 : 0);
+  for (const auto& [node, flag] : all) {
+    writer.u64(node.high);
+    writer.u64(node.low);
+    writer.u8(flag ? 1 : 0);
   }
   return out;
 }
 
-std::vector<Unreached> decode_unreached(BytesView bytes) {
-  std::vector<Unreached> out;
+template <class Entry>
+std::vector<Entry> decode_flagged(BytesView bytes) {
+  std::vector<Entry> out;
   for (ByteReader reader(bytes); reader.left() > 0;) {
-    const Unreached each{.node = {.high = reader.u64(), .low = reader.u64()},
-                         .is_silent = reader.u8() != 0};
+    const Entry each{NodeId{.high = reader.u64(), .low = reader.u64()}, reader.u8() != 0};
     if (!reader.ok()) break;
     out.push_back(each);
   }
@@ -65,12 +70,14 @@ Bytes encode_meta(const MemberMeta& meta) {
   if ((meta.features & wire::redis_layout_feature) != 0) writer.u64(meta.settings_hash);
   if ((meta.features & wire::node_name_feature) != 0) writer.sized(meta.name);
   if ((meta.features & wire::large_frames_feature) != 0) {
-    writer.sized(encode_unreached(meta.unreached));
+    writer.sized(encode_flagged(meta.unreached));
   }
   if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
-  if (meta.unconfirmed_since) {
-    writer.u64(static_cast<std::uint64_t>(meta.unconfirmed_since->time_since_epoch().count()));
+  if (meta.unconfirmed_since || !meta.slow.empty()) {
+    const WallTime since = meta.unconfirmed_since.value_or(WallTime());
+    writer.u64(static_cast<std::uint64_t>(since.time_since_epoch().count()));
   }
+  if (!meta.slow.empty()) writer.sized(encode_flagged(meta.slow));
   return out;
 }
 
@@ -97,13 +104,16 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   if ((meta.features & wire::redis_layout_feature) != 0) meta.settings_hash = reader.u64();
   if ((meta.features & wire::node_name_feature) != 0) meta.name = reader.sized();
   if ((meta.features & wire::large_frames_feature) != 0) {
-    meta.unreached = decode_unreached(reader.sized());
+    meta.unreached = decode_flagged<Unreached>(reader.sized());
   }
   if ((meta.features & wire::vote_marks_feature) != 0) meta.without_votes = reader.sized();
   if ((meta.features & wire::sites_feature) != 0 && reader.left() > 0) {
     // 0 means none, so that a later version can append fields.
     const std::chrono::milliseconds since(static_cast<std::int64_t>(reader.u64() & 0xFFFFFFFFFFFF));
     if (since.count() != 0) meta.unconfirmed_since = WallTime(since);
+  }
+  if ((meta.features & wire::slow_nodes_feature) != 0 && reader.left() > 0) {
+    meta.slow = decode_flagged<SlowNode>(reader.sized());
   }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
@@ -129,6 +139,34 @@ std::vector<BrokenLink> RingView::broken_links() const {
       if (!is_live_member(&from) || !is_live_member(to)) continue;
       out.push_back({.from = &from, .to = to, .is_silent = each.is_silent});
     }
+  }
+  return out;
+}
+
+bool has_node(const std::vector<SlowNode>& slow, NodeId node) {
+  return std::ranges::find(slow, node, &SlowNode::node) != slow.end();
+}
+
+std::vector<SlowNode> RingView::slow_nodes() const {
+  const auto is_running = [this](const PeerView& seen) {
+    return (seen.liveness == wire::Liveness::alive || seen.liveness == wire::Liveness::suspect) &&
+           epoch->member(seen.node) != nullptr;
+  };
+  std::map<NodeId, std::ptrdiff_t> lasting_reports;
+  for (const PeerView& from : peers) {
+    if (!is_running(from)) continue;
+    if ((from.meta.features & wire::slow_nodes_feature) == 0) return {};
+    for (const SlowNode& each : from.meta.slow)
+      lasting_reports[each.node] += each.is_lasting ? 1 : 0;
+  }
+  std::vector<SlowNode> out;
+  for (const auto& entry : lasting_reports) {
+    const NodeId node = entry.first;
+    if (epoch->member(node) == nullptr) continue;
+    const auto neighbours = std::ranges::count_if(peers, [&](const PeerView& other) {
+      return other.node != node && is_running(other) && !are_apart(*epoch, node, other.node);
+    });
+    out.push_back({node, entry.second >= std::clamp<std::ptrdiff_t>(neighbours, 1, 2)});
   }
   return out;
 }

@@ -25,6 +25,15 @@ struct Unreached {
   auto operator<=>(const Unreached&) const = default;
 };
 
+/// A node that has answered much later than others in the last seconds.
+struct SlowNode {
+  NodeId node;
+  bool is_lasting = false;  ///< true if that has happened several times
+
+  auto operator<=>(const SlowNode&) const = default;
+};
+[[nodiscard]] bool has_node(const std::vector<SlowNode>& slow, NodeId node);
+
 /// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
 /// them `meta`.
 struct MemberMeta {
@@ -58,6 +67,8 @@ struct MemberMeta {
   /// The time of the oldest write that this member has coordinated and that no other site has
   /// confirmed. A write of the last second or two is not announced.
   std::optional<WallTime> unconfirmed_since = {};
+  /// The nodes that this member finds slow. Empty without wire::slow_nodes_feature.
+  std::vector<SlowNode> slow = {};
 
   bool operator==(const MemberMeta&) const = default;
 };
@@ -117,6 +128,10 @@ struct RingView {
   [[nodiscard]] MarkedCopies unsure_copies() const;
   /// Returns the broken links between members. The result points into this view.
   [[nodiscard]] std::vector<BrokenLink> broken_links() const;
+  /// Returns the members that a running member finds slow, sorted by id. The slowness is lasting
+  /// if two members say so, or the only other one of the site. Returns none while a member of an
+  /// older release runs, because that member would choose other coordinators than the rest.
+  [[nodiscard]] std::vector<SlowNode> slow_nodes() const;
   /// Returns the copies that do not vote in linearizable buckets (see MemberMeta::without_votes).
   [[nodiscard]] MarkedCopies copies_without_votes() const;
 };

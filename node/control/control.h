@@ -158,6 +158,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
   /// Tells the other nodes which live nodes this node cannot reach on their peer ports.
   void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
+  /// Announces the nodes that answer this node late.
+  void note_slow(std::vector<SlowNode> nodes) { gossip_.note_slow(std::move(nodes)); }
   void note_unconfirmed(std::optional<WallTime> since) { gossip_.note_unconfirmed(since); }
   /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
   /// asks for a fence for those that do not vote. The node must have an epoch.

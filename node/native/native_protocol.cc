@@ -118,8 +118,11 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       return serve(wire::decode<wire::Put>(body));
     case wire::Kind::scan:
       return serve(wire::decode<wire::Scan>(body));
-    case wire::Kind::apply:
-      return serve(wire::decode<wire::Apply>(body));
+    case wire::Kind::apply: {
+      const auto apply = wire::decode<wire::Apply>(body);
+      if (!apply || !apply->forwarded) return serve(apply);
+      return serve(parts_.service.without_rivalry(*apply, parts_.connections.peer(connection)));
+    }
     case wire::Kind::log_in:
       // If this node has accounts, ClientGuard answers a login before it gets here. Without
       // accounts, every login succeeds.
@@ -145,6 +148,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
     const auto* client = parts_.connections.find(connection);
     reply.epoch = epochs_.encoded_for(client == nullptr ? 0 : client->features);
   }
+  const auto slow = view_->slow_nodes();
   std::vector<std::string> texts;
   // The reply holds views of the strings in `texts`, so the vector must never reallocate.
   texts.reserve(3 * view_->peers.size());
@@ -159,7 +163,8 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
                              .shards = peer.meta.shards,
                              .client_address = texts[texts.size() - 3],
                              .peer_address = texts[texts.size() - 2],
-                             .redis_address = texts.back()});
+                             .redis_address = texts.back(),
+                             .is_slow = has_node(slow, peer.node)});
   }
   for (const Bucket& bucket : epoch.buckets()) {
     if (!bucket.redis_database || bucket.is_staging()) continue;

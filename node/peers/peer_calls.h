@@ -91,6 +91,8 @@ class PeerCalls {
   /// Ends the small broadcasts to this peer, because clients wait for them. Other calls keep
   /// waiting.
   void on_peer_silent(const PeerLinks::Target& peer);
+  /// See Paces::is_lagging().
+  [[nodiscard]] bool is_lagging(NodeId node) const { return links_.paces().is_lagging(node); }
   /// Returns true if the link to the shard that would hold `partition` is silent.
   [[nodiscard]] bool is_silent(NodeId node, PartitionId partition) const;
   [[nodiscard]] Relays& relays() { return relays_; }

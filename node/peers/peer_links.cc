@@ -38,6 +38,8 @@ constexpr Duration trial_pause = std::chrono::seconds(1);
 /// link, it is closed after `idle_silence`.
 constexpr Duration idle_probe_after = std::chrono::seconds(3);
 constexpr Duration idle_silence = std::chrono::seconds(10);
+/// At most this many busy links are probed in a second, to measure their round trips.
+constexpr std::size_t busy_probes_most = 4;
 /// A node counts as unreached after its link has failed for this long. Gossip normally suspects a
 /// node that is down sooner.
 constexpr Duration unreached_after = std::chrono::seconds(2);
@@ -72,6 +74,7 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
     }
   }
   view_ = std::move(view);
+  slow_ = view_->slow_nodes();
   peers_.clear();
   for (const PeerView& seen : view_->peers) {
     const auto liveness = seen.liveness;
@@ -101,6 +104,7 @@ PeerLinks::Link& PeerLinks::link(const Peer* known, const Target& target) {
     return *known->links[shard];
   }
   Link& made = links_[target];
+  made.target = target;
   if (known != nullptr) {
     auto& links = peers_[static_cast<std::size_t>(known - peers_.data())].links;
     if (links.size() <= shard) links.resize(shard + 1);
@@ -129,6 +133,7 @@ bool PeerLinks::send(const Target& to, Bytes frame, std::size_t answers) {
     dial(to, link);
   }
   link.is_trial = false;
+  link.is_used = true;
   // A dead node may never accept the connection, so frames queued for it would pile up in memory.
   if (dead && !link.is_open) return false;
   if (!link.unheard_since) {
@@ -159,7 +164,47 @@ void PeerLinks::probe(Link& link) {
   look_by(link.probed_at + probe_patience);
   // If the queue is full, the answers to the queued requests show whether the peer is running.
   Bytes frame = wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {});
-  if (transport_->send(link.connection, std::move(frame))) link.probes.push_back(link.probed_at);
+  if (!transport_->send(link.connection, std::move(frame))) return;
+  link.probes.push_back(link.probed_at);
+  paces_.on_probe(link.target.node,
+                  {.shard = link.target.shard,
+                   .sent = link.probed_at,
+                   .allowance = patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes)});
+}
+
+/// Probes one link to the node. If the node was never contacted, opens a link for the next time.
+void PeerLinks::measure(NodeId node) {
+  const Peer* known = peer(node);
+  if (known == nullptr) return;
+  const auto was_dialled = [](const Link* each) {
+    return each != nullptr && (each->connection.value != 0 || each->is_doubted);
+  };
+  if (std::ranges::none_of(known->links, was_dialled) && known->is_alive && known->has_address) {
+    Link& first = link(known, {.node = node, .shard = ShardIndex{0}});
+    dial(first.target, first);
+    first.is_trial = true;
+  }
+  Link* oldest = nullptr;
+  for (Link* each : known->links) {
+    if (each == nullptr || !each->may_be_probed()) continue;
+    if (oldest == nullptr || each->probed_at < oldest->probed_at) oldest = each;
+  }
+  if (oldest != nullptr) probe(*oldest);
+}
+
+/// A link on which answers keep arriving needs no other probes, however late those answers are.
+void PeerLinks::measure_busy() {
+  std::vector<Link*> busy;
+  for (auto& [target, link] : links_) {
+    if (std::exchange(link.is_used, false) && link.may_be_probed()) busy.push_back(&link);
+  }
+  std::ranges::stable_sort(busy, {}, &Link::probed_at);
+  std::size_t probes = 0;
+  for (Link* link : busy) {
+    if (!paces_.is_unmeasured(link->target.node, clock_.now())) continue;
+    probe(*link);
+    if (++probes == busy_probes_most) return;
+  }
 }
 
 void PeerLinks::hear(Link& link) {
@@ -177,6 +222,7 @@ bool PeerLinks::hear_part_of_frame(Link& link) {
   const std::size_t bytes = link.is_open ? transport_->arriving_bytes(link.connection) : 0;
   if (bytes <= std::exchange(link.arriving_bytes, bytes)) return false;
   hear(link);
+  paces_.excuse(link.target.node, link.target.shard);
   link.unanswered = std::max(link.unanswered, 1U);
   look_by(link.heard_at + probe_after);
   return true;
@@ -224,6 +270,7 @@ std::vector<PeerLinks::Silence> PeerLinks::look() {
       if (!link.failing_since) link.failing_since = now;
     }
   }
+  for (const NodeId node : paces_.look(now)) measure(node);
   next_look_ = std::max(next_look_, now + look_pause);
   return silences;
 }
@@ -246,6 +293,7 @@ void PeerLinks::look_at_idle() {
   if (slow != nullptr && now - slow->probed_at > idle_probe_after) probe(*slow);
   if (quietest != nullptr && quietest != slow && now - quietest->heard_at > idle_probe_after)
     probe(*quietest);
+  measure_busy();
 }
 
 void PeerLinks::look_at_sites(NodeId self) {
@@ -321,6 +369,11 @@ bool PeerLinks::is_doubted(const Target& target) const {
 bool PeerLinks::is_silent(const Target& target) const {
   const Link* link = find(target);
   return link != nullptr && link->watch == Link::Watch::silent;
+}
+
+bool PeerLinks::is_long(const Target& target) const {
+  const Link* link = find(target);
+  return link != nullptr && link->round_trip > probe_after;
 }
 
 std::vector<Unreached> PeerLinks::unreached() const {
@@ -426,6 +479,8 @@ void PeerLinks::on_probe_answered(ConnectionId connection) {
   std::erase_if(link.probes, [now](Instant sent) { return now - sent > silence_of_asked; });
   if (link.probes.empty()) return;
   const Duration took = std::min(now - link.probes.front(), silence_of_asked / 4);
+  paces_.on_answer(link.target.node, {.shard = link.target.shard, .sent = link.probes.front()},
+                   now);
   link.probes.erase(link.probes.begin());
   link.round_trip = std::min(took, std::exchange(link.last_round_trip, took));
   // A second probe shows whether the link has become slower, or the peer has only paused.
@@ -478,6 +533,7 @@ void PeerLinks::lose(const Target& target, Link& link) {
   link.unheard_bytes = 0;
   link.unanswered = 0;
   link.probes.clear();
+  paces_.excuse(target.node, target.shard);
   const Instant now = clock_.now();
   // If the peer has refused or closed the connection in time, the link is not silent any more.
   if (now - link.probed_at < probe_patience) link.watch = Link::Watch::calm;

@@ -14,6 +14,7 @@
 #include "base/env/transport.h"
 #include "base/random.h"
 #include "node/common/ring_view.h"
+#include "node/peers/paces.h"
 
 namespace coterie {
 
@@ -29,6 +30,7 @@ namespace coterie {
 /// - A link that is silent or was lost stays *doubted* until the peer is heard again. Requests
 ///   avoid such a link, so it is probed and reopened in the background.
 /// - A large frame that is still arriving counts as hearing the peer.
+/// - The probes also show which nodes are slow (Paces).
 ///
 /// docs/internals/replication.md, Silent owners, has an example.
 class PeerLinks {
@@ -72,8 +74,14 @@ class PeerLinks {
   /// queue have then never left this node.
   [[nodiscard]] bool has_never_opened(const Target& target, ConnectionId connection) const;
 
+  [[nodiscard]] Paces& paces() { return paces_; }
+  /// Returns true if the node is among RingView::slow_nodes(). It may be this node.
+  [[nodiscard]] bool is_slow(NodeId node) const { return !slow_.empty() && has_node(slow_, node); }
+  [[nodiscard]] const std::vector<SlowNode>& slow_nodes() const { return slow_; }
   [[nodiscard]] bool is_doubted(const Target& target) const;
   [[nodiscard]] bool is_silent(const Target& target) const;
+  /// Returns true if the link is known to have long round trips.
+  [[nodiscard]] bool is_long(const Target& target) const;
   /// Returns the live nodes to which a link has been silent or lost for some seconds, sorted by id.
   [[nodiscard]] std::vector<Unreached> unreached() const;
 
@@ -116,9 +124,11 @@ class PeerLinks {
   /// Call this at next_look().
   [[nodiscard]] std::vector<Silence> look();
   /// Returns Instant::max() if look() has nothing to do.
-  [[nodiscard]] Instant next_look() const { return next_look_; }
-  /// Probes one idle link and one slow link, and closes the links that have been silent for long.
-  /// Call this about once a second.
+  [[nodiscard]] Instant next_look() const {
+    return transport_ == nullptr ? Instant::max() : std::min(next_look_, paces_.next_look());
+  }
+  /// Probes one idle link, one slow link and some busy ones, and closes the links that have been
+  /// silent for long. Call this about once a second.
   void look_at_idle();
   /// Finds a cut between sites, which gossip misses if a witness reaches both. Probes one node of
   /// each other site, and all of its nodes if that fails. Call this about once a second.
@@ -126,6 +136,8 @@ class PeerLinks {
 
  private:
   struct Link {
+    Target target;
+    bool is_used = false;     // true if a request was sent since the last look_at_idle()
     ConnectionId connection;  // the link's current connection, or 0 if it has none
     bool is_open = false;
     // Set once the node has announced that it is stopping: the time at which the link will be
@@ -161,6 +173,10 @@ class PeerLinks {
     // The shorter one of the last two round trips, so that a single pause of the peer does not
     // count.
     Duration round_trip{0};
+
+    [[nodiscard]] bool may_be_probed() const {
+      return is_open && !leaves_by && watch == Watch::calm;
+    }
   };
 
   /// A node in the current view, with the information needed to send it a frame.
@@ -185,6 +201,8 @@ class PeerLinks {
   [[nodiscard]] const Link* find(const Target& target) const;
   void dial(const Target& target, Link& link);
   void probe(Link& link);
+  void measure(NodeId node);
+  void measure_busy();
   void look_at_site(const std::vector<NodeId>& nodes);
   void hear(Link& link);
   bool hear_part_of_frame(Link& link);
@@ -206,6 +224,8 @@ class PeerLinks {
   std::vector<Peer> peers_;  // the nodes of view_, sorted by id
   std::map<ConnectionId, Dialled> targets_;
   std::vector<Target> lost_;
+  Paces paces_;
+  std::vector<SlowNode> slow_;
   Instant next_look_ = Instant::max();
 };
 

@@ -19,9 +19,10 @@ std::optional<PeerLinks::Target> Relays::choose(std::span<const wire::Recipient>
     const auto target = links_.shard_of(each.node, partition);
     if (!target || !links_.can_send(*target)) continue;
     // The ids break ties. So each node keeps to its own few relays, and its bundles get fuller.
-    const std::tuple cost(links_.is_doubted(*target) || !links_.is_alive(each.node),
-                          !view_->peer(each.node)->meta.unreached.empty(),
-                          each.node.low ^ self_.low);
+    const std::tuple cost(
+        links_.is_doubted(*target) || !links_.is_alive(each.node),
+        !view_->peer(each.node)->meta.unreached.empty() || links_.is_slow(each.node),
+        each.node.low ^ self_.low);
     if (best && cost >= lowest) continue;
     best = target;
     lowest = cost;

@@ -300,6 +300,18 @@ void Lifecycle::doubt(NodeId node) {
   });
 }
 
+bool Lifecycle::report_slow(ShardIndex from, const std::vector<SlowNode>& nodes) {
+  return parts_.mailbox.post([this, from, nodes] {
+    slow_[from] = nodes;
+    std::vector<SlowNode> all;
+    for (const auto& [at, some] : slow_) all.insert(all.end(), some.begin(), some.end());
+    // In this order, a lasting finding is the first of its node, and stays.
+    std::ranges::sort(all, std::greater());
+    all.erase(std::ranges::unique(all, {}, &SlowNode::node).begin(), all.end());
+    if (!is_stopping_) control_.note_slow(std::move(all));
+  });
+}
+
 void Lifecycle::stop() {
   if (std::exchange(is_stopping_, true)) return;
   parts_.log.info("node", "stopping");

@@ -121,6 +121,7 @@ class Lifecycle final : public Mesh {
   void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) override;
   void seek_epoch(NodeId from) override;
   void doubt(NodeId node) override;
+  bool report_slow(ShardIndex from, const std::vector<SlowNode>& nodes) override;
 
   Parts parts_;
   Control::Options options_;
@@ -131,6 +132,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, WeakCopies> weak_;
   /// For each shard, the live nodes that it cannot reach.
   std::map<ShardIndex, std::vector<Unreached>> unreached_;
+  std::map<ShardIndex, std::vector<SlowNode>> slow_;
   std::map<ShardIndex, WallTime> unconfirmed_;  // zero if the shard has nothing to announce
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;

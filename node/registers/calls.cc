@@ -152,6 +152,11 @@ bool Calls::drop(RequestNumber request) {
   return may_have_run;
 }
 
+const Call* Calls::find(RequestNumber request) const {
+  const auto at = std::ranges::find(calls_, request, [](auto& each) { return each.call.request; });
+  return at == calls_.end() ? nullptr : &at->call;
+}
+
 std::vector<RequestNumber> Calls::losers() const {
   std::vector<RequestNumber> requests;
   for (const Queued& each : calls_) {

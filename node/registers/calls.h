@@ -23,6 +23,8 @@ class Calls {
   void add(Call call);
   /// Forgets a call. Returns true if it may have been executed, or may still be executed.
   bool drop(RequestNumber request);
+  /// Returns a waiting call, or null if there is none with this number.
+  [[nodiscard]] const Call* find(RequestNumber request) const;
   /// Returns the calls that have lost their locks, and have not run since.
   [[nodiscard]] std::vector<RequestNumber> losers() const;
   /// Returns true if a round can get something done.

@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/ids.h"
+#include "node/common/ring_view.h"
 #include "node/coordinator/admission.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/service/client_protocol.h"
@@ -40,6 +42,12 @@ class Mesh {
   virtual void seek_epoch(NodeId from) = 0;
   /// Tells all shards that a link to `node` has become silent (PeerLinks::doubt()).
   virtual void doubt(NodeId /*node*/) {}
+  /// Tells the control loop which nodes the shard `from` finds slow. Returns false if the mailbox
+  /// is full.
+  [[nodiscard]] virtual bool report_slow(ShardIndex /*from*/,
+                                         const std::vector<SlowNode>& /*nodes*/) {
+    return true;
+  }
 };
 
 }  // namespace coterie

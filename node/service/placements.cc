@@ -24,17 +24,33 @@ bool Placements::owns(PartitionId partition, bool was_forwarded) const {
 }
 
 bool Placements::coordinates(PartitionId partition, bool was_forwarded) {
-  if (was_forwarded) return owns(partition, true);
+  return was_forwarded ? owns(partition, true) : first_choice(partition) == self_;
+}
+
+NodeId Placements::first_choice(PartitionId partition) {
   NodeId best;
-  std::ptrdiff_t fewest = PTRDIFF_MAX;
+  Handicap least{true, PTRDIFF_MAX, true};
   for (const NodeId node : view_->epoch->readers(partition)) {
-    const std::ptrdiff_t broken = broken_links_of(node);
-    if (broken >= fewest || !is_ready(node, partition)) continue;
+    const Handicap handicap = handicap_of(node, partition);
+    if (handicap == Handicap()) return node;
+    if (handicap >= least) continue;
     best = node;
-    fewest = broken;
-    if (broken == 0) break;
+    least = handicap;
   }
-  return best == self_;
+  return best;
+}
+
+Placements::Handicap Placements::handicap_of(NodeId node, PartitionId partition) {
+  if (!is_ready(node, partition)) return {true, 0, false};
+  return {false, broken_links_of(node), links_.is_slow(node)};
+}
+
+bool Placements::has_majority(PartitionId partition) {
+  const auto owners = view_->epoch->readers(partition);
+  const auto answers = [&](NodeId node) {
+    return node == self_ || (links_.is_alive(node) && is_ready(node, partition));
+  };
+  return 2 * std::ranges::count_if(owners, answers) > std::ssize(owners);
 }
 
 bool Placements::has_reader_in_own_site(PartitionId partition) const {
@@ -60,7 +76,9 @@ bool Placements::has_owner_without(std::uint64_t feature, PartitionId partition)
 }
 
 bool Placements::is_ready(NodeId node, PartitionId partition) {
-  return node == self_ || reach_of(node, partition) == coordinator::Reach::good;
+  // On slow links, gossip suspects healthy nodes again and again. If coordinators changed each
+  // time, they would outbid each other. So only the link decides.
+  return node == self_ || reach_of(node, partition) <= coordinator::Reach::doubtful;
 }
 
 std::ptrdiff_t Placements::broken_links_of(NodeId node) const {
@@ -83,7 +101,8 @@ coordinator::Placement Placements::of(const Asked& asked) {
   const auto add = [&](NodeId node) {
     owners_.push_back(
         {.node = node,
-         .reach = node == self_ ? coordinator::Reach::good : reach_of(node, asked.partition)});
+         .reach = node == self_ ? coordinator::Reach::good : reach_of(node, asked.partition),
+         .is_slow = links_.is_slow(node)});
   };
   for (const auto node : epoch.owners(asked.partition)) add(node);
   coordinator::Placement out{.partition = asked.partition,
@@ -110,7 +129,12 @@ std::vector<PeerLinks::Target> Placements::others(const Asked& asked, bool prefe
   for (const auto node : view_->epoch->readers(asked.partition)) {
     const auto target = links_.shard_of(node, asked.partition);
     if (!target || (asked.is_local && is_elsewhere(node))) continue;
-    (reach_of(node, asked.partition) == coordinator::Reach::good ? near : far).push_back(*target);
+    // A put may not be able to leave a silent owner, so a suspicion counts for it.
+    const bool is_risky = asked.is_put && !links_.is_alive(node) && links_.slow_nodes().empty();
+    (is_ready(node, asked.partition) && !is_risky ? near : far).push_back(*target);
+  }
+  if (!links_.slow_nodes().empty()) {
+    std::ranges::stable_sort(near, {}, [this](const auto& to) { return links_.is_slow(to.node); });
   }
   if (!broken_ends_.empty()) {
     std::ranges::stable_sort(near, {}, [this](const auto& to) { return broken_links_of(to.node); });
@@ -143,7 +167,8 @@ coordinator::Reach Placements::reach_of(NodeId node, PartitionId partition) {
   const bool is_alive = links_.is_alive(node);
   if (!is_alive && !links_.is_connected(node)) return coordinator::Reach::none;
   if (links_.is_doubted(*target)) return coordinator::Reach::silent;
-  return is_alive ? coordinator::Reach::good : coordinator::Reach::doubtful;
+  return is_alive && !links_.is_slow(node) ? coordinator::Reach::good
+                                           : coordinator::Reach::doubtful;
 }
 
 const std::vector<NodeId>& Placements::fallbacks_of(PartitionId partition) {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/env/clock.h"
@@ -36,9 +38,13 @@ class Placements {
   [[nodiscard]] bool owns(PartitionId partition, bool was_forwarded) const;
   /// Returns true if this node coordinates writes to the partition's registers. It does if it is
   /// the first of the reachable owners with the fewest broken links, or if another node has passed
-  /// the request on. With this rule a register nearly always has a single coordinator, so ballots
-  /// rarely compete.
+  /// the request on. Slow owners come after the others. With this rule a register nearly always has
+  /// a single coordinator, so ballots rarely compete.
   [[nodiscard]] bool coordinates(PartitionId partition, bool was_forwarded);
+  /// Returns the owner that this rule chooses.
+  [[nodiscard]] NodeId first_choice(PartitionId partition);
+  /// Returns true if a majority of the owners is likely to answer.
+  [[nodiscard]] bool has_majority(PartitionId partition);
   [[nodiscard]] bool has_reader_in_own_site(PartitionId partition) const;
   /// Returns true if this node is an owner, or if another owner is likely to answer.
   [[nodiscard]] bool has_ready_owner(PartitionId partition);
@@ -59,6 +65,11 @@ class Placements {
   void note_hints_full(NodeId fallback);
 
  private:
+  /// Orders the owners as coordinators: whether one is not ready, its broken links, whether it is
+  /// slow.
+  using Handicap = std::tuple<bool, std::ptrdiff_t, bool>;
+
+  [[nodiscard]] Handicap handicap_of(NodeId node, PartitionId partition);
   [[nodiscard]] coordinator::Reach reach_of(NodeId node, PartitionId partition);
   [[nodiscard]] bool is_elsewhere(NodeId node) const;
   [[nodiscard]] bool is_ready(NodeId node, PartitionId partition);

@@ -9,6 +9,7 @@
 #include "base/wire/feature_bits.h"
 #include "base/write_window.h"
 #include "node/coordinator/reads/scan_range.h"
+#include "node/registers/transactions/errands.h"
 #include "node/service/backup_range.h"
 #include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
@@ -288,10 +289,13 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
   Client* client = clients_.find(handle.value);
   const Instant now = parts_.clock.now();
   const auto left = std::chrono::floor<std::chrono::milliseconds>(deadline - now);
-  if (client == nullptr || client->moves == moves_most || left.count() <= 0 ||
+  if (client == nullptr || left.count() <= 0 ||
       !parts_.placements.has_ready_owner(client->timing.subject.partition)) {
     return false;
   }
+  // A call that this node has tried to coordinate may always leave.
+  if (client->moves >= moves_most && client->timing.route == activity::Route::other_node)
+    return false;
   if (std::holds_alternative<wire::Put>(request)) return give_back_put(handle, *client);
   const auto* apply = std::get_if<wire::Apply>(&request);
   const bool is_change = apply != nullptr && !apply->id.is_zero();
@@ -326,6 +330,39 @@ bool Service::give_back_put(ClientHandle handle, const Client& client) {
   }
   fail(handle, {.code = ErrorCode::unknown_outcome, .message = "the owner does not answer"});
   return true;
+}
+
+Result<wire::Apply> Service::without_rivalry(wire::Apply apply, const NodeId* sender) const {
+  const Epoch& epoch = *view_->epoch;
+  const bool may_disturb = sender == nullptr ? apply.forwarded : parts_.links.is_slow(*sender);
+  const Bucket* bucket = may_disturb ? epoch.bucket(apply.key.bucket) : nullptr;
+  if (bucket == nullptr) return apply;
+  if (sender == nullptr) {
+    // The client has lost patience with the first owner. Over long links, that says little about
+    // that owner, and a second coordinator would take its locks.
+    const PartitionId partition = epoch.partition(epoch.token(*bucket, apply.key.partition_key));
+    const auto first = parts_.links.shard_of(parts_.placements.first_choice(partition), partition);
+    apply.forwarded = !first || !parts_.links.is_long(*first);
+    return apply;
+  }
+  if (apply.function != registers::function_of(registers::Errand::Kind::lock).name) return apply;
+  // Such a lock belongs to a transaction that has moved. It would block its key until it is
+  // settled.
+  const auto lock = registers::read_lock(apply.arguments);
+  if (lock && parts_.placements.first_choice(epoch.partition(epoch.token(*bucket, lock->home))) !=
+                  *sender) {
+    return std::unexpected(Error{.code = ErrorCode::unavailable,
+                                 .message = "a quicker owner coordinates this transaction now",
+                                 .retry_after_ms = 100});
+  }
+  return apply;
+}
+
+bool Service::is_in_reach(BucketId bucket, BytesView partition_key) const {
+  const Epoch& epoch = *view_->epoch;
+  const Bucket* known = epoch.bucket(bucket);
+  return known == nullptr ||
+         parts_.placements.has_majority(epoch.partition(epoch.token(*known, partition_key)));
 }
 
 /// Passes an owner's answer to a forwarded request on to the client.

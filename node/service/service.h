@@ -140,6 +140,14 @@ class Service {
   }
   void on_peer_lost(const PeerLinks::Target& peer) { forwards_.on_peer_lost(peer); }
   void on_peer_silent(const PeerLinks::Target& peer) { forwards_.on_peer_silent(peer); }
+  /// Starts a request anew if another owner is likely to answer; see Forwards::OnStuck.
+  [[nodiscard]] bool start_anew(coordinator::ClientHandle handle, const AnyRequest& request,
+                                Instant deadline);
+  /// Keeps a call from the network from disturbing the preferred coordinator. Returns the call to
+  /// serve. `sender` is the node that has sent it, or null for a client.
+  [[nodiscard]] Result<wire::Apply> without_rivalry(wire::Apply apply, const NodeId* sender) const;
+  /// Returns false if too few owners of the register are likely to answer.
+  [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const;
 
   [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
@@ -215,8 +223,6 @@ class Service {
   /// Executes a request that had to wait for its records, or that another shard passed to this one.
   void execute(const Incoming& in, const OwnedRequest& owned);
 
-  /// Starts a forwarded request anew if another owner is likely to answer; see Forwards::OnStuck.
-  [[nodiscard]] bool start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline);
   [[nodiscard]] bool give_back_put(ClientHandle handle, const Client& client);
   void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 

@@ -227,6 +227,11 @@ bool CoordinatorPort::is_first_choice(PartitionId partition) {
   return parts_.placements.coordinates(partition, false);
 }
 
+bool CoordinatorPort::pass_on(coordinator::ClientHandle client, PartitionId partition,
+                              const wire::Apply& apply, Instant deadline) {
+  return !is_first_choice(partition) && parts_.service.start_anew(client, apply, deadline);
+}
+
 transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
   if (known == nullptr) return {};

@@ -78,6 +78,8 @@ class CoordinatorPort final : public coordinator::Outbox {
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId partition, bool is_sloppy, bool is_put) override;
   bool is_first_choice(PartitionId partition) override;
+  bool pass_on(coordinator::ClientHandle client, PartitionId partition, const wire::Apply& apply,
+               Instant deadline) override;
   transition::Quorums quorums(BucketId bucket) const override;
 
  private:

@@ -207,7 +207,9 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   env_.store.set_packing(packing_rules(*view_));
   clock_.set_bounds(view_->clock);
   if (has_new_epoch) transport_.set_epoch(view_->epoch);
+  const std::vector<SlowNode> slow_before = links_.slow_nodes();
   links_.set_view(view_);
+  links_.paces().set_view(options_.node, *view_);
   calls_.relays().set_view(view_);
   placements_.set_view(view_);
   service_.set_view(view_);
@@ -223,6 +225,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
     // Handle lost links before the calls below send new requests. report_lost_links() fails every
     // request that is pending on such a link, so calling it later would fail the new ones, too.
     report_lost_links();
+    leave_slow_nodes(slow_before);
     if (has_new_epoch) {
       peer_requests_.on_epoch();
       coordinator_.on_ring(now());
@@ -354,6 +357,8 @@ void Shard::settle() {
 }
 
 std::vector<Unreached> Shard::check_links() {
+  // Gossip may have lacked room for the last report.
+  if (links_.paces().take_news() || !links_.paces().findings().empty()) report_slow();
   links_.look_at_idle();
   if (options_.shard == ShardIndex{0}) links_.look_at_sites(options_.node);
   settle();
@@ -387,6 +392,21 @@ void Shard::look_at_links() {
     coordinator_.on_peer_silent(target.node, carried_by(target), now());
     service_.on_peer_silent(target);
     calls_.on_peer_silent(target);
+  }
+  if (links_.paces().take_news()) report_slow();
+}
+
+void Shard::report_slow() {
+  if (!env_.mesh.report_slow(options_.shard, links_.paces().findings())) links_.paces().keep_news();
+}
+
+void Shard::leave_slow_nodes(const std::vector<SlowNode>& before) {
+  for (const SlowNode& slow : links_.slow_nodes()) {
+    const PeerView* peer = view_->peer(slow.node);
+    if (peer == nullptr || has_node(before, slow.node)) continue;
+    for (std::uint16_t shard = 0; shard < peer->meta.shards; ++shard) {
+      service_.on_peer_silent({.node = slow.node, .shard = ShardIndex{shard}});
+    }
   }
 }
 

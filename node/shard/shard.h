@@ -177,6 +177,9 @@ class Shard final : public TransportHandler {
   void report_lost_links();
   /// Lets the links send their probes, and moves requests away from those that are silent.
   void look_at_links();
+  void report_slow();
+  /// Moves requests away from the nodes that are slow now, and were not `before`.
+  void leave_slow_nodes(const std::vector<SlowNode>& before);
   [[nodiscard]] coordinator::Carried carried_by(const PeerLinks::Target& target) const;
   [[nodiscard]] coordinator::Now now() const;
 

@@ -1,9 +1,10 @@
-"""The links between nodes: one that is broken, and records that need a large frame."""
+"""The links between nodes: one that is broken, a slow node, and records that need a large frame."""
 
 import pathlib
 import socket
 import struct
 import subprocess
+import time
 import unittest
 
 import redis
@@ -24,9 +25,9 @@ class RedisInNamespaces(NamespacedCluster):
                           f'[redis]\nlisten = "{peer.host}:{REDIS_PORT}"\n')
 
 
-def link_problems(peer):
+def link_problems(peer, code="link_broken"):
     return [problem["text"] for problem in peer.get("/v1/status")["problems"]
-            if problem["code"] == "link_broken"]
+            if problem["code"] == code]
 
 
 class BrokenLink(unittest.TestCase):
@@ -52,6 +53,29 @@ class BrokenLink(unittest.TestCase):
                 self.assertEqual(peer.metric("coterie_link_broken"), 1)
             cluster.join()
             wait_until(lambda: count_and_ask(False), "no node names the link")
+
+
+class SlowNode(unittest.TestCase):
+    def test_commands_do_not_wait_for_it_and_every_node_names_it(self):
+        round_trip_s = 0.7
+        with RedisInNamespaces(partitions=16) as cluster:
+            well, _, slow = cluster.peers
+            cluster.slow_down(slow, "peer", 1000 * round_trip_s / 2)
+            cluster.start()
+            client = redis.Redis(well.host, REDIS_PORT)
+            wait_until(lambda: client.incr("key") and
+                       all(link_problems(peer, "node_slow") for peer in cluster.peers),
+                       "every node names a slow node")
+            [text] = link_problems(well, "node_slow")
+            self.assertIn(f"is slow: its peer port {slow.address('peer')} ", text)
+
+            def is_quick(*command):
+                began = time.monotonic()
+                client.execute_command(*command)
+                return time.monotonic() - began < round_trip_s
+
+            wait_until(lambda: is_quick("MSET", *range(40)), "a quick transaction")
+            wait_until(lambda: is_quick("PUBLISH", "channel", "text"), "a quick message")
 
 
 class LargeSiblings(unittest.TestCase):

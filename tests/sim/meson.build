@@ -152,11 +152,10 @@ test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   args: ['--seeds', '2', '--small', '1'], suite: 'sim', timeout: 300)
 
 # One link is broken, or one node is frozen or slow. Each seed is another combination of these.
-# These seeds pass. Others, such as 17 and 35, show the limit of progress in docs/internals/reliability.md.
 test('sim links', executable('sim_links', 'programs/links_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib,
   dependencies: [client, node, sim_env]),
-  args: ['--seeds', '27', '--small', '2'], suite: 'sim', timeout: 300)
+  args: ['--seeds', '54', '--small', '2'], suite: 'sim', timeout: 300)
 
 test('sim votes', executable('sim_votes', 'programs/votes_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib,

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "node/common/ring_view.h"
 #include "ring/sites.h"
 
 namespace coterie::admin {
@@ -23,9 +24,23 @@ std::string senders_in_words(const std::vector<const LinkFacts*>& links) {
   return text + " and " + std::to_string(links.size() - senders_named) + " more";
 }
 
+void judge_slow_nodes(const RingView& view, std::vector<Problem>& out) {
+  for (const SlowNode& slow : view.slow_nodes()) {
+    const PeerView* peer = view.peer(slow.node);
+    if (!slow.is_lasting || peer == nullptr || peer->liveness == wire::Liveness::left) continue;
+    out.push_back(
+        {Level::degraded, "node_slow",
+         "node " + short_name(slow.node) + " is slow: its peer port " + peer->meta.peer.text() +
+             " keeps answering much later than those of the other nodes; requests use other "
+             "owners, but its own clients wait; check its network, CPU limits and swap",
+         slow.node});
+  }
+}
+
 }  // namespace
 
 void judge_links(const Facts& facts, std::vector<Problem>& out) {
+  if (facts.view != nullptr) judge_slow_nodes(*facts.view, out);
   std::map<NodeId, std::vector<const LinkFacts*>> by_target;
   std::set<NodeId> cut_off;
   for (const MemberFacts& member : facts.members) {

@@ -6,7 +6,8 @@
 
 namespace coterie::admin {
 
-/// Adds a problem for each node whose peer port other live nodes cannot reach.
+/// Adds a problem for each node whose peer port other live nodes cannot reach, and for each node
+/// that keeps answering late.
 void judge_links(const Facts& facts, std::vector<Problem>& out);
 
 }  // namespace coterie::admin

@@ -17,8 +17,8 @@ namespace {
 
 constexpr auto exchange_timeout = std::chrono::seconds(5);
 constexpr auto leave_patience = std::chrono::seconds(1);
-/// A node names at most this many nodes that it cannot reach, to leave room for its other facts.
-constexpr std::size_t unreached_most = 6;
+/// A node names at most this many unreached or slow nodes, to leave room for its other facts.
+constexpr std::size_t named_nodes_most = 6;
 
 }  // namespace
 
@@ -174,25 +174,34 @@ void GossipDriver::on_epoch(const Epoch& epoch) {
   gossip_.set_neighbours(std::move(neighbours));
 }
 
-void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
+template <class Entry>
+void GossipDriver::note_nodes(std::vector<Entry> MemberMeta::*list, std::vector<Entry> nodes) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
-  if (unreached.size() > unreached_most) unreached.resize(unreached_most);
-  const auto before = std::exchange(meta->unreached, std::move(unreached));
-  while (!meta->unreached.empty() && encode_meta(*meta).size() > limits::gossip_meta_bytes) {
-    meta->unreached.pop_back();
-  }
-  if (meta->unreached == before) return;
+  if (nodes.size() > named_nodes_most) nodes.resize(named_nodes_most);
+  std::vector<Entry>& named = (*meta).*list;
+  const auto before = std::exchange(named, std::move(nodes));
+  while (!named.empty() && encode_meta(*meta).size() > limits::gossip_meta_bytes) named.pop_back();
+  if (named == before) return;
   gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
   perform();
   // Gossip has no event for a change of this node itself.
   seams_.on_step(true);
 }
 
+void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
+  note_nodes(&MemberMeta::unreached, std::move(unreached));
+}
+
+void GossipDriver::note_slow(std::vector<SlowNode> slow) {
+  note_nodes(&MemberMeta::slow, std::move(slow));
+}
+
 void GossipDriver::note_unconfirmed(std::optional<WallTime> since) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
   if (std::exchange(meta->unconfirmed_since, since) == since) return;
+  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->slow.clear();
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) return;
   gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
@@ -208,6 +217,7 @@ void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   // With several sites, keep room for `unconfirmed_since`, which may be set later.
   const std::size_t room = limits::gossip_meta_bytes -
                            (is_wide_area_ && !meta->unconfirmed_since ? sizeof(std::uint64_t) : 0);
+  if (encode_meta(*meta).size() > room) meta->slow.clear();
   if (encode_meta(*meta).size() > room) meta->unreached.clear();
   Bytes bytes = encode_meta(*meta);
   for (Bytes* list : {&meta->without_votes, &meta->unsure}) {

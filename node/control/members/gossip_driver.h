@@ -67,6 +67,8 @@ class GossipDriver {
   void note_unsure(BytesView marks, BytesView without_votes = {});
   /// Tells the other nodes which live nodes this node cannot reach, as many as fit.
   void note_unreached(std::vector<Unreached> unreached);
+  /// Announces the nodes that answer this node late, as far as there is room.
+  void note_slow(std::vector<SlowNode> slow);
   /// Announces MemberMeta::unconfirmed_since.
   void note_unconfirmed(std::optional<WallTime> since);
 
@@ -77,6 +79,8 @@ class GossipDriver {
   }
 
  private:
+  template <class Entry>
+  void note_nodes(std::vector<Entry> MemberMeta::*list, std::vector<Entry> nodes);
   void perform();
   void send(const gossip::OutPacket& packet);
   void take_plain(const Address& from, BytesView packet);

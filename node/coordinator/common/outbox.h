@@ -82,6 +82,12 @@ class Outbox {
   [[nodiscard]] virtual Placement placement(PartitionId partition, bool is_sloppy, bool is_put) = 0;
   /// Returns true if this node is the preferred coordinator of the partition's registers.
   [[nodiscard]] virtual bool is_first_choice(PartitionId partition) = 0;
+  /// If another owner is the preferred coordinator, passes a call on to it, and returns true. The
+  /// coordinator must then forget the call without an answer.
+  [[nodiscard]] virtual bool pass_on(ClientHandle /*client*/, PartitionId /*partition*/,
+                                     const wire::Apply& /*apply*/, Instant /*deadline*/) {
+    return false;
+  }
   /// Returns the bucket's R and W as this node knows them now. Both are 1 for an unknown bucket.
   [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;
 

@@ -23,7 +23,7 @@ struct Now {
 /// put before anything is executed. A wrong estimate costs time but never loses data.
 enum class Reach : std::uint8_t {
   good,  ///< gossip says that the owner is alive, and messages can be sent to it now
-  /// Gossip does not report the owner as alive, but this node has a connection to it.
+  /// The owner is slow. Or gossip does not report it as alive, but this node has a connection.
   doubtful,
   /// The owner has stopped answering this node. It still gets writes, because it may only be slow.
   silent,
@@ -35,6 +35,7 @@ enum class Reach : std::uint8_t {
 struct Owner {
   NodeId node;
   Reach reach = Reach::good;
+  bool is_slow = false;  ///< see RingView::slow_nodes(); set for this node, too
 };
 
 /// This node's current knowledge of one partition: its configuration, owners and fallbacks. A

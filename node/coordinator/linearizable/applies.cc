@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"
+#include "node/coordinator/linearizable/apply_calls.h"
 #include "node/replica/register_votes.h"
 #include "storage/records/key.h"
 
@@ -33,57 +34,6 @@ Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
 /// with each change, also during the pause. Without a lead, a busy rival would always be ahead.
 std::uint64_t lead_after(unsigned rounds_lost) {
   return rounds_lost == 0 ? 0 : limits::register_lead << std::min(rounds_lost - 1, 2U);
-}
-
-std::uint64_t milliseconds_of(WallTime time) {
-  return static_cast<std::uint64_t>(time.time_since_epoch().count());
-}
-
-Result<const registers::Function*> function_of(const Applies::Start& start,
-                                               const Options& options) {
-  const wire::Apply& apply = start.apply;
-  if (apply.function == "restore" && !start.bucket.is_staging()) {
-    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
-  }
-  const auto* function = registers::find_function(apply.function, options.functions);
-  if (function == nullptr) {
-    return fail(ErrorCode::unsupported_version,
-                "this node has no function \"" + Bytes(apply.function) + '"');
-  }
-  if (function->needs_transactions && !start.has_transactions) {
-    return std::unexpected(Error{
-        .code = ErrorCode::unavailable,
-        .message = "transactions over several partition keys begin when all members are upgraded",
-        .retry_after_ms = unavailable_retry_ms});
-  }
-  if (apply.key.partition_key.size() > limits::register_key_bytes) {
-    return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
-                                          std::to_string(limits::register_key_bytes) + " bytes");
-  }
-  const bool only_reads = function->only_reads(apply.arguments);
-  if (!only_reads && apply.id.is_zero()) {
-    return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
-  }
-  constexpr std::chrono::milliseconds oldest = limits::register_outcome_kept / 2;
-  if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest) {
-    return fail(ErrorCode::unknown_outcome,
-                "the first try is too long ago to say whether it was executed");
-  }
-  return function;
-}
-
-registers::Call call_of(const Applies::Start& start, const registers::Function& function,
-                        bool only_reads, const Now& now) {
-  return {.function = &function,
-          .arguments = Bytes(start.apply.arguments),
-          .id = start.apply.id,
-          .answered_through = start.apply.answered_through,
-          .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
-          .revision_base = start.bucket.revision_base,
-          .only_reads = only_reads,
-          .is_retry = start.apply.age_ms != 0,
-          .was_sent_again = start.apply.age_ms != 0,
-          .priority = milliseconds_of(now.wall) - start.apply.age_ms};
 }
 
 wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
@@ -213,11 +163,12 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   const Placement placement = parts_.outbox.placement(active.partition, false, true);
   active.owners = owners_of(placement, parts_.self);
   active.configuration = placement.configuration;
-  active.silent = active.unlikely = 0;
+  active.silent = active.unlikely = active.slow = 0;
   active.round_end = next_request_;
   for (std::size_t place = 0; place < placement.owners.size(); ++place) {
     if (placement.owners[place].reach >= Reach::silent) active.silent |= 1U << place;
     if (placement.owners[place].reach != Reach::good) active.unlikely |= 1U << place;
+    if (placement.owners[place].is_slow) active.slow |= 1U << place;
   }
   if (!active.owners.has_self()) {
     for (const Waiting& call : std::exchange(active.calls, {})) {
@@ -226,6 +177,11 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
                  .message = "this node does not own the key any more"});
     }
     return release(id, active);
+  }
+  if (active.rounds_lost > 0 || active.yields_since) {
+    pass_on_calls(active, now);
+    // A quicker owner settles the locks that a slow one leaves, as if it had died.
+    if (active.calls.empty() && active.is_self_slow()) return release(id, active);
   }
   auto local = parts_.local.read(
       {.partition = active.partition, .configuration = active.configuration, .generation = {}},
@@ -262,7 +218,7 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
     if (!active.is_guest) {
-      give_back_losers(active);
+      give_back_losers(active, now);
       send_errands(id, active);
     }
     parts_.counters.expired_records += orders.expired;
@@ -304,10 +260,10 @@ void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::overdue}));
 }
 
-/// Ends the transactions that have lost their locks, if another owner should coordinate now.
+/// Gives up the transactions that have lost their locks, if another owner should coordinate now.
 /// Their retries go there. Other nodes ask that owner about locks. It does not know this node's
 /// loans, so it ends them as if this node were dead.
-void Applies::give_back_losers(Active& active) {
+void Applies::give_back_losers(Active& active, const Now& now) {
   const auto losers = active.proposer.calls().losers();
   if (losers.empty() || parts_.outbox.is_first_choice(active.partition)) return;
   for (const registers::RequestNumber request : losers) {
@@ -315,11 +271,29 @@ void Applies::give_back_losers(Active& active) {
     check(at != active.calls.end(), "a client waits for each call");
     const Waiting call = std::move(*at);
     active.calls.erase(at);
+    if (pass_on(active, call, now)) continue;
     const bool may_have_run = active.proposer.drop(request);
     if (may_have_run) ++parts_.counters.unknown;
     end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
                .message = "another owner coordinates the transactions of this key now"});
   }
+}
+
+/// Gives a call to the preferred coordinator. Returns false if that is this node, or if it fails.
+bool Applies::pass_on(Active& active, const Waiting& waiting, const Now& now) {
+  const registers::Call* call = active.proposer.calls().find(waiting.request);
+  if (!waiting.client || call == nullptr) return false;
+  wire::Apply retry = retry_of(*call, active.key, now);
+  retry.until_revision = waiting.until_revision;
+  if (!parts_.outbox.pass_on(*waiting.client, active.partition, retry, waiting.deadline))
+    return false;
+  active.proposer.drop(waiting.request);
+  --calls_;
+  return true;
+}
+
+void Applies::pass_on_calls(Active& active, const Now& now) {
+  std::erase_if(active.calls, [&](const Waiting& call) { return pass_on(active, call, now); });
 }
 
 void Applies::send_errands(std::uint64_t id, Active& active) {
@@ -351,6 +325,7 @@ void Applies::on_look(std::uint64_t id, const Now& now) {
   Active* active = actives_.find(id);
   if (active == nullptr) return;
   active->has_look_timer = false;
+  if (active->is_self_slow()) pass_on_calls(*active, now);
   active->proposer.calls().look_again();
   go_on(id, *active, now);
 }
@@ -491,6 +466,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   if (!accepted) {
     active.full.on_error(self, accepted.error());
     active.last_error = accepted.error().message;
+    if (accepted.error().code == ErrorCode::outbid) active.note_outbid();
     active.is_refused = true;
     return proposer.on_refused(self);
   }
@@ -559,6 +535,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (active == nullptr) return;
   active->last_error = error.message;
   active->is_refused = true;
+  if (error.code == ErrorCode::outbid) active->note_outbid();
   active->full.on_error(tag.owner, error);
   active->note_answer(tag.owner, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
@@ -677,6 +654,8 @@ void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
 bool Applies::yield(std::uint64_t id, Active& active, const Now& now) {
   const auto leader = active.proposer.leader();
   if (!leader || names_.is_own(*leader)) return false;
+  // A rival that is known to be slow gets no turn, and passes its calls on instead.
+  if (active.slow != 0 && !active.is_self_slow()) return false;
   if (!active.yields_since) active.yields_since = now.time;
   const Duration waited = now.time - *active.yields_since;
   const Instant until = now.time + std::max<Duration>(limits::register_yield_pause, waited / 8);

@@ -108,6 +108,7 @@ class Applies {
     transition::Places awaited = 0;   // the owners that have not answered the last request
     transition::Places silent = 0;    // the owners that have stopped answering this node
     transition::Places unlikely = 0;  // the owners whose Reach is not good
+    transition::Places slow = 0;      // the owners that are slow, which may include this node
     transition::Places spared = 0;    // the owners that the current read has not asked yet
     bool is_refused = false;          // true if an owner has refused the last request
     // This node's own answer as an owner: the register for a Paxos prepare, or the digest for a
@@ -125,6 +126,12 @@ class Applies {
     std::string last_error;
     FullOwners full;
 
+    [[nodiscard]] bool is_self_slow() const { return (slow >> owners.self & 1) != 0; }
+    /// After a refusal, a new round is quicker than the vote of a slow owner. But a damaged copy
+    /// refuses each round in the same way, so this holds only for the first rounds.
+    void note_outbid() {
+      if (rounds_lost < 3 && !is_self_slow()) silent |= slow;
+    }
     /// Notes that the owner with index `place` has answered. In the timing statistics (Waits) of
     /// each request on this register, the wait up to `now` is blamed on that owner.
     void note_answer(std::size_t place, Instant now) {
@@ -156,7 +163,9 @@ class Applies {
   void begin(std::uint64_t id, Active& active, const Now& now);
   void follow(std::uint64_t id, Orders orders, const Now& now);
   void go_on(std::uint64_t id, Active& active, const Now& now);
-  void give_back_losers(Active& active);
+  void give_back_losers(Active& active, const Now& now);
+  [[nodiscard]] bool pass_on(Active& active, const Waiting& waiting, const Now& now);
+  void pass_on_calls(Active& active, const Now& now);
   void send_errands(std::uint64_t id, Active& active);
   [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                  const Now& now);

@@ -107,12 +107,12 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
   for (const PeerView& peer : context_.view().peers) {
     if (peer.node == context_.self || peer.meta.redis.port == 0) continue;
     if (context_.view().epoch->member(peer.node) == nullptr) continue;
-    // A node that is silent or suspected of being down also gets the broadcast, but the client does
-    // not wait for that node's reply.
+    // A node that is silent, slow or suspected of being down also gets the broadcast, but the
+    // client does not wait for that node's reply.
     const bool is_alive = peer.liveness == wire::Liveness::alive;
     if (!is_alive && peer.liveness != wire::Liveness::suspect) continue;
-    const bool is_awaited =
-        is_alive && !calls_.is_silent(peer.node, PartitionId{context_.shard.value});
+    const bool is_awaited = is_alive && !calls_.is_lagging(peer.node) &&
+                            !calls_.is_silent(peer.node, PartitionId{context_.shard.value});
     // Nodes that do not answer get at most a quarter of the calls, so the others still get theirs.
     if (!is_awaited && unawaited_ >= limits::redis_broadcasts_a_shard / 4) continue;
     auto answered = [weak = weak_from_this(), id,

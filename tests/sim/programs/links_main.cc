@@ -1,6 +1,6 @@
 // Breaks one link of a key's first owner, or freezes or slows that owner, while clients use the key
 // at every node. No request may fail, a delay must be short and must not return, no change may be
-// applied twice, and every node must know of a broken link.
+// applied twice, and every node must know of a broken link or a slow node.
 
 #include <algorithm>
 #include <array>
@@ -28,15 +28,38 @@ enum class Trouble : std::uint8_t {
   port_of_other,
   port_refuses,
   frozen,
-  client_port,  // only between the SDK and the owner
-  slow,         // all links of the owner are slow, and it pauses again and again
+  client_port,      // only between the SDK and the owner
+  late_from_owner,  // from here on, the owner is slow for all other nodes
+  late_to_owner,
+  late_both_ways,
+  stutter,  // it pauses again and again
+  late_and_stutter,
+  far_and_stutter,  // its packets are up to 200 ms late, which alone may not count as slow
+  borderline,       // the same with pauses that may be too short to notice; only errors count
+  all_late,         // from here on, no node is slower than the others
+  all_stutter,
+  far_site,
 };
-constexpr std::array trouble_names = {"all dropped",   "dropped to owner", "dropped from owner",
-                                      "port of owner", "port of other",    "port refuses",
-                                      "frozen",        "client port",      "slow"};
+constexpr std::array trouble_names = {"all dropped",      "dropped to owner", "dropped from owner",
+                                      "port of owner",    "port of other",    "port refuses",
+                                      "frozen",           "client port",      "late from owner",
+                                      "late to owner",    "late both ways",   "stutter",
+                                      "late and stutter", "far and stutter",  "borderline",
+                                      "all late",         "all stutter",      "far site"};
 
-enum class Ask : std::uint8_t { add, read, get, scan, put, sdk_add, sdk_get };
-constexpr std::array ask_names = {"add", "read", "get", "scan", "put", "SDK add", "SDK get"};
+enum class Ask : std::uint8_t {
+  add,
+  read,
+  get,
+  scan,
+  put,
+  transact,
+  sdk_add,
+  sdk_get,
+  sdk_transact
+};
+constexpr std::array ask_names = {"add",         "read",    "get",     "scan",           "put",
+                                  "transaction", "SDK add", "SDK get", "SDK transaction"};
 
 constexpr Duration trouble_time = 14s;
 /// A request may take `delay_most` if it begins within `settling` of the fault. By then gossip has
@@ -44,6 +67,21 @@ constexpr Duration trouble_time = 14s;
 constexpr Duration delay_most = 500ms;
 constexpr Duration settling = 5s;
 constexpr Duration usual_most = 70ms;
+/// A transaction makes several rounds, and waits for its rivals.
+constexpr Duration usual_transaction_most = 150ms;
+/// With a slow owner, this bounds the sum of all delays of a client at another node.
+constexpr Duration lost_most = 1s;
+
+Cluster::Settings settings_of(std::uint64_t seed, Trouble trouble) {
+  Cluster::Settings out{.nodes = static_cast<std::size_t>(3 + seed / trouble_names.size() % 3),
+                        .shards = {2, 1, 3},
+                        .has_registers = true};
+  if (trouble == Trouble::far_site) {
+    out.sites.assign(out.nodes - 1, "near");
+    out.sites.emplace_back("far");
+  }
+  return out;
+}
 
 /// A client that sends one kind of request to one node, one after the other.
 struct User {
@@ -53,6 +91,10 @@ struct User {
   std::uint64_t sent = 0;
   ShardIndex shard{};                // of the last request
   std::set<ShardIndex> lost_puts{};  // the shards at which a put was lost
+  Duration lost{0};                  // how much longer than usual its requests have taken
+  std::uint32_t age_ms = 0;          // not 0 while it repeats a transaction
+
+  [[nodiscard]] bool transacts() const { return ask == Ask::transact || ask == Ask::sdk_transact; }
 };
 
 class LinkRun {
@@ -60,9 +102,7 @@ class LinkRun {
   explicit LinkRun(std::uint64_t seed)
       : random_(seed),
         trouble_(static_cast<Trouble>(seed % trouble_names.size())),
-        cluster_(seed, {.nodes = static_cast<std::size_t>(3 + seed / trouble_names.size() % 3),
-                        .shards = {2, 1, 3},
-                        .has_registers = true}),
+        cluster_(seed, settings_of(seed, trouble_)),
         clock_(cluster_.world(), cluster_.clients()[1]->index()),
         timers_(cluster_.world(), cluster_.clients()[1]->index()),
         sdk_({.clock = clock_, .timers = timers_}, {}, ports(), random_.fork()),
@@ -82,10 +122,15 @@ class LinkRun {
     }
     world.run_for(3s);
     choose_nodes_and_keys();
+    choose_accounts();
     start_users();
     world.run_for(draw(random_, 500ms, 1500ms));
     make_trouble();
-    world.run_for(trouble_time - 1s);
+    while (world.now() < *began_ + trouble_time - 1s) {
+      world.run_for(100ms);
+      check_slow_nodes(false);
+    }
+    check_slow_nodes(is_owner_slow() && trouble_ != Trouble::borderline);
     check_reports(trouble_ < Trouble::frozen);
     is_stopped_ = true;
     world.run_for(1s);
@@ -93,10 +138,12 @@ class LinkRun {
     cluster_.network().mend_cuts();
     world.run_for(15s);
     check_reports(false);
-    check_counter();
-    std::printf("%-18s %zu nodes: %5llu requests, worst %4lld ms, later %4lld ms\n", name(),
-                cluster_.nodes().size(), static_cast<unsigned long long>(requests_), ms(worst_),
-                ms(worst_later_));
+    check_none_is_avoided();
+    check_counter(counter_, added_);
+    for (const std::string& account : accounts_) check_counter(account, transacted_);
+    std::printf("%-18s %zu nodes: %5llu requests, worst %4lld ms, later %4lld ms, lost %4lld ms\n",
+                name(), cluster_.nodes().size(), static_cast<unsigned long long>(requests_),
+                ms(worst_), ms(worst_later_), ms(std::ranges::max(users_, {}, &User::lost).lost));
     return violation_;
   }
 
@@ -104,6 +151,10 @@ class LinkRun {
   [[nodiscard]] const char* name() const {
     return trouble_names.at(static_cast<std::size_t>(trouble_));
   }
+  [[nodiscard]] bool is_owner_slow() const {
+    return trouble_ >= Trouble::late_from_owner && !are_all_slow();
+  }
+  [[nodiscard]] bool are_all_slow() const { return trouble_ >= Trouble::all_late; }
   static long long ms(Duration time) {
     return std::chrono::ceil<std::chrono::milliseconds>(time).count();
   }
@@ -131,14 +182,26 @@ class LinkRun {
     }
   }
 
+  /// The owner is the first owner of at least one key of the transactions, which may be their home.
+  void choose_accounts() {
+    const auto epoch = cluster_.epoch();
+    while (accounts_.size() < 3) {
+      std::string key = std::to_string(random_.next());
+      const auto owners = cluster_.owners(epoch->partition(epoch->token(register_bucket, key)));
+      if (!accounts_.empty() || owners[0] == owners_[0]) accounts_.push_back(std::move(key));
+    }
+    std::ranges::sort(accounts_, wire::is_better_home);
+  }
+
   void start_users() {
     for (const auto& node : cluster_.nodes()) {
       if (trouble_ == Trouble::frozen && node.get() == owners_[0]) continue;
-      for (const Ask ask : {Ask::add, Ask::read, Ask::get, Ask::scan, Ask::put}) {
+      for (const Ask ask : {Ask::add, Ask::read, Ask::get, Ask::scan, Ask::put, Ask::transact}) {
         users_.push_back({.ask = ask, .at = node.get(), .id = users_.size() + 1});
       }
     }
-    for (const Ask ask : {Ask::sdk_add, Ask::sdk_get}) users_.push_back({.ask = ask});
+    for (const Ask ask : {Ask::sdk_add, Ask::sdk_get, Ask::sdk_transact})
+      users_.push_back({.ask = ask});
     for (User& user : users_) send(user);
   }
 
@@ -172,23 +235,55 @@ class LinkRun {
       case Trouble::client_port:
         return cluster_.network().cut(cluster_.clients()[1]->index(), owner.config().doors.client,
                                       SimNetwork::Cut::drop);
-      case Trouble::slow:
-        return slow_down(owner.index());
+      default:
+        return are_all_slow() ? slow_down_all() : slow_down(owner.index());
     }
   }
 
   void slow_down(NodeIndex owner) {
-    SimWorld& world = cluster_.world();
-    const Duration delay = draw(random_, 1ms, 200ms);
-    for (const auto& node : cluster_.nodes()) {
-      for (LinkFaults* link :
-           {&world.link(owner, node->index()), &world.link(node->index(), owner)}) {
-        link->delay_least = link->delay_most = delay;
-      }
+    const Duration late = draw(random_, 400ms, 700ms);
+    if (trouble_ == Trouble::late_from_owner) return delay(owner, {.from = late});
+    if (trouble_ == Trouble::late_to_owner) return delay(owner, {.to = late});
+    if (trouble_ == Trouble::late_both_ways) return delay(owner, {late, late});
+    if (trouble_ == Trouble::late_and_stutter) delay(owner, {.from = late});
+    if (trouble_ >= Trouble::far_and_stutter) {
+      const Duration far = draw(random_, 1ms, 200ms);
+      delay(owner, {far, far});
     }
-    for (Duration after = 1s; after < trouble_time; after += 2s) {
+    if (trouble_ == Trouble::borderline) return stutter(owner, 1s, 2s);
+    stutter(owner, 0s, draw(random_, 1s, 2s));
+  }
+
+  void slow_down_all() {
+    const Duration late = draw(random_, 130ms, 200ms);
+    if (trouble_ == Trouble::far_site) return delay(cluster_.nodes().back()->index(), {late, late});
+    for (const auto& node : cluster_.nodes()) {
+      if (trouble_ == Trouble::all_late) delay(node->index(), {late, late});
+      if (trouble_ == Trouble::all_stutter) stutter(node->index(), draw(random_, 0s, 2s), 2s);
+    }
+  }
+
+  struct Delays {
+    Duration from{0};
+    Duration to{0};
+  };
+  void delay(NodeIndex slow, Delays delays) {
+    const auto set = [](LinkFaults& link, Duration time) {
+      if (time != Duration{0}) link.delay_least = link.delay_most = time;
+    };
+    for (const auto& node : cluster_.nodes()) {
+      set(cluster_.world().link(slow, node->index()), delays.from);
+      set(cluster_.world().link(node->index(), slow), delays.to);
+    }
+  }
+
+  void stutter(NodeIndex node, Duration first, Duration period) {
+    SimWorld& world = cluster_.world();
+    for (Duration after = first; after < trouble_time; after += period) {
+      const Duration time = trouble_ == Trouble::borderline ? draw(random_, 200ms, 700ms)
+                                                            : draw(random_, 400ms, 800ms);
       world.schedule(world.life(NodeIndex{0}), after, "pause",
-                     [this, owner] { cluster_.world().pause(owner, draw(random_, 200ms, 700ms)); });
+                     [this, node, time] { cluster_.world().pause(node, time); });
     }
   }
 
@@ -202,20 +297,39 @@ class LinkRun {
     if (user.ask == Ask::sdk_get)
       return sdk_.get({.bucket = "lww", .partition_key = key_}, {}, told);
     if (user.ask == Ask::sdk_add)
-      return sdk_.apply(on_counter(client::Change::add("n", 1)), {}, told);
-    // Like Redis clients, these users come to any shard and never repeat a request.
+      return sdk_.apply(on(counter_, client::Change::add("n", 1)), {}, told);
+    if (user.ask == Ask::sdk_transact) {
+      client::Transaction all{.bucket = register_bucket_name};
+      for (const auto& key : accounts_) all.steps.push_back({key, client::Change::add("n", 1)});
+      return sdk_.transact(std::move(all), {.deadline = 10s}, told);
+    }
     user.shard = ShardIndex{static_cast<std::uint16_t>(random_.below(user.at->shards()))};
+    user.age_ms = 0;
+    call(user, sent);
+  }
+
+  /// Like Redis clients, these users come to any shard and never repeat a request. Only a
+  /// transaction is repeated, as the Redis port does, because it may have to change its
+  /// coordinator.
+  void call(User& user, Instant sent) {
     cluster_.clients()[0]->call(
         {.address = user.at->config().doors.client, .shard = user.shard},
         [&](const wire::Envelope& envelope) { return frame_of(user, envelope); }, 5s, 1s,
-        [this, &user, sent, told](const Result<SimClient::Reply>& reply) {
-          if (!reply || reply->header.kind != wire::Kind::error) return told(reply);
-          finish(user, sent, Bytes(wire::decode<wire::ErrorReply>(reply->body)->message));
+        [this, &user, sent](const Result<SimClient::Reply>& reply) {
+          if (!reply) return finish(user, sent, reply.error().message);
+          if (reply->header.kind != wire::Kind::error) return finish(user, sent, "");
+          const auto error = wire::decode<wire::ErrorReply>(reply->body);
+          const Duration age = cluster_.world().now() - sent;
+          if (user.ask != Ask::transact || !retryable(error->code) || age > 10s) {
+            return finish(user, sent, Bytes(error->message));
+          }
+          user.age_ms = static_cast<std::uint32_t>(ms(age));
+          call(user, sent);
         });
   }
 
-  [[nodiscard]] client::Batch on_counter(client::Change step) const {
-    return {.bucket = register_bucket_name, .partition_key = counter_, .steps = {std::move(step)}};
+  [[nodiscard]] static client::Batch on(const std::string& key, client::Change step) {
+    return {.bucket = register_bucket_name, .partition_key = key, .steps = {std::move(step)}};
   }
 
   [[nodiscard]] Bytes frame_of(const User& user, const wire::Envelope& envelope) const {
@@ -228,6 +342,18 @@ class LinkRun {
     }
     const bool adds = user.ask == Ask::add;
     const wire::Step add{.sort_key = "n", .action = wire::Action::add, .amount = 1};
+    if (user.ask == Ask::transact) {
+      const Bytes all =
+          wire::encode(wire::Transact{.partition_keys = {accounts_.begin(), accounts_.end()},
+                                      .batch = {.steps = {add, add, add}}});
+      return wire::encode(wire::Apply{.id = id,
+                                      .key = {register_bucket, accounts_[0], {}},
+                                      .function = "transact",
+                                      .arguments = all,
+                                      .answered_through = user.sent - 1,
+                                      .age_ms = user.age_ms},
+                          envelope);
+    }
     const Bytes batch =
         wire::encode(wire::Batch{.steps = {adds ? add : wire::Step{.sort_key = "n"}}});
     return wire::encode(wire::Apply{.id = adds ? id : RequestId{},
@@ -242,6 +368,7 @@ class LinkRun {
     SimWorld& world = cluster_.world();
     ++requests_;
     if (error.empty() && (user.ask == Ask::add || user.ask == Ask::sdk_add)) ++added_;
+    if (error.empty() && user.transacts()) ++transacted_;
     judge(user, sent, error);
     world.schedule(world.life(NodeIndex{0}), draw(random_, 0ms, 60ms), "user",
                    [this, &user] { send(user); });
@@ -253,19 +380,25 @@ class LinkRun {
     // No other owner would recognize a put that was forwarded into the fault, so it must wait.
     const bool is_forwarded_put = user.ask == Ask::put && std::ranges::count(owners_, user.at) == 0;
     if (is_forwarded_put && began_ && !is_later && (!error.empty() || took > delay_most) &&
-        trouble_ != Trouble::slow) {
+        (error.empty() || trouble_ < Trouble::stutter)) {
       // A firewall resets a connection when it is next used, and each shard has its own.
       const bool is_reset = trouble_ == Trouble::port_refuses && user.at == other_;
       if (user.lost_puts.insert(is_reset ? user.shard : ShardIndex{}).second) return;
     }
+    const bool must_wait =
+        trouble_ >= Trouble::borderline || (is_owner_slow() && user.at == owners_[0]);
+    if (error.empty() && must_wait) return;
     worst_ = std::max(worst_, took);
     if (is_later) worst_later_ = std::max(worst_later_, took);
-    const bool is_slow = took > (is_later ? usual_most : delay_most) && trouble_ != Trouble::slow;
-    if (error.empty() && !is_slow) return;
+    const Duration usual = user.transacts() ? usual_transaction_most : usual_most;
+    const Duration at_first = is_owner_slow() || user.transacts() ? lost_most : delay_most;
+    if (is_owner_slow() && took > usual) user.lost += took - usual;
+    if (error.empty() && took <= (is_later ? usual : at_first) && user.lost <= lost_most) return;
     violate(error.empty() ? "delay" : "progress",
             std::string(ask_names.at(static_cast<std::size_t>(user.ask))) +
                 (user.at == nullptr ? "" : " at " + user.at->name()) + ", sent at " +
-                seconds_text(sent) + ", took " + std::to_string(ms(took)) + " ms " + error);
+                seconds_text(sent) + ", took " + std::to_string(ms(took)) + " ms, and has lost " +
+                std::to_string(ms(user.lost)) + " ms in all " + error);
   }
 
   /// Checks that every node knows of the broken link, and of no other.
@@ -285,14 +418,36 @@ class LinkRun {
     }
   }
 
-  void check_counter() {
+  /// Checks that no node calls a healthy one slow. If `is_due`, the others must name the owner.
+  void check_slow_nodes(bool is_due) {
+    if (trouble_ == Trouble::far_site) check_none_is_avoided();
+    for (const auto& node : cluster_.nodes()) {
+      bool is_named = false;
+      for (const SlowNode& slow : node->view()->slow_nodes()) {
+        if (!slow.is_lasting) continue;
+        is_named = is_owner_slow() && slow.node == owners_[0]->id();
+        if (!is_named) violate("status", node->name() + " calls a healthy node slow");
+      }
+      if (is_due && !is_named && node.get() != owners_[0]) {
+        violate("status", node->name() + " does not name the slow node");
+      }
+    }
+  }
+
+  void check_none_is_avoided() {
+    for (const auto& node : cluster_.nodes()) {
+      if (!node->view()->slow_nodes().empty()) violate("status", node->name() + " avoids a node");
+    }
+  }
+
+  void check_counter(const std::string& key, std::uint64_t added) {
     std::string value = "unknown";
-    sdk_.apply(on_counter(client::Change::read("n")), {}, [&value](Result<client::Applied> read) {
+    sdk_.apply(on(key, client::Change::read("n")), {}, [&value](Result<client::Applied> read) {
       if (read) value = read->records[0].value;
     });
     cluster_.world().run_until([this] { return sdk_.pending() == 0; }, 60s);
-    if (value == std::to_string(added_)) return;
-    violate("once", "the counter is " + value + " after " + std::to_string(added_) + " additions");
+    if (value == std::to_string(added)) return;
+    violate("once", "the counter is " + value + " after " + std::to_string(added) + " additions");
   }
 
   Random random_;
@@ -304,6 +459,7 @@ class LinkRun {
   SimTransport transport_;
   std::string counter_;
   std::string key_;
+  std::vector<std::string> accounts_;  // the keys of the transactions; the first is their home
   std::vector<SimNode*> owners_;
   SimNode* other_ = nullptr;
   std::deque<User> users_;
@@ -311,6 +467,7 @@ class LinkRun {
   bool is_stopped_ = false;
   std::uint64_t requests_ = 0;
   std::uint64_t added_ = 0;
+  std::uint64_t transacted_ = 0;
   Duration worst_{0};
   Duration worst_later_{0};
   std::optional<Violation> violation_;

@@ -1,0 +1,77 @@
+#include "node/coordinator/linearizable/apply_calls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "base/limits.h"
+#include "storage/records/key.h"
+
+namespace coterie::coordinator {
+
+std::uint64_t milliseconds_of(WallTime time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch().count());
+}
+
+Result<const registers::Function*> function_of(const Applies::Start& start,
+                                               const Options& options) {
+  const wire::Apply& apply = start.apply;
+  if (apply.function == "restore" && !start.bucket.is_staging()) {
+    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
+  }
+  const auto* function = registers::find_function(apply.function, options.functions);
+  if (function == nullptr) {
+    return fail(ErrorCode::unsupported_version,
+                "this node has no function \"" + Bytes(apply.function) + '"');
+  }
+  if (function->needs_transactions && !start.has_transactions) {
+    return std::unexpected(Error{
+        .code = ErrorCode::unavailable,
+        .message = "transactions over several partition keys begin when all members are upgraded",
+        .retry_after_ms = unavailable_retry_ms});
+  }
+  if (apply.key.partition_key.size() > limits::register_key_bytes) {
+    return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
+                                          std::to_string(limits::register_key_bytes) + " bytes");
+  }
+  const bool only_reads = function->only_reads(apply.arguments);
+  if (!only_reads && apply.id.is_zero()) {
+    return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
+  }
+  constexpr std::chrono::milliseconds oldest = limits::register_outcome_kept / 2;
+  if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest) {
+    return fail(ErrorCode::unknown_outcome,
+                "the first try is too long ago to say whether it was executed");
+  }
+  return function;
+}
+
+registers::Call call_of(const Applies::Start& start, const registers::Function& function,
+                        bool only_reads, const Now& now) {
+  return {.function = &function,
+          .arguments = Bytes(start.apply.arguments),
+          .id = start.apply.id,
+          .answered_through = start.apply.answered_through,
+          .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
+          .revision_base = start.bucket.revision_base,
+          .only_reads = only_reads,
+          .is_retry = start.apply.age_ms != 0,
+          .was_sent_again = start.apply.age_ms != 0,
+          .priority = milliseconds_of(now.wall) - start.apply.age_ms};
+}
+
+wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now) {
+  const KeyParts parts = decode_key(key).value_or(KeyParts{});
+  wire::Apply out{.id = call.id,
+                  .key = {.bucket = parts.bucket, .partition_key = parts.partition_key},
+                  .function = call.function->name,
+                  .arguments = call.arguments,
+                  .answered_through = call.answered_through};
+  if (!call.only_reads) {
+    const auto age = static_cast<std::int64_t>(milliseconds_of(now.wall) - call.priority);
+    out.age_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(age, 1, UINT32_MAX));
+  }
+  return out;
+}
+
+}  // namespace coterie::coordinator

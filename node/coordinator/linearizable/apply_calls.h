@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+
+#include "node/coordinator/linearizable/applies.h"
+
+/// Converts between a client's request and the call that a proposer runs.
+namespace coterie::coordinator {
+
+[[nodiscard]] std::uint64_t milliseconds_of(WallTime time);
+
+/// Checks the request, and returns the function that it names.
+[[nodiscard]] Result<const registers::Function*> function_of(const Applies::Start& start,
+                                                             const Options& options);
+[[nodiscard]] registers::Call call_of(const Applies::Start& start,
+                                      const registers::Function& function, bool only_reads,
+                                      const Now& now);
+/// Returns the request that repeats a call on the register `key`. It points into both arguments.
+[[nodiscard]] wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now);
+
+}  // namespace coterie::coordinator
