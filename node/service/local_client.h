@@ -36,6 +36,9 @@ class LocalClient {
     std::size_t transaction_keys = 0;
     /// True if the call reads one register and does not wait, so that any owner can serve it.
     bool is_plain_read = false;
+    /// If not 0, only this many bytes of the arguments are sent again after a timeout. The id
+    /// stays, so either the long or the short call takes effect, and the answer is that call's.
+    std::size_t essential_bytes = 0;
   };
 
   virtual ~LocalClient() = default;
@@ -45,6 +48,10 @@ class LocalClient {
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
   virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;
+  /// Returns false if too few owners of the register are likely to answer.
+  [[nodiscard]] virtual bool is_in_reach(BucketId /*bucket*/, BytesView /*partition_key*/) const {
+    return true;
+  }
 };
 
 }  // namespace coterie::service

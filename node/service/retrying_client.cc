@@ -234,6 +234,9 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket)) {
     error.message = "the bucket was deleted, or replaced by a restore";
   } else if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
+    if (pending.call.essential_bytes != 0 && age >= limits::local_try_time) {
+      pending.call.arguments.resize(pending.call.essential_bytes);
+    }
     pending.pause = parts_.timers.start(pause, [this, id] { try_after_pause(id); });
     return;
   }

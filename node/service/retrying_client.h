@@ -42,6 +42,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void get(const wire::Get& get, Then<wire::GetReply> then) override;
   void put(const wire::Put& put, Then<wire::PutReply> then) override;
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
+  [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const override {
+    return parts_.service.is_in_reach(bucket, partition_key);
+  }
 
   [[nodiscard]] Result<Answer> to_answer(const wire::GetReply& reply) const override;
   [[nodiscard]] Result<Answer> to_answer(const wire::PutReply& reply) const override;

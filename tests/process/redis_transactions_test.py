@@ -337,6 +337,42 @@ class Limits(unittest.TestCase):
         self.assertEqual([self.other.strlen(key) for key in keys], [len(value)] * len(keys))
 
 
+class UnreachableKey(unittest.TestCase):
+    def test_it_does_not_fail_the_commands_before_it_in_a_pipeline(self):
+        def lost_owners(key):
+            placement = first.get(f"/v1/explain?bucket=redis&key={key}")["placement"]
+            return sum(node in str(placement["owners"]) for node in lost_ids)
+
+        def send(*commands):
+            connection = connect(first).connection_pool.make_connection()
+            self.addCleanup(connection.disconnect)
+            connection.send_packed_command([b"".join(connection.pack_commands(commands))])
+            return connection
+
+        with RedisCluster(peers=4, partitions=16) as cluster:
+            cluster.start()
+            first, _, *lost = cluster.peers
+            lost_ids = [node["id"] for peer in lost for node in peer.get("/v1/status")["nodes"]
+                        if node["self"]]
+            keys = [f"key{number}" for number in range(40)]
+            with connect(first) as client:
+                client.mset(dict.fromkeys(keys, 0))
+                for key in keys:
+                    client.incr(key)  # This waits until the key has lost its lock.
+            good = [key for key in keys if lost_owners(key) < 2]
+            pairs = list(zip(good, (key for key in keys if key not in good)))
+            for peer in lost:
+                peer.signal(signal.SIGSTOP)
+            # These pipelines leave before the node knows of the failure.
+            early = [send(("GET", key), ("GET", bad)) for key, bad in pairs[:4]]
+            wait_until(lambda: cluster.states().count("dead") == 2, "two dead peers")
+            late = [send(("INCR", key), ("INCR", bad)) for key, bad in pairs[4:]]
+            self.assertEqual({each.read_response() for each in late}, {2})
+            self.assertEqual({each.read_response() for each in early}, {b"1"})
+            for peer in lost:
+                peer.kill()
+
+
 if __name__ == "__main__":
     namespaces.enter()
     unittest.main()

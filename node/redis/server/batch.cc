@@ -143,6 +143,24 @@ bool Batch::advance(Bytes& out) {
   return written_ == parts_.size();
 }
 
+bool Batch::is_in_reach(const Part& part) const {
+  return std::ranges::all_of(
+      std::span(keys_).subspan(part.key_at, part.key_count),
+      [this](const Bytes& key) { return context_.requests.is_in_reach(database_.bucket, key); });
+}
+
+/// Returns true if a later command of the lane's request is out of reach, but not the first one.
+bool Batch::was_held_up(const Lane& lane) const {
+  for (std::size_t i = 0, part = lane.first; i < lane.sent; ++i, part = parts_[part].next) {
+    if (!is_in_reach(parts_[part])) return i > 0;
+  }
+  return false;
+}
+
+void Batch::give_up(const Lane& lane) {
+  given_up_at_ = std::min(given_up_at_, lane.first);
+}
+
 void Batch::send(Lane& lane) {
   ++in_flight_;
   const auto text_of = [this](std::size_t part) {
@@ -152,7 +170,7 @@ void Batch::send(Lane& lane) {
     ByteReader reader(text_of(lane.first));
     return run_eventual(context_, database_.bucket, version_, read_command(reader),
                         [self = shared_from_this(), &lane](const Bytes& reply) {
-                          if (reply.starts_with("-CLUSTERDOWN")) self->has_given_up_ = true;
+                          if (reply.starts_with("-CLUSTERDOWN")) self->give_up(lane);
                           self->answer_first(lane, reply);
                           self->end_request(lane);
                         });
@@ -168,7 +186,9 @@ void Batch::send(Lane& lane) {
     const bool is_narrowed = is_simple && keys.size() == 1;
     const std::size_t widest =
         is_narrowed ? context_.pipeline_width.tags() : limits::redis_batch_commands;
-    if (reach.size() >= widest && !(keys.size() == 1 && reach.has(keys[0]))) break;
+    const bool widens = lane.sent > 0 && !(keys.size() == 1 && reach.has(keys[0]));
+    // A request fails as a whole, so a command that is likely to fail waits for those before it.
+    if (widens && (reach.size() >= widest || !is_in_reach(part))) break;
     is_simple = is_narrowed;
     only_reads = only_reads && part.only_reads;
     for (const Bytes& key : keys) reach.add(key);
@@ -176,6 +196,9 @@ void Batch::send(Lane& lane) {
   }
   lane.width = is_simple ? reach.size() : 0;
   auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
+  if (lane.sent > 1 && call.transaction_keys != 0) {
+    call.essential_bytes = call.arguments.size() + parts_[lane.first].size;
+  }
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);
   }
@@ -206,10 +229,12 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
     // The request was too large, for a limit or for the disk, and nothing was executed. So retry
     // with half as many commands.
     lane.most = lane.sent / 2;
+  } else if (!answer && executed(answer.error().code) == Executed::no && was_held_up(lane)) {
+    lane.most = 1;
   } else if (answer || answer.error().code != ErrorCode::too_large || !split_first(lane)) {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
-    if (!answer && retryable(answer.error().code) && !is_disk_full) has_given_up_ = true;
+    if (!answer && retryable(answer.error().code) && !is_disk_full) give_up(lane);
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }
@@ -224,11 +249,11 @@ void Batch::answer_first(Lane& lane, BytesView reply) {
 void Batch::end_request(Lane& lane) {
   --in_flight_;
   if (lane.first != none) make_ready(lane);
-  if (has_given_up_) refuse_ready_lanes();
+  if (given_up_at_ != none) refuse_ready_lanes();
   on_progress_();
 }
 
-/// Fails the commands that are waiting to be sent, after another request of the pipeline has
+/// Fails the commands that are waiting to be sent, after an earlier command of the pipeline has
 /// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
 /// Lanes with a request in flight are handled when that request ends.
 void Batch::refuse_ready_lanes() {
@@ -236,6 +261,10 @@ void Batch::refuse_ready_lanes() {
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
       "owners");
   for (Lane* lane : std::exchange(ready_, {})) {
+    if (lane->first < given_up_at_) {
+      make_ready(*lane);
+      continue;
+    }
     while (lane->first != none) answer_first(*lane, error);
   }
 }

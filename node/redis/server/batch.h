@@ -66,6 +66,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
   [[nodiscard]] bool split_first(Lane& lane);
   void form_lanes();
   void make_ready(Lane& lane);
+  [[nodiscard]] bool is_in_reach(const Part& part) const;
+  [[nodiscard]] bool was_held_up(const Lane& lane) const;
+  void give_up(const Lane& lane);
   void send(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
@@ -89,7 +92,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
   std::size_t reply_bytes_ = 0;
-  bool has_given_up_ = false;  // true once a request has failed despite its retries
+  std::size_t given_up_at_ = none;  // the first Part that has failed despite its retries
 };
 
 }  // namespace coterie::redis

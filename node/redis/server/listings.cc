@@ -34,6 +34,7 @@ class ListingCall : public std::enable_shared_from_this<ListingCall> {
       return then_(fail(ErrorCode::too_large, "the scripts list keys too often, or too many"));
     }
     pattern_ = reply.error().message.substr(lacks_listing.size());
+    call_.essential_bytes = 0;  // The listings are at the end of the arguments.
     if (!lister_) lister_.emplace(context_);
     lister_->list(database_, pattern_, [self = shared_from_this()](const Bytes& keys) {
       append_command(self->call_.arguments,
