@@ -222,7 +222,8 @@ void Lifecycle::look_at_copies() {
       const auto& held = running.copies();
       WeakCopies weak{.epoch = held.epoch().number(),
                       .unsure = held.unsure_partitions(),
-                      .without_votes = held.partitions_without_votes()};
+                      .without_votes = held.partitions_without_votes(),
+                      .catching_up = held.partitions_catching_up()};
       (void)parts_.mailbox.post([this, shard, weak = std::move(weak)]() mutable {
         if (!is_stopping_) note_copies(shard, std::move(weak));
       });
@@ -238,6 +239,7 @@ void Lifecycle::note_copies(ShardIndex shard, WeakCopies copies) {
     all.epoch = std::min(all.epoch, some.epoch);
     std::ranges::copy(some.unsure, std::back_inserter(all.unsure));
     std::ranges::copy(some.without_votes, std::back_inserter(all.without_votes));
+    std::ranges::copy(some.catching_up, std::back_inserter(all.catching_up));
   }
   control_.note_copies(all);
 }

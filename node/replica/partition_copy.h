@@ -57,8 +57,19 @@ class PartitionCopy {
   /// other owners' copies. It still stores and acknowledges writes, and mints dots under a new
   /// actor.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
+  /// Returns the earliest configuration of which this copy may have lost a vote on a register, or
+  /// 0.
+  [[nodiscard]] ConfigurationNumber lost_votes_in() const { return lost_votes_in_; }
+  /// Returns true if the copy must fetch the other owners' registers once more. A lost vote still
+  /// counts at its coordinator, so its change may be chosen after the repair of this copy. That
+  /// ends only when the other owners have a later configuration.
+  [[nodiscard]] bool must_catch_up() const {
+    return lost_votes_in_.value != 0 && lost_votes_in_ < configuration_;
+  }
   /// Returns true if other owners may hold data that is missing from this copy.
-  [[nodiscard]] bool may_lack_data() const { return state_ != CopyState::full || is_in_doubt_; }
+  [[nodiscard]] bool may_lack_data() const {
+    return state_ != CopyState::full || is_in_doubt_ || must_catch_up();
+  }
 
   /// These functions raise the copy's configuration number and purge generations in memory only.
   /// The numbers must never decrease, even after a crash, so make the new value durable in the
@@ -68,12 +79,14 @@ class PartitionCopy {
   void raise_purged(Generation generation);
   void set_state(CopyState state) { state_ = state; }
   void set_doubt(bool is_in_doubt) { is_in_doubt_ = is_in_doubt; }
+  void set_lost_votes(ConfigurationNumber in) { lost_votes_in_ = in; }
 
  private:
   PartitionId partition_;
   ActorId actor_;
   std::uint64_t last_sequence_ = 0;
   ConfigurationNumber configuration_;
+  ConfigurationNumber lost_votes_in_{0};
   Generation generation_;
   Generation purged_;
   CopyState state_;

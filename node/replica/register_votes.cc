@@ -25,9 +25,12 @@ Result<Register> read_local(BytesView key, std::optional<BytesView> local) {
 }
 
 /// Returns true if this owner must not vote on the register, because it replaced a damaged version
-/// and so may have forgotten a promise made in the current configuration.
+/// and so may have forgotten a promise made in the current configuration, or a vote of an earlier
+/// one.
 bool is_mute(const PartitionCopy& copy, const Register& ours) {
-  return ours.promised == no_votes_in(copy.configuration());
+  const ConfigurationNumber damaged_in = ours.promised.configuration;
+  return ours.promised == no_votes_in(damaged_in) &&
+         (damaged_in == copy.configuration() || copy.must_catch_up());
 }
 
 std::unexpected<Error> mute() {

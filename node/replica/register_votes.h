@@ -60,7 +60,7 @@ enum class Source : std::uint8_t {
   owner,
   /// The register was accepted by another owner and replaces a damaged local one. The damaged one
   /// may have held a promise, so this owner does not vote on the register until the partition has a
-  /// new configuration.
+  /// new configuration and the copy has caught up in it.
   owner_for_damaged,
 };
 

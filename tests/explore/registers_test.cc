@@ -81,6 +81,17 @@ TEST_CASE("a coordinator that has restarted uses no ballot again") {
                .begins_leased = true});
 }
 
+TEST_CASE("a change is kept although an owner votes, loses its disk and is refilled in one round") {
+  if (coterie::test::is_small()) return;
+  registers::Scope scope{.plans = {{0, 'a'}, {.coordinator = 0, .letter = '?', .after = 0}},
+                         .has_change = true,
+                         .has_loss = true,
+                         .begins_leased = true};
+  explore_all("a change, then a read", scope);
+  scope.skips_catch_up = true;
+  CHECK(Explorer(registers::World(scope)).run().violation.contains("lacks an acknowledged change"));
+}
+
 // These worlds have too many states to visit all of them.
 
 TEST_CASE("changes without promises meet restarts, time-outs, purges and new owners") {

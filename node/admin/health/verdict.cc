@@ -202,8 +202,8 @@ void judge_votes(const Facts& facts, const Availability& now, const Impact& impa
                  "copies_without_votes",
                  "repaired copies of " + number(now.without_votes, "partition") + " at " + names +
                      " do not vote in linearizable buckets yet; " + impact.text +
-                     "; do not stop or remove another node until the cluster has fenced them, "
-                     "which it does by itself" +
+                     "; do not stop or remove another node until the cluster has fenced them "
+                     "and compared them with the other owners, which it does by itself" +
                      (now.changing > 0 ? ", at the latest when the running changes have ended "
                                          "(`cluster-admin transfers`)"
                                        : ""),

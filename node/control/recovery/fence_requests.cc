@@ -25,7 +25,9 @@ void FenceRequests::look(const WeakCopies& copies) {
   const Epoch& epoch = *seams_.members.epoch();
   // A report from an older epoch may name copies that have had their fence.
   if (copies.epoch != epoch.number()) return;
-  if (copies.without_votes.empty()) {
+  auto partitions = copies.without_votes;
+  for (const PartitionId partition : copies.catching_up) std::erase(partitions, partition);
+  if (partitions.empty()) {
     needed_since_.reset();
     return set_obstacle(std::nullopt);
   }
@@ -40,7 +42,6 @@ void FenceRequests::look(const WeakCopies& copies) {
   // of live owners, a fence would neither help nor end.
   const auto alive = seams_.members.alive();
   const auto is_alive = [&alive](NodeId node) { return std::ranges::count(alive, node) != 0; };
-  auto partitions = copies.without_votes;
   std::erase_if(partitions, [&](PartitionId partition) {
     const auto owners = epoch.owners(partition);
     return epoch.stage(partition) != Stage::stable ||

@@ -19,6 +19,8 @@ struct WeakCopies {
   std::vector<PartitionId> unsure = {};
   /// Copies that are not unsure, but may have forgotten a promise (see VotePauses).
   std::vector<PartitionId> without_votes = {};
+  /// Those of `without_votes` that need no further fence.
+  std::vector<PartitionId> catching_up = {};
 };
 
 /// Gets this node's copies their votes in linearizable buckets back. Such a copy votes again in the

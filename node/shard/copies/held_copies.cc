@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/replica/catch_up.h"
 #include "node/shard/copies/key_bucket.h"
 #include "ring/bucket_kinds.h"
 #include "ring/transition/configuration.h"
@@ -44,6 +45,8 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
     const auto readers = epoch_->readers(partition);
     if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
       (void)doubt_.end(copy);
+    if (copy.must_catch_up() && replica::catch_up_sources(*epoch_, partition, self).empty())
+      (void)votes_.note_caught_up(copy);
     // After the number of copies was lowered, ask anti-entropy to compare the remaining ones. They
     // may have missed writes for which only a former owner had hints.
     if (may_have_shrunk && on_gained_) on_gained_(partition);
@@ -98,21 +101,28 @@ std::vector<PartitionId> HeldCopies::partitions_without_votes() const {
   if (epoch_ == nullptr || !has_linearizable(epoch_->buckets())) return out;
   for (const auto& [partition, copy] : copies_) {
     const bool is_sure = copy.state() != replica::CopyState::unsure;
-    if (is_sure && votes_.needs_fence(copy)) out.push_back(partition);
+    if (is_sure && (votes_.needs_fence(copy) || copy.must_catch_up())) out.push_back(partition);
   }
+  return out;
+}
+
+std::vector<PartitionId> HeldCopies::partitions_catching_up() const {
+  auto out = partitions_without_votes();
+  std::erase_if(out,
+                [this](PartitionId partition) { return votes_.needs_fence(*copy(partition)); });
   return out;
 }
 
 /// Pauses voting for an unsure copy, which may have forgotten a ballot that it promised. The pause
 /// is stored on disk. Call this before the copy leaves the `unsure` state.
-Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
+Result<void> HeldCopies::pause_votes(replica::PartitionCopy& copy) {
   const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
                                  (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
                                  has_linearizable(epoch_->buckets());
   return may_have_promised ? votes_.begin(copy) : Result<void>();
 }
 
-Result<void> HeldCopies::note_dropped(const replica::PartitionCopy& copy, BytesView key) {
+Result<void> HeldCopies::note_dropped(replica::PartitionCopy& copy, BytesView key) {
   const Bucket* bucket = bucket_of(*epoch_, key);
   const bool may_have_promised = bucket != nullptr && bucket->kind == BucketKind::linearizable &&
                                  (epoch_->replicas() > 1 || epoch_->is_resizing());
@@ -245,6 +255,8 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   // begun to fill the copy earlier, and then lost its data along with the ballots that it had
   // promised.
   (void)pause_votes(copy);
+  // The sources of a new copy have the current configuration.
+  (void)votes_.note_caught_up(copy);
   ++counters_.gained_copies;
   const bool is_cut_over = change.stage == Stage::cut_over;
   fence.is_filling = !is_cut_over;
@@ -405,6 +417,7 @@ Result<LogPosition> HeldCopies::refilled(PartitionId partition) {
     if (auto ended = doubt_.end(*copy); !ended) return std::unexpected(ended.error());
   }
   if (auto paused = pause_votes(*copy); !paused) return std::unexpected(paused.error());
+  if (auto noted = votes_.note_caught_up(*copy); !noted) return std::unexpected(noted.error());
   purges_.clear_destroyed(partition);
   copy->set_state(sound_state(partition));
   return purges_.keep(*copy);

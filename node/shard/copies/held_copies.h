@@ -91,6 +91,9 @@ class HeldCopies {
   /// Returns the partitions whose copy was repaired after a loss of data, but may not yet vote on
   /// all of its registers. Returns none if there are no linearizable buckets.
   [[nodiscard]] std::vector<PartitionId> partitions_without_votes() const;
+  /// Returns those of partitions_without_votes() that have had their fence, and only wait for a
+  /// comparison with the other owners.
+  [[nodiscard]] std::vector<PartitionId> partitions_catching_up() const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
   // The following functions handle damaged records.
@@ -106,13 +109,13 @@ class HeldCopies {
   void note_damaged(PartitionId partition, BytesView key);
   /// Call this when a register of the copy cannot vote in the current configuration, because it was
   /// damaged. Store errors are passed on.
-  [[nodiscard]] Result<void> note_mute_register(const replica::PartitionCopy& copy) {
+  [[nodiscard]] Result<void> note_mute_register(replica::PartitionCopy& copy) {
     return votes_.note_register(copy);
   }
   /// Call this before a damaged record is dropped. If it was a register, nothing is left that could
   /// refuse votes, so the whole copy pauses until the next configuration. Store errors are passed
   /// on.
-  [[nodiscard]] Result<void> note_dropped(const replica::PartitionCopy& copy, BytesView key);
+  [[nodiscard]] Result<void> note_dropped(replica::PartitionCopy& copy, BytesView key);
   /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
   void set_damage_handler(OnDamage handler) { on_damage_ = std::move(handler); }
@@ -206,7 +209,7 @@ class HeldCopies {
   void hold(PartitionId partition, const std::vector<PartitionId>& damaged);
   void gain(replica::PartitionCopy& copy, replica::FenceState& fence, const Change& change);
   Result<void> empty_to_fill(replica::PartitionCopy& copy);
-  Result<void> pause_votes(const replica::PartitionCopy& copy);
+  Result<void> pause_votes(replica::PartitionCopy& copy);
   void let_go(ShardIndex shard, std::uint16_t shards);
   void on_fence_durable(PartitionId partition, ConfigurationNumber configuration);
   [[nodiscard]] replica::CopyState sound_state(PartitionId partition) const;

@@ -287,7 +287,7 @@ Result<void> LocalCopies::keep(PartitionId partition, Generation generation, Byt
 
 Result<void> LocalCopies::drop_damaged(PartitionId partition, BytesView key) {
   if (auto serving = held_.check_serving(); !serving) return serving;
-  const auto* copy = held_.find(partition);
+  auto* copy = held_.find(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   const auto stored = store_.read(Space::records, key);
   if (!stored) return std::unexpected(stored.error());

@@ -23,7 +23,9 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
                                    .coordinator = message.attempt.coordinator});
   // The register is mute. An older release may have repaired it without a note. If the note cannot
   // be stored, the next request tries again.
-  if (!promise && promise.error().code == ErrorCode::outbid) (void)held_.note_mute_register(copy);
+  if (!promise && promise.error().code == ErrorCode::outbid && !copy.must_catch_up()) {
+    (void)held_.note_mute_register(copy);
+  }
   if (!promise) return held_.damaged(copy, message.key, promise.error());
   LogPosition position = stored->rests_on;
   if (promise->is_granted) {

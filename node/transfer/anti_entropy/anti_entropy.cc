@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/wire/site_limits.h"
+#include "node/replica/catch_up.h"
 #include "node/transfer/yielding.h"
 #include "ring/sites.h"
 #include "ring/transition/entries.h"
@@ -29,6 +30,16 @@ constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, 
 /// comparison shortens the hashes differently to catch that. It is skipped if the first one finds
 /// the Merkle trees equal.
 constexpr unsigned passes_of_a_refill = 2;
+
+bool has_lost_data(const replica::PartitionCopy& copy) {
+  return copy.state() == replica::CopyState::unsure || copy.is_in_doubt();
+}
+
+/// A majority has accepted each chosen register, so these owners must meet every majority.
+RefillQuorum catch_up_quorum(const Epoch& epoch, PartitionId partition, NodeId self) {
+  return {.groups = {{.others = replica::catch_up_sources(epoch, partition, self),
+                      .needed = transition::meeting_majority(epoch.readers(partition).size())}}};
+}
 
 }  // namespace
 
@@ -67,6 +78,7 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
     }
     std::erase_if(refills_, [this](const auto& refill) {
       return !epoch_->holds(options_.self, refill.first) ||
+             epoch_->configuration(refill.first) != refill.second.configuration ||
              epoch_->readers(refill.first).size() == 1;
     });
     find_unsure(now);
@@ -111,8 +123,10 @@ void AntiEntropy::find_unsure(Instant now) {
   for (const auto partition : epoch_->partitions_held_by(options_.self)) {
     const auto* copy = env_.copies.copy(partition);
     if (copy == nullptr || other_owners(partition).empty()) continue;
-    if (copy->state() != replica::CopyState::unsure && !copy->is_in_doubt()) continue;
-    if (refills_.try_emplace(partition).second) refill_due_ = now;
+    if (!has_lost_data(*copy) && !copy->must_catch_up()) continue;
+    const auto [refill, is_new] = refills_.try_emplace(partition);
+    refill->second.configuration = epoch_->configuration(partition);
+    if (is_new) refill_due_ = now;
   }
 }
 
@@ -367,8 +381,8 @@ void AntiEntropy::start_round(Job job, Instant now) {
                  .pause = is_refill ? Duration::zero() : options_.schedule.pause},
       .bucket = job.bucket,
       .salt = random_.next()};
-  running_.emplace(
-      Running{.job = std::move(job), .began = now, .began_wall = env_.clock.wall_now()});
+  running_.emplace(Running{
+      .job = std::move(job), .began = now, .began_wall = env_.clock.wall_now(), .epoch = epoch_});
   running_->round = std::make_unique<RepairRound>(
       Comparison::Environment{.store = env_.store, .copies = env_.copies, .others = env_.others},
       running_->job.other, running_->job.partitions, options,
@@ -439,6 +453,8 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   const auto refill = refills_.find(result.partition);
   if (refill == refills_.end() || !result.outcome) return;
   auto& [partition, state] = *refill;
+  const auto* copy = env_.copies.copy(partition);
+  if (copy == nullptr || running_->epoch->configuration(partition) != state.configuration) return;
   const auto other = running_->job.other;
   state.passes[other] += result.is_equal ? passes_of_a_refill : 1;
   if (result.is_unsure) {
@@ -456,13 +472,16 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
     definite.insert(node);
     if (!state.unsure.contains(node)) full.insert(node);
   }
-  if (!quorum(partition).is_reached(full, definite)) return;
+  const bool is_refill = has_lost_data(*copy);
+  const RefillQuorum needed =
+      is_refill ? quorum(partition) : catch_up_quorum(*epoch_, partition, options_.self);
+  if (!needed.is_reached(full, definite)) return;
   // If the store cannot record that the copy is complete again, repeat the comparisons.
   if (!env_.copies.refilled(partition)) {
     state.passes.clear();
     return;
   }
-  ++counts_.copies_refilled;
+  if (is_refill) ++counts_.copies_refilled;
   refills_.erase(refill);
 }
 
@@ -582,7 +601,7 @@ Result<std::size_t> AntiEntropy::accept_loss(std::optional<PartitionId> only) {
     if (copy == nullptr || (only && *only != partition)) continue;
     const auto dropped = damaged_.give_up(partition);
     if (!dropped) return std::unexpected(dropped.error());
-    const bool is_unsure = copy->state() == replica::CopyState::unsure || copy->is_in_doubt();
+    const bool is_unsure = has_lost_data(*copy) || copy->must_catch_up();
     if (is_unsure) {
       if (const auto taken = env_.copies.refilled(partition); !taken) {
         return std::unexpected(taken.error());

@@ -112,6 +112,7 @@ class AntiEntropy {
     Job job;
     Instant began;
     WallTime began_wall;
+    std::shared_ptr<const Epoch> epoch;  // the epoch in which the round began
     std::size_t done = 0;
     bool has_failed = false;
     std::unique_ptr<RepairRound> round;
@@ -132,6 +133,9 @@ class AntiEntropy {
     // copies equal counts as two.
     std::map<NodeId, unsigned> passes;
     std::set<NodeId> unsure;
+    // Only comparisons in this configuration count. After them, the other owner accepts no change
+    // of an earlier one.
+    ConfigurationNumber configuration;
   };
 
   void pump();

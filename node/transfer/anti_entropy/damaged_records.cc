@@ -41,6 +41,7 @@ bool DamagedRecords::step(Instant now) {
   gathered_ = std::make_unique<Gathered>(Gathered{.key = *next});
   const auto* copy = env_.copies.copy(next->first);
   if (copy != nullptr) {
+    gathered_->configuration = copy->configuration();
     gathered_->generation = copy->generation();
     gathered_->quorum = env_.quorum(next->first);
     const wire::ReplicaRecords message{.scope = {.partition = next->first,
@@ -85,10 +86,14 @@ void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
 }
 
 void DamagedRecords::conclude(Instant /*now*/) {
-  if (gathered_->quorum.is_reached(gathered_->full, gathered_->definite) && replace()) {
+  const auto* copy = env_.copies.copy(gathered_->key.first);
+  // Answers from an earlier configuration may lack a change that was chosen in it afterwards.
+  const bool is_current = copy != nullptr && copy->configuration() == gathered_->configuration;
+  if (is_current && gathered_->quorum.is_reached(gathered_->full, gathered_->definite) &&
+      replace()) {
     keys_.erase(gathered_->key);
     ++refilled_;
-  } else if (env_.copies.copy(gathered_->key.first) == nullptr) {
+  } else if (copy == nullptr) {
     keys_.erase(gathered_->key);
   }
   gathered_.reset();

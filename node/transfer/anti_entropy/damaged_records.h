@@ -73,6 +73,7 @@ class DamagedRecords {
     std::size_t unanswered = 0;
     std::set<NodeId> full = {};
     std::set<NodeId> definite = {};
+    ConfigurationNumber configuration = {};
     Generation generation;
     std::vector<Bytes> records;
   };

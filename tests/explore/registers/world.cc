@@ -206,6 +206,16 @@ void World::add_failures(std::vector<Action>& out) const {
   if (scope_->has_loss && !owners_[1].has_lost && owners_[1].mute_through == 0) {
     out.push_back({.act = Action::Act::lose, .who = 1, .what = "owner 1 loses its data"});
   }
+  for (const std::uint8_t from : {std::uint8_t{0}, std::uint8_t{2}}) {
+    const Owner& owner = owners_[1];
+    if (!owner.copy.must_catch_up() || (owner.caught_up_with >> from & 1) != 0) continue;
+    // Owners are compared only within one configuration.
+    if (owners_[from].copy.configuration() != owner.copy.configuration()) continue;
+    out.push_back({.act = Action::Act::catch_up,
+                   .who = 1,
+                   .from = from,
+                   .what = "owner 1 catches up with owner " + std::to_string(from)});
+  }
   const Coordinator& first = coordinators_[0];
   if (scope_->has_restart && !first.has_restarted) {
     out.push_back({.act = Action::Act::restart, .what = "coordinator 0 starts anew"});
@@ -245,6 +255,9 @@ void World::perform(const Action& action) {
       break;
     case Action::Act::stream:
       stream(action.from, action.who);
+      break;
+    case Action::Act::catch_up:
+      catch_up(action.from, action.who);
       break;
     case Action::Act::purge:
       purge(action.who);
@@ -367,7 +380,8 @@ void World::deliver(std::size_t index) {
     }
     return answer(asker.proposer.give_up());
   }
-  const bool is_mute = owner.has_lost || owner.mute_through >= request.configuration;
+  const bool is_mute =
+      owner.has_lost || owner.mute_through >= request.configuration || owner.copy.must_catch_up();
   if (is_mute || request.generation < owner.copy.purged()) {
     if (is_awaited) answer(asker.proposer.on_refused(request.to));
     return;
@@ -425,11 +439,6 @@ void World::store(Owner& owner, const Result<replica::Merged>& merged, BytesView
 
 void World::copy(std::size_t from, std::size_t to) {
   Owner& owner = owners_[to];
-  // A round times out sooner than a node restarts and is refilled. So no round joins a vote from
-  // before the loss with one from after the refill has begun.
-  if (owner.has_lost && owner.refilled_from == 0) {
-    for (std::size_t i = 0; i < coordinators; ++i) follow(i, coordinators_[i].proposer.give_up());
-  }
   const bool is_stream =
       to == 3 && configuration_ == 1 && owners_[from].copy.configuration().value == 2;
   if (!is_stream && !owner.has_lost) ++copies_;
@@ -451,10 +460,23 @@ void World::copy(std::size_t from, std::size_t to) {
     if (std::popcount(owner.refilled_from) < 2) return;
     owner.has_lost = false;
     owner.mute_through = owner.copy.configuration().value;
+    if (!scope_->skips_catch_up) owner.copy.set_lost_votes(owner.copy.configuration());
 #ifdef COTERIE_PLANT_VOTES_AFTER_LOSS
     owner.mute_through = 0;
 #endif
   }
+}
+
+void World::catch_up(std::size_t from, std::size_t to) {
+  Owner& owner = owners_[to];
+  for (const auto& [name, page] : owners_[from].pages) store_page(owner, name, page);
+  if (const auto& theirs = owners_[from].record) {
+    store(owner,
+          replica::take_register(owner.copy, key, owner.record, *theirs, replica::Source::owner),
+          *theirs);
+  }
+  owner.caught_up_with |= static_cast<std::uint8_t>(1U << from);
+  if (std::popcount(owner.caught_up_with) == 2) owner.copy.set_lost_votes({});
 }
 
 void World::lose(std::size_t owner) {
@@ -497,6 +519,7 @@ Bytes World::fingerprint() const {
     writer.varint(owner.copy.purged().value);
     writer.u8(owner.has_lost ? 1 : 0);
     writer.u8(owner.refilled_from);
+    writer.u8(owner.caught_up_with);
     writer.varint(owner.mute_through);
     for (const auto& [name, page] : owner.pages) writer.sized(page);
   }

@@ -59,6 +59,8 @@ struct Scope {
   transition::Places to = 0;
   /// A mistake that the explorer must find: a stream leaves out a register that a promise forbids.
   bool skips_outbid = false;
+  /// Another such mistake: a refilled owner votes in the next configuration without catching up.
+  bool skips_catch_up = false;
 };
 
 struct Action {
@@ -73,7 +75,8 @@ struct Action {
     lose,
     restart,
     time_out,
-    stream
+    stream,
+    catch_up
   };
   Act act = Act::begin;
   std::uint8_t who = 0;
@@ -102,8 +105,9 @@ class World {
   struct Owner {
     replica::PartitionCopy copy;
     std::optional<Bytes> record;
-    bool has_lost = false;           // it has forgotten its register, and was not refilled yet
-    std::uint8_t refilled_from = 0;  // since then: a bit for each owner
+    bool has_lost = false;            // it has forgotten its register, and was not refilled yet
+    std::uint8_t refilled_from = 0;   // since then: a bit for each owner
+    std::uint8_t caught_up_with = 0;  // a bit for each owner
     // It has forgotten promises of configurations up to this one.
     std::uint64_t mute_through = 0;
     std::map<Bytes, Bytes> pages;
@@ -146,6 +150,7 @@ class World {
   void copy(std::size_t from, std::size_t to);
   void purge(std::size_t owner);
   void lose(std::size_t owner);
+  void catch_up(std::size_t from, std::size_t to);
   void restart();
   void add_failures(std::vector<Action>& out) const;
   void judge(const coterie::registers::Answer& answer);

@@ -119,8 +119,21 @@ void Side::erase(BytesView key) {
   REQUIRE(store.append({&write, 1}));
 }
 
-RepairWorld::RepairWorld(AntiEntropyOptions options) : options_(options), sides_(3) {
-  for (std::size_t i = 0; i < 3; ++i) add_side(i);
+RepairWorld::RepairWorld(AntiEntropyOptions options, std::shared_ptr<const Epoch> ring)
+    : epoch(std::move(ring)), options_(options), sides_(epoch->members().size()) {
+  for (std::size_t i = 0; i < sides_.size(); ++i) add_side(i);
+}
+
+void RepairWorld::adopt(EpochContents next) {
+  auto made = Epoch::make(std::move(next));
+  REQUIRE_MESSAGE(made, made.error().message);
+  epoch = std::make_shared<const Epoch>(*std::move(made));
+  for (const auto& side : sides_) {
+    if (is_dead(side->self)) continue;
+    side->epoch = epoch;
+    side->held.set_epoch(epoch, side->self, ShardIndex{0}, 1);
+  }
+  tell_views();
 }
 
 void RepairWorld::add_side(std::size_t index, std::vector<PartitionId> damaged,

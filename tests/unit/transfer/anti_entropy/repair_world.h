@@ -83,11 +83,12 @@ struct Side {
   AntiEntropy anti_entropy;
 };
 
-/// Three nodes in one thread, which all own every partition. N is 3 and W is 2. The test moves the
-/// clock.
+/// The nodes of a ring in one thread. By default, three nodes own every partition, and W is 2. The
+/// test moves the clock.
 class RepairWorld {
  public:
-  explicit RepairWorld(AntiEntropyOptions options = off());
+  explicit RepairWorld(AntiEntropyOptions options = off(),
+                       std::shared_ptr<const Epoch> ring = sample_epoch(3, world_partitions));
   [[nodiscard]] static AntiEntropyOptions off() {
     return {.enabled = false, .bytes_a_second = 1ULL << 40, .cpu_percent = 100};
   }
@@ -95,6 +96,8 @@ class RepairWorld {
   [[nodiscard]] Side& side(std::size_t index) { return *sides_[index]; }
   void add_side(std::size_t index, std::vector<PartitionId> damaged = {}, std::uint64_t doubt = 0);
   void tell_views();
+  /// Gives the epoch to all nodes that are alive.
+  void adopt(EpochContents next);
   void kill(std::size_t index) { dead_.insert(node_id(index + 1)); }
   void revive(std::size_t index) { dead_.erase(node_id(index + 1)); }
   [[nodiscard]] bool is_dead(NodeId node) const { return dead_.contains(node); }
@@ -114,7 +117,7 @@ class RepairWorld {
 
   HandClock clock;
   HandTimers timers{clock};
-  std::shared_ptr<const Epoch> epoch = sample_epoch(3, world_partitions);
+  std::shared_ptr<const Epoch> epoch;
   /// Called before each question is answered.
   std::function<void(NodeId to, wire::Kind kind)> before_answer;
   /// If set, the nodes answer like an older version of the program, which does not know short

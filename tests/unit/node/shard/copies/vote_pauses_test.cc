@@ -75,7 +75,14 @@ TEST_CASE("a refilled copy votes on registers only in the next configuration") {
   Process restarted(store, epoch);
   CHECK(restarted.refusal(key, 3) == ErrorCode::unsure);
   restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
+  CHECK(restarted.refusal(key, 4) == ErrorCode::unsure);
+  CHECK(Process(store, fenced(*epoch)).refusal(key, 4) == ErrorCode::unsure);
+  CHECK(restarted.held.partitions_catching_up() == std::vector{partition});
+  CHECK(*store.get(Space::meta, "u" + Bytes(3, 0) + static_cast<char>(partition.value)) ==
+        Bytes("\1\1\0\0\0\0\0\0\0", 9));
+  REQUIRE(restarted.held.refilled(partition));
   CHECK(restarted.refusal(key, 4) == std::nullopt);
+  CHECK(Process(store, fenced(*epoch)).refusal(key, 5) == std::nullopt);
   CHECK(restarted.held.partitions_without_votes().empty());
 }
 
@@ -103,6 +110,9 @@ TEST_CASE("a repaired register needs a fence, also after a restart, and the othe
   CHECK(restarted.refusal(key, 2) == ErrorCode::outbid);
   CHECK(restarted.refusal(key_of("b"), 2) == std::nullopt);
   restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
+  CHECK(restarted.refusal(key, 3) == ErrorCode::outbid);
+  CHECK(restarted.refusal(key_of("b"), 3) == std::nullopt);
+  REQUIRE(restarted.held.refilled(partition));
   CHECK(restarted.held.partitions_without_votes().empty());
   CHECK(restarted.refusal(key, 3) == std::nullopt);
 }
@@ -123,6 +133,8 @@ TEST_CASE("a copy that drops a damaged register votes only in the next configura
     CHECK((restarted.refusal(lock, 1) == ErrorCode::unsure) == (key == lock));
     CHECK(restarted.held.partitions_without_votes().empty() == (key != lock));
     restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
+    CHECK((restarted.refusal(lock, 2) == ErrorCode::unsure) == (key == lock));
+    REQUIRE(restarted.held.refilled(epoch->partition(token)));
     CHECK(restarted.refusal(lock, 2) == std::nullopt);
   }
 }
