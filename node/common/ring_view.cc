@@ -73,9 +73,15 @@ Bytes encode_meta(const MemberMeta& meta) {
     writer.sized(encode_flagged(meta.unreached));
   }
   if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
-  if (meta.unconfirmed_since || !meta.slow.empty()) {
+  // Each of the last fields is left out if it and all later ones are empty.
+  const bool writes_gaps = meta.risk_gaps != RiskGaps{} || !meta.slow.empty();
+  if (meta.unconfirmed_since || writes_gaps) {
     const WallTime since = meta.unconfirmed_since.value_or(WallTime());
     writer.u64(static_cast<std::uint64_t>(since.time_since_epoch().count()));
+  }
+  if (writes_gaps) {
+    writer.u8(static_cast<std::uint8_t>((meta.risk_gaps.has_unchecked ? 1 : 0) |
+                                        (meta.risk_gaps.has_lost_data ? 2 : 0)));
   }
   if (!meta.slow.empty()) writer.sized(encode_flagged(meta.slow));
   return out;
@@ -111,6 +117,8 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
     // 0 means none, so that a later version can append fields.
     const std::chrono::milliseconds since(static_cast<std::int64_t>(reader.u64() & 0xFFFFFFFFFFFF));
     if (since.count() != 0) meta.unconfirmed_since = WallTime(since);
+    const unsigned gaps = reader.left() > 0 ? reader.u8() : 0U;
+    meta.risk_gaps = {.has_unchecked = (gaps & 1) != 0, .has_lost_data = (gaps & 2) != 0};
   }
   if ((meta.features & wire::slow_nodes_feature) != 0 && reader.left() > 0) {
     meta.slow = decode_flagged<SlowNode>(reader.sized());
@@ -177,6 +185,18 @@ MarkedCopies RingView::unsure_copies() const {
     if (!peer.meta.unsure.empty()) out.emplace(peer.node, peer.meta.unsure);
   }
   return out;
+}
+
+bool RingView::has_risk_gaps(const std::string& site) const {
+  return std::ranges::any_of(peers, [&](const PeerView& each) {
+    const Member* member = epoch->member(each.node);
+    if (member == nullptr || member->is_witness) return false;
+    // A node that is removed as dead may be the only one that has confirmed a write.
+    if (each.meta.risk_gaps.has_lost_data || (each.is_removed && member->site != site)) return true;
+    // A later epoch may have other owners, for which the member has already dropped its hints.
+    return member->site == site &&
+           (each.meta.risk_gaps.has_unchecked || each.epoch > epoch->number());
+  });
 }
 
 MarkedCopies RingView::copies_without_votes() const {

@@ -34,6 +34,14 @@ struct SlowNode {
 };
 [[nodiscard]] bool has_node(const std::vector<SlowNode>& slow, NodeId node);
 
+/// Says why the announced times of unconfirmed writes may leave out some writes.
+struct RiskGaps {
+  bool has_unchecked = false;  ///< the member's site may have unconfirmed writes without hints
+  bool has_lost_data = false;  ///< the member may have lost writes that it confirmed to any site
+
+  bool operator==(const RiskGaps&) const = default;
+};
+
 /// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
 /// them `meta`.
 struct MemberMeta {
@@ -67,6 +75,7 @@ struct MemberMeta {
   /// The time of the oldest write that this member has coordinated and that no other site has
   /// confirmed. A write of the last second or two is not announced.
   std::optional<WallTime> unconfirmed_since = {};
+  RiskGaps risk_gaps = {};
   /// The nodes that this member finds slow. Empty without wire::slow_nodes_feature.
   std::vector<SlowNode> slow = {};
 
@@ -134,6 +143,9 @@ struct RingView {
   [[nodiscard]] std::vector<SlowNode> slow_nodes() const;
   /// Returns the copies that do not vote in linearizable buckets (see MemberMeta::without_votes).
   [[nodiscard]] MarkedCopies copies_without_votes() const;
+  /// Returns true if the site may have more writes at risk than its members announce, until copies
+  /// have been compared or refilled.
+  [[nodiscard]] bool has_risk_gaps(const std::string& site) const;
 };
 
 }  // namespace coterie

@@ -160,7 +160,9 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
   /// Announces the nodes that answer this node late.
   void note_slow(std::vector<SlowNode> nodes) { gossip_.note_slow(std::move(nodes)); }
-  void note_unconfirmed(std::optional<WallTime> since) { gossip_.note_unconfirmed(since); }
+  void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps) {
+    gossip_.note_unconfirmed(since, gaps);
+  }
   /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
   /// asks for a fence for those that do not vote. The node must have an epoch.
   void note_copies(const WeakCopies& copies);

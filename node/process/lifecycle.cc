@@ -180,19 +180,28 @@ void Lifecycle::look_at_unconfirmed() {
       since = std::chrono::floor<std::chrono::seconds>(since);
       // Zero means that there is nothing to announce. Each announcement reaches all nodes, so a
       // step forward by less than a tenth of the age is left out.
-      if (since == known ||
-          (known != WallTime() && since > known && since - known < (now - known) / 10))
-        return;
-      (void)parts_.mailbox.post([this, shard, since] {
-        unconfirmed_[shard] = since;
-        std::optional<WallTime> oldest;
-        for (const auto& [at, time] : unconfirmed_) {
-          if (time != WallTime()) oldest = std::min(time, oldest.value_or(time));
-        }
-        if (!is_stopping_) control_.note_unconfirmed(oldest);
+      if (known.since != WallTime() && since > known.since &&
+          since - known.since < (now - known.since) / 10)
+        since = known.since;
+      const Unconfirmed news{.since = since, .gaps = running.risk_gaps()};
+      if (news.since == known.since && news.gaps == known.gaps) return;
+      (void)parts_.mailbox.post([this, shard, news] {
+        if (!is_stopping_) note_unconfirmed(shard, news);
       });
     });
   });
+}
+
+void Lifecycle::note_unconfirmed(ShardIndex shard, Unconfirmed news) {
+  unconfirmed_[shard] = news;
+  std::optional<WallTime> oldest;
+  RiskGaps gaps;
+  for (const auto& [at, each] : unconfirmed_) {
+    if (each.since != WallTime()) oldest = std::min(each.since, oldest.value_or(each.since));
+    gaps.has_unchecked |= each.gaps.has_unchecked;
+    gaps.has_lost_data |= each.gaps.has_lost_data;
+  }
+  control_.note_unconfirmed(oldest, gaps);
 }
 
 void Lifecycle::look_at_links() {

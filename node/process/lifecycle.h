@@ -105,7 +105,12 @@ class Lifecycle final : public Mesh {
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
+  struct Unconfirmed {
+    WallTime since;  // zero if the shard has no write to announce
+    RiskGaps gaps;
+  };
   void look_at_unconfirmed();
+  void note_unconfirmed(ShardIndex shard, Unconfirmed news);
   void note_unreached(ShardIndex shard, std::vector<Unreached> nodes);
   void collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done);
   void retire(const std::shared_ptr<const RingView>& view);
@@ -133,7 +138,7 @@ class Lifecycle final : public Mesh {
   /// For each shard, the live nodes that it cannot reach.
   std::map<ShardIndex, std::vector<Unreached>> unreached_;
   std::map<ShardIndex, std::vector<SlowNode>> slow_;
-  std::map<ShardIndex, WallTime> unconfirmed_;  // zero if the shard has nothing to announce
+  std::map<ShardIndex, Unconfirmed> unconfirmed_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;
   bool is_finished_ = false;  // shutdown has ended everything except the shards

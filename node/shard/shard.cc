@@ -376,6 +376,12 @@ std::optional<WallTime> Shard::unconfirmed_since() const {
   return out == WallTime::max() ? std::nullopt : std::optional(out);
 }
 
+RiskGaps Shard::risk_gaps() const {
+  if (view_->epoch->sites().size() < 2) return {};
+  return {.has_unchecked = upkeep_.repair().anti_entropy().unchecked().size() > 0,
+          .has_lost_data = copies().unsure_copies() + copies().copies_in_doubt() > 0};
+}
+
 void Shard::doubt(NodeId node) {
   links_.doubt(node);
   settle();
@@ -505,6 +511,7 @@ ShardStatus Shard::status() const {
   out.clock_readings_clamped = clock_.readings_clamped();
   out.wall = clock_.wall_now();
   out.unconfirmed_since = unconfirmed_since();
+  out.are_owners_new = upkeep_.repair().anti_entropy().unchecked().are_owners_new(clock_.now());
   out.unreached = links_.unreached();
   return out;
 }

@@ -151,6 +151,7 @@ class Shard final : public TransportHandler {
   /// Returns the time of the oldest write that this shard has coordinated, and that no other site
   /// has confirmed.
   [[nodiscard]] std::optional<WallTime> unconfirmed_since() const;
+  [[nodiscard]] RiskGaps risk_gaps() const;
   /// Avoids `node` until it answers, because another shard has found it silent.
   void doubt(NodeId node);
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/common/identity.h"
 #include "node/shard/shutdown_marker.h"
 
 namespace coterie {
@@ -18,6 +19,9 @@ Result<void> ShardLifecycle::open_store() {
   if (auto fits = LogStore::check_key(parts_.table, options_.store); !fits) return fits;
   const auto position = parts_.table.position();
   if (!position) return std::unexpected(position.error());
+  const auto marker = read_file(parts_.files, options_.run_note);
+  if (!marker) return std::unexpected(marker.error());
+  options_.shard.upkeep.has_run_before = marker->has_value() || position->value > 0;
   const auto doubt = begin_run(
       parts_.files, options_.run_note,
       {.boot = options_.boot, .has_data = position->value > 0, .fresh_doubt = random_.next() | 1});

@@ -54,6 +54,7 @@ struct ShardStatus {
   std::uint64_t clock_readings_clamped = 0;
   WallTime wall;  // the current time on the clock that the shard uses for timestamps
   std::optional<WallTime> unconfirmed_since;  ///< see Shard::unconfirmed_since()
+  bool are_owners_new = false;                ///< see UncheckedCopies::are_owners_new()
   std::vector<Unreached> unreached;           ///< see PeerLinks::unreached()
   LocalCopies::Counters local;
   HeldCopies::Counters held;

@@ -4,6 +4,7 @@ import json
 import pathlib
 import shutil
 import tempfile
+import time
 import unittest
 
 import redis
@@ -100,6 +101,38 @@ class Sites(unittest.TestCase):
         self.admin(f"restore {backup} --bucket carts")
         self.assertEqual(self.ask("get -b carts --site west ann"), "tea")
         self.assertIn("needs the site of the client", self.ask("get -b carts ann", 2))
+
+    def test_writes_stay_at_risk_through_a_restart_and_a_replacement(self):
+        def risk():
+            east = self.status()["cluster"]["sites"][0]
+            return east["seconds_at_risk"], east["at_risk_is_complete"]
+
+        self.local("start --sites east=1,west=1 --free-ports")
+        self.admin("bucket create carts --w local")
+        self.local("start --sites east=1,west=2 --free-ports")
+        wait_until(lambda: risk() == (0, True), "no write is at risk")
+        # Without anti-entropy and handoff, a missed write stays in the east.
+        for config in self.directory.glob("node*/node.toml"):
+            config.write_text(config.read_text() + "[anti_entropy]\nenabled = false\n")
+        self.local("restart 1")
+        self.local("restart 3")
+        self.assertEqual(risk(), (0, False))
+        self.admin("handoff pause")
+        self.local("kill 2")
+        self.ask("put -b carts --site east ann tea")
+        written = time.time()
+        wait_until(lambda: risk()[0] > 0, "the put is at risk")
+        self.local("restart 2")
+        self.admin(f"replace node2 {self.at(3, 'gossip')} --yes")
+        self.admin("transfers --wait")
+        # The figure is announced a second after the hints for node 2 are dropped.
+        replaced = time.time()
+        wait_until(lambda: risk()[0] >= replaced + 3 - written, "the put is still at risk")
+        self.assertFalse(risk()[1])
+
+        self.admin("repair")
+        wait_until(lambda: risk() == (0, True), "no write is at risk")
+        self.assertEqual(self.ask("get -b carts --site west ann"), "tea")
 
     def test_a_site_is_added_and_taken_away(self):
         self.local("start --free-ports")

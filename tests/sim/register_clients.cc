@@ -173,6 +173,8 @@ void RegisterClients::take(KeyNumber key, std::size_t call, Result<client::Appli
     result->records.resize(entry.batch.steps.size());
     entry.end = cluster_.world().now();
     entry.result = *result;
+    cluster_.answered_revisions()[register_name(key)].try_emplace(result->revision,
+                                                                  cluster_.world().now());
     for (std::size_t i = 0; i < entry.batch.steps.size(); ++i) {
       const auto& step = entry.batch.steps[i];
       auto& seen = seen_[{key, step.sort_key}];

@@ -65,6 +65,11 @@ std::string lost_site_lines(const Json& status, const std::string& name) {
              " is no longer known, so it is unknown how many\n"
              "    of its local writes had not left it.\n";
     }
+    if (seconds == 0 && site.value("at_risk_is_unchecked", false)) {
+      return "    The copies of site " + name +
+             " were not compared after a restart or a change of owners,\n"
+             "    so it is unknown how many of its local writes had not left it.\n";
+    }
     if (seconds == 0) {
       return "    Site " + name +
              " has announced no write that the other sites lack. But its local writes\n"

@@ -359,7 +359,13 @@ std::string site_table(const Json& status, bool use_color) {
                answer("voters_survive", "majority", "no majority"),
                at_risk_cell(site)});
   }
-  return table.text(use_color) + "\n";
+  const bool is_unchecked = std::any_of(sites.begin(), sites.end(), [](const Json& site) {
+    return site.value("at_risk_is_unchecked", false);
+  });
+  const char* why =
+      "After a restart or a change of owners, the writes at risk are known again when\n"
+      "anti-entropy or `cluster-admin repair` has compared the copies between the sites.\n";
+  return table.text(use_color) + (is_unchecked ? why : "") + "\n";
 }
 
 /// Returns a line on encryption at rest, if any node uses it.

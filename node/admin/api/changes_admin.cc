@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -30,6 +31,59 @@ std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {
     if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
+  }
+  return out;
+}
+
+/// Returns true if each live node of the site `from` announces that it cannot reach a node of `to`.
+bool announces_cut(const RingView& view, const std::string& from, const std::string& to) {
+  const auto is_in = [&view](NodeId node, const std::string& site) {
+    const Member* member = view.epoch->member(node);
+    return member != nullptr && !member->is_witness && member->site == site;
+  };
+  return std::ranges::all_of(view.peers, [&](const PeerView& peer) {
+    return !is_in(peer.node, from) || sight_of(peer) != Sight::alive ||
+           std::ranges::any_of(peer.meta.unreached,
+                               [&](const Unreached& each) { return is_in(each.node, to); });
+  });
+}
+
+/// Returns the groups of live nodes in which `node` forms quorums. If links are cut, each site has
+/// its own group, and a third site may belong to the groups on both sides of a cut.
+std::set<std::set<NodeId>> sides_with(const NodeStatus& status, NodeId node) {
+  const Epoch& epoch = *status.view->epoch;
+  const auto alive = alive_in(status);
+  const auto site_of = [&epoch](NodeId one) {
+    const Member* member = epoch.member(one);
+    return member == nullptr ? std::string() : member->site;
+  };
+  const bool is_beyond = is_cut_off(status, node);
+  auto own = alive;
+  std::erase_if(own, [&](NodeId other) {
+    return is_cut_off(status, other) != is_beyond && are_apart(epoch, node, other);
+  });
+  std::set<std::set<NodeId>> out;
+  out.insert(std::move(own));
+  // Perhaps only the link from this node is broken, and `node` reaches all others.
+  if (is_beyond) out.insert(alive);
+  for (const Site& from : epoch.sites()) {
+    bool has_nodes = false;
+    bool is_reached = false;
+    for (const NodeId other : alive) {
+      if (site_of(other) != from.name) continue;
+      has_nodes = true;
+      is_reached = is_reached || !is_cut_off(status, other);
+    }
+    if (!has_nodes || from.name == site_of(status.node)) continue;
+    auto side = alive;
+    for (const Site& to : epoch.sites()) {
+      const bool is_cut =
+          (to.name == site_of(status.node) && !is_reached) ||
+          (to.name != from.name && announces_cut(*status.view, from.name, to.name) &&
+           announces_cut(*status.view, to.name, from.name));
+      if (is_cut) std::erase_if(side, [&](NodeId other) { return site_of(other) == to.name; });
+    }
+    if (side.contains(node)) out.insert(std::move(side));
   }
   return out;
 }
@@ -239,19 +293,12 @@ Result<std::string> document_of(const NodeStatus& status, const Result<topology:
 }  // namespace
 
 std::string why_needed(const NodeStatus& status, NodeId node) {
-  const auto resting_among = [&](const std::set<NodeId>& nodes) {
-    return resting_on(*status.view->epoch, nodes, status.view->unsure_copies(), node,
-                      status.view->copies_without_votes());
-  };
-  // If a link between sites is cut, `node` forms quorums with the nodes on its own side.
-  const bool is_beyond = is_cut_off(status, node);
-  auto side = alive_in(status);
-  std::erase_if(side, [&](NodeId other) {
-    return is_cut_off(status, other) != is_beyond && are_apart(*status.view->epoch, node, other);
-  });
-  auto rest = resting_among(side);
-  // Perhaps only the link from this node is broken, and `node` reaches all others.
-  if (rest.empty() && is_beyond) rest = resting_among(alive_in(status));
+  std::vector<PartitionId> rest;
+  for (const auto& side : sides_with(status, node)) {
+    auto resting = resting_on(*status.view->epoch, side, status.view->unsure_copies(), node,
+                              status.view->copies_without_votes());
+    if (resting.size() > rest.size()) rest = std::move(resting);
+  }
   if (rest.empty()) return {};
   return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +
          std::to_string(status.view->epoch->partitions()) + " partitions would have no quorum";

@@ -273,6 +273,7 @@ void add_site_health(Json& out, const SiteHealth& site) {
   out["voters_survive"] = site.voters_survive;
   out["seconds_at_risk"] = site.at_risk.count();
   out["at_risk_is_complete"] = site.is_at_risk_complete;
+  out["at_risk_is_unchecked"] = site.is_unchecked;
 }
 
 /// Returns the JSON for one node: a cluster member, or a non-member known through gossip.

@@ -11,10 +11,10 @@ export const sitesOf = ({sites = []}) => sites.filter(site => "may_fail" in site
 
 const answer = (isGood, yes, no) => pill(isGood ? yes : no, isGood ? "good" : "warning");
 
-function atRisk({seconds_at_risk, at_risk_is_complete}) {
+function atRisk({seconds_at_risk, at_risk_is_complete, at_risk_is_unchecked}) {
   if (at_risk_is_complete) return duration(seconds_at_risk);
   return [seconds_at_risk > 0 ? `at least ${duration(seconds_at_risk)}` : "unknown",
-    small("Some nodes do not answer")];
+    small(at_risk_is_unchecked ? "Copies are not compared yet" : "Some nodes do not answer")];
 }
 
 const row = site => [

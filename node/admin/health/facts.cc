@@ -71,6 +71,7 @@ Facts facts_of(const NodeStatus& status) {
   if (status.view == nullptr) return out;
   out.lagging = lagging_of(status);
   out.view = status.view;
+  out.are_owners_new = std::ranges::any_of(status.shards, &ShardStatus::are_owners_new);
   out.unfinished = unfinished_of(status);
   for (const BrokenLink& link : status.view->broken_links()) {
     out.broken_links.push_back(

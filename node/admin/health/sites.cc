@@ -40,6 +40,8 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
       if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);
     }
   }
+  out.is_unchecked = facts.are_owners_new || (facts.view && facts.view->has_risk_gaps(site.name));
+  if (out.is_unchecked) out.is_at_risk_complete = false;
   out.voters_survive = 2 * voters_left > voters.size();
   // The last report of a dead node is soon outdated, because its neighbours deliver its writes.
   out.at_risk = std::chrono::duration_cast<std::chrono::seconds>(

@@ -29,8 +29,10 @@ struct SiteHealth {
   bool voters_survive = false;  ///< a majority of the voters is alive outside of this site
   /// The age of the oldest write of this site that no other site has confirmed, or 0.
   std::chrono::seconds at_risk{0};
-  /// False if a node is not alive or still starts. Its latest writes are then unknown.
+  /// False if more writes may be at risk: a node is not alive or still starts, or `is_unchecked`.
   bool is_at_risk_complete = true;
+  /// Copies must be compared or refilled before all writes at risk are known.
+  bool is_unchecked = false;
 
   [[nodiscard]] bool is_away() const { return nodes_alive == 0; }
 };

@@ -101,6 +101,7 @@ struct Facts {
   TlsStatus tls = {};
   WallTime now = {};
   std::shared_ptr<const RingView> view = {};  // has the settings of the members; may be null
+  bool are_owners_new = false;                // as in ShardStatus
 
   [[nodiscard]] std::set<NodeId> reachable() const;
 };

@@ -92,6 +92,9 @@ void write_sites(Page& page, const NodeStatus& status, std::span<const SiteHealt
     page.head(metric, "gauge", help);
     for (const SiteHealth& each : sites) page.line(metric, label("site", each.name), figure(each));
   };
+  each_site("site_at_risk_complete",
+            "1 if all writes at risk of the site are known. If it is 0, their age may be too low.",
+            [](const SiteHealth& site) { return site.is_at_risk_complete ? 1 : 0; });
   each_site("site_at_risk_seconds",
             "Age of the oldest write of the site that no other site has confirmed, or 0. Later "
             "writes of nodes that are not alive are unknown.",

@@ -197,10 +197,12 @@ void GossipDriver::note_slow(std::vector<SlowNode> slow) {
   note_nodes(&MemberMeta::slow, std::move(slow));
 }
 
-void GossipDriver::note_unconfirmed(std::optional<WallTime> since) {
+void GossipDriver::note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
-  if (std::exchange(meta->unconfirmed_since, since) == since) return;
+  if (meta->unconfirmed_since == since && meta->risk_gaps == gaps) return;
+  meta->unconfirmed_since = since;
+  meta->risk_gaps = gaps;
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->slow.clear();
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) return;
@@ -214,10 +216,12 @@ void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
   meta->without_votes = without_votes;
-  // With several sites, keep room for `unconfirmed_since`, which may be set later.
-  const std::size_t room = limits::gossip_meta_bytes -
-                           (is_wide_area_ && !meta->unconfirmed_since ? sizeof(std::uint64_t) : 0);
-  if (encode_meta(*meta).size() > room) meta->slow.clear();
+  // With several sites, keep room for the fields of note_unconfirmed(), which may be set later.
+  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->slow.clear();
+  MemberMeta fullest = *meta;
+  fullest.risk_gaps.has_unchecked |= is_wide_area_;
+  const std::size_t room =
+      limits::gossip_meta_bytes - (encode_meta(fullest).size() - encode_meta(*meta).size());
   if (encode_meta(*meta).size() > room) meta->unreached.clear();
   Bytes bytes = encode_meta(*meta);
   for (Bytes* list : {&meta->without_votes, &meta->unsure}) {

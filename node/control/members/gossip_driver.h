@@ -69,8 +69,8 @@ class GossipDriver {
   void note_unreached(std::vector<Unreached> unreached);
   /// Announces the nodes that answer this node late, as far as there is room.
   void note_slow(std::vector<SlowNode> slow);
-  /// Announces MemberMeta::unconfirmed_since.
-  void note_unconfirmed(std::optional<WallTime> since);
+  /// Announces MemberMeta::unconfirmed_since and MemberMeta::risk_gaps.
+  void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps);
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
   [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }

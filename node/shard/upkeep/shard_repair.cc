@@ -159,7 +159,10 @@ ShardRepair::ShardRepair(const Environment& environment, const Options& options,
                                 Instant began) { on_made_equal(partition, other, began); },
            .marks = [this](Instant now) { return read_marks(now); },
            .may_lack = environment.may_lack},
-          {.self = options.self, .schedule = options.anti_entropy}, random),
+          {.self = options.self,
+           .schedule = options.anti_entropy,
+           .has_run_before = options.has_run_before},
+          random),
       scrub_({.clock = environment.clock,
               .timers = environment.timers,
               .store = environment.store,
@@ -183,6 +186,9 @@ void ShardRepair::set_view(const std::shared_ptr<const RingView>& view) {
   for (const auto& peer : view->peers) {
     if (peer.liveness == wire::Liveness::alive) alive.push_back(peer.node);
   }
+  anti_entropy_.note_backlog(std::ranges::any_of(view->peers, [](const PeerView& peer) {
+    return peer.liveness == wire::Liveness::alive && peer.meta.unconfirmed_since.has_value();
+  }));
   anti_entropy_.on_view(view->epoch, alive);
   scrub_.on_view();
 }

@@ -110,6 +110,7 @@ class ShardRepair {
     ShardIndex shard;
     transfer::AntiEntropyOptions anti_entropy;
     transfer::ScrubOptions scrub;
+    bool has_run_before = false;
   };
 
   ShardRepair(const Environment& environment, const Options& options, Random random);

@@ -53,6 +53,7 @@ class Upkeep {
     transfer::ScrubOptions scrub;
     std::uint64_t stream_bytes_a_second = limits::stream_rate_bytes;
     std::uint64_t far_bytes_a_second = limits::site_link_rate_bytes;
+    bool has_run_before = false;  ///< false in the first run of the shard on its data
   };
 
   Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,

@@ -1,6 +1,7 @@
 #include "node/transfer/anti_entropy/anti_entropy.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/limits.h"
@@ -23,6 +24,7 @@ constexpr Duration failed_retry = 30s;
 constexpr Duration window_pause = 1min;
 constexpr Duration refill_pause = 1s;
 constexpr Duration marks_pause = 2s;
+constexpr Duration check_pause = 1s;
 constexpr std::uint64_t cpu_burst_ns = 5'000'000;
 constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
 /// The number of times that a copy which may be missing data is compared with each owner.
@@ -54,7 +56,8 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
                 .others = env_.others,
                 .owners = [this](PartitionId partition) { return other_owners(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
-      verified_(env_.store) {
+      verified_(env_.store),
+      unchecked_(options.self) {
   // Load the times at which each partition's copies were last known to be equal. An error can be
   // ignored, because the next comparisons set these times again.
   (void)verified_.load();
@@ -67,7 +70,8 @@ AntiEntropy::~AntiEntropy() {
 void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive) {
   const Instant now = env_.clock.now();
   if (epoch_ != epoch) {
-    epoch_ = std::move(epoch);
+    const bool is_start = std::exchange(epoch_, std::move(epoch)) == nullptr;
+    find_unchecked(is_start, now);
     for (auto& [node, peer] : peers_) peer.shared.clear();
     for (const auto partition : epoch_->partitions_held_by(options_.self)) {
       if (env_.copies.copy(partition) == nullptr) continue;
@@ -90,6 +94,7 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
         std::exchange(peer.is_alive, std::ranges::find(alive, node) != alive.end());
     if (was_alive || !peer.is_alive) continue;
     peer.marks_rest = {};
+    peer.alive_since = now;
     const bool is_far = are_apart(*epoch_, options_.self, node);
     // A node that is often suspected must not put its comparison off for ever.
     if (is_far && peer.reason != RepairReason::scheduled && peer.due > now &&
@@ -119,11 +124,23 @@ void AntiEntropy::forget_verified() {
   for (const auto partition : stale) verified_.forget(partition);
 }
 
+void AntiEntropy::find_unchecked(bool is_start, Instant now) {
+  auto partitions = unchecked_.set_epoch(epoch_, now);
+  // A first run may begin after the change that made this node an owner.
+  if (is_start) partitions = epoch_->partitions_held_by(options_.self);
+  for (const auto partition : partitions) {
+    const bool is_new =
+        is_start && !options_.has_run_before && epoch_->configuration(partition).value == 1;
+    if (!is_new && env_.copies.copy(partition) != nullptr) unchecked_.add(partition, now);
+  }
+}
+
 void AntiEntropy::find_unsure(Instant now) {
   for (const auto partition : epoch_->partitions_held_by(options_.self)) {
     const auto* copy = env_.copies.copy(partition);
     if (copy == nullptr || other_owners(partition).empty()) continue;
     if (!has_lost_data(*copy) && !copy->must_catch_up()) continue;
+    if (has_lost_data(*copy)) unchecked_.add(partition, now);
     const auto [refill, is_new] = refills_.try_emplace(partition);
     refill->second.configuration = epoch_->configuration(partition);
     if (is_new) refill_due_ = now;
@@ -169,9 +186,9 @@ void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
 void AntiEntropy::look_at_marks() {
   if (!options_.schedule.enabled || !env_.marks) return;
   const Instant now = env_.clock.now();
-  const bool were_read = marks_read_at_ != Instant::min();
-  marks_due_ = were_read ? std::max(now, marks_read_at_ + marks_pause) : now;
-  if (!is_paused_) wake_at(std::max(marks_due_, now + yield_pause), now);
+  const bool were_read = marks_.read_at != Instant::min();
+  marks_.due = were_read ? std::max(now, marks_.read_at + marks_pause) : now;
+  if (!is_paused_) wake_at(std::max(marks_.due, now + yield_pause), now);
 }
 
 void AntiEntropy::resume() {
@@ -248,7 +265,8 @@ Instant AntiEntropy::next_due() const {
   if (running_) return std::min(due, running_->round->due());
   if (!refills_.empty()) due = std::min(due, refill_due_);
   if (!options_.schedule.enabled || is_paused_) return due;
-  due = std::min(due, marks_due_);
+  due = std::min(due, marks_.due);
+  due = std::min(due, unchecked_.due());
   for (const auto& [node, peer] : peers_) {
     if (peer.is_alive && !peer.shared.empty()) due = std::min(due, peer.due);
   }
@@ -275,6 +293,7 @@ bool AntiEntropy::begin_job(Instant now) {
   const bool is_turn =
       jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
   auto job = is_turn ? scheduled_job(now) : std::nullopt;
+  if (!job && is_turn) job = checking_job(now);
   if (!job) {
     if (jobs_.empty()) return false;
     job = std::move(jobs_.front());
@@ -310,9 +329,9 @@ void AntiEntropy::add_refills(Instant now) {
 void AntiEntropy::add_marked(Instant now) {
   const bool is_at_it =
       std::ranges::any_of(jobs_, [](const Job& job) { return job.reason == RepairReason::marked; });
-  if (marks_due_ > now || is_paused_ || is_at_it) return;
-  marks_read_at_ = now;
-  marks_due_ = Instant::max();
+  if (marks_.due > now || is_paused_ || is_at_it) return;
+  marks_.read_at = now;
+  marks_.due = Instant::max();
   std::map<NodeId, std::vector<PartitionId>> lacking;
   for (const auto& mark : env_.marks(now)) {
     const auto peer = peers_.find(mark.target);
@@ -321,11 +340,11 @@ void AntiEntropy::add_marked(Instant now) {
     const auto owners = other_owners(mark.partition);
     if (std::ranges::find(owners, mark.target) == owners.end()) continue;
     if (const Instant rest = peer->second.marks_rest; rest > now) {
-      marks_due_ = std::min(marks_due_, rest);
+      marks_.due = std::min(marks_.due, rest);
       continue;
     }
     lacking[mark.target].push_back(mark.partition);
-    marks_due_ = std::min(marks_due_, now + marks_pause);
+    marks_.due = std::min(marks_.due, now + marks_pause);
   }
   for (auto& [other, partitions] : lacking) {
     jobs_.push_back({.reason = RepairReason::marked,
@@ -350,6 +369,33 @@ std::optional<AntiEntropy::Job> AntiEntropy::scheduled_job(Instant now) {
                .bucket = {}};
   }
   return std::nullopt;
+}
+
+/// Returns a comparison for the unchecked copies. The other owner is drawn at random, so that one
+/// that always fails does not hold up the others.
+std::optional<AntiEntropy::Job> AntiEntropy::checking_job(Instant now) {
+  if (!options_.schedule.enabled || is_paused_ || unchecked_.due() > now) {
+    return std::nullopt;
+  }
+  std::map<NodeId, std::vector<PartitionId>> possible;
+  for (const auto& [partition, other, since] : unchecked_.wanted()) {
+    const auto peer = peers_.find(other);
+    if (peer == peers_.end() || !peer->second.is_alive || refills_.contains(partition)) continue;
+    const bool waits_for_hints =
+        unchecked_.has_backlog() && are_apart(*epoch_, options_.self, other) &&
+        now < std::max(since, peer->second.alive_since) + limits::far_comparison_delay;
+    if (!waits_for_hints) possible[other].push_back(partition);
+  }
+  if (possible.empty()) {
+    unchecked_.rest_until(now + check_pause);
+    return std::nullopt;
+  }
+  const auto drawn =
+      std::next(possible.begin(), static_cast<std::ptrdiff_t>(random_.below(possible.size())));
+  return Job{.reason = RepairReason::unchecked,
+             .other = drawn->first,
+             .partitions = std::move(drawn->second),
+             .bucket = {}};
 }
 
 bool AntiEntropy::is_in_window() const {
@@ -403,6 +449,10 @@ void AntiEntropy::finish_job(Instant now) {
   if (peer != peers_.end() && running_->job.reason == RepairReason::marked) {
     peer->second.marks_rest = now + std::clamp(now - running_->began, marks_pause, failed_retry);
   }
+  if (running_->job.reason == RepairReason::unchecked &&
+      running_->made_equal < running_->job.partitions.size()) {
+    unchecked_.rest_until(now + std::clamp(now - running_->began, check_pause, failed_retry));
+  }
   const bool was_command = is_command(running_->job);
   running_.reset();
   if (was_command) end_command_if_done();
@@ -421,6 +471,8 @@ void AntiEntropy::on_partition(const RoundResult& result) {
   const bool is_made_equal = result.outcome && job.action == RepairAction::repair && !job.bucket &&
                              !result.is_unsure && copy != nullptr && !copy->may_lack_data();
   if (!is_made_equal) return;
+  ++running.made_equal;
+  unchecked_.note_equal(result.partition, job.other, running.began, env_.clock.now());
   if (env_.made_equal) env_.made_equal(result.partition, job.other, running.began);
   if (result.pulled > 0) spread(result);
   const auto* tree = env_.store.tree(result.partition);
@@ -534,6 +586,8 @@ const char* name(RepairReason reason) {
       return "refilling";
     case RepairReason::command:
       return "command";
+    case RepairReason::unchecked:
+      return "unchecked";
   }
   return "?";
 }
@@ -575,9 +629,15 @@ Result<std::size_t> AntiEntropy::start(const RepairScope& scope, RepairAction ac
                      .action = action,
                      .bucket = bucket == nullptr ? std::nullopt : std::optional(*bucket)});
   }
+  // The owners in this site come first, so that the other sites get their writes, too.
+  std::stable_partition(jobs_.end() - std::ssize(shared), jobs_.end(), [this](const Job& job) {
+    return !are_apart(*epoch_, options_.self, job.other);
+  });
   command_ = RepairCommand{
       .scope = scope, .action = action, .began = env_.clock.wall_now(), .partitions = partitions};
   command_began_ = env_.clock.now();
+  // A comparison clears only the marks that were read before it, and the schedule may be off.
+  if (env_.marks) (void)env_.marks(command_began_);
   pump();
   return partitions;
 }

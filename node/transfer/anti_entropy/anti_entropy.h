@@ -17,6 +17,7 @@
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "node/transfer/anti_entropy/damaged_records.h"
 #include "node/transfer/anti_entropy/repair_round.h"
+#include "node/transfer/anti_entropy/unchecked_copies.h"
 #include "node/transfer/anti_entropy/verified.h"
 #include "node/transfer/hinted_handoff/repair_marks.h"
 #include "node/transfer/throttle.h"
@@ -59,6 +60,7 @@ class AntiEntropy {
   struct Options {
     NodeId self;
     AntiEntropyOptions schedule;
+    bool has_run_before = false;  ///< if so, all copies begin as unchecked
   };
 
   AntiEntropy(const Environment& environment, const Options& options, Random random);
@@ -79,6 +81,10 @@ class AntiEntropy {
   /// Schedules a check for copies that are marked for repair. Call this when there may be new
   /// marks. Each marked copy is compared soon, and repeatedly until no differences remain.
   void look_at_marks();
+  /// Says whether a live node announces writes that no other site has confirmed. Unchecked copies
+  /// then give its hints some time, so that records do not cross the link twice.
+  void note_backlog(bool has_backlog) { unchecked_.note_backlog(has_backlog); }
+  [[nodiscard]] const UncheckedCopies& unchecked() const { return unchecked_; }
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how
   /// many pairs of copies it will compare. Errors: not_found (this shard shares no partition of the
@@ -114,6 +120,7 @@ class AntiEntropy {
     WallTime began_wall;
     std::shared_ptr<const Epoch> epoch;  // the epoch in which the round began
     std::size_t done = 0;
+    std::size_t made_equal = 0;
     bool has_failed = false;
     std::unique_ptr<RepairRound> round;
   };
@@ -121,11 +128,16 @@ class AntiEntropy {
     // Partitions for which this node compares its copy with the peer's.
     std::vector<PartitionId> shared;
     bool is_alive = false;
+    Instant alive_since;
     Instant due;
     RepairReason reason = RepairReason::started;
     /// Copies that are marked for repair are not compared with this peer again before this time.
     /// The pause is as long as the last such comparison took, but between 2 and 30 seconds.
     Instant marks_rest;
+  };
+  struct MarkTimes {
+    Instant due = Instant::max();
+    Instant read_at = Instant::min();
   };
   struct Refill {
     // How many comparisons with each other owner have completed. Refilling from an owner takes two,
@@ -151,6 +163,7 @@ class AntiEntropy {
   void add_refills(Instant now);
   void add_marked(Instant now);
   std::optional<Job> scheduled_job(Instant now);
+  std::optional<Job> checking_job(Instant now);
   void start_round(Job job, Instant now);
   void finish_job(Instant now);
   void on_partition(const RoundResult& result);
@@ -168,6 +181,7 @@ class AntiEntropy {
   void end_command_if_done();
 
   void find_unsure(Instant now);
+  void find_unchecked(bool is_start, Instant now);
   void forget_verified();
   [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const;
   [[nodiscard]] RefillQuorum quorum(PartitionId partition) const;
@@ -186,12 +200,12 @@ class AntiEntropy {
   std::map<NodeId, Peer> peers_;
   std::map<PartitionId, Refill> refills_;
   Instant refill_due_;
-  Instant marks_due_ = Instant::max();
-  Instant marks_read_at_ = Instant::min();
+  MarkTimes marks_;
   std::deque<Job> jobs_;  // queued comparisons, not including the periodic ones
   std::optional<Running> running_;
   DamagedRecords damaged_;
   VerifiedThrough verified_;
+  UncheckedCopies unchecked_;
   std::optional<RepairCommand> command_;
   Instant command_began_;
   bool is_paused_ = false;

@@ -48,6 +48,7 @@ enum class RepairReason : std::uint8_t {
   marked,     ///< the other node is known to lack writes
   refilling,  ///< this node's copy may lack data
   command,
+  unchecked,  ///< it is unknown whether another site has the writes of this one
 };
 [[nodiscard]] const char* name(RepairReason reason);
 

@@ -8,6 +8,7 @@
 
 #include "base/wire/feature_bits.h"
 #include "base/wire/site_limits.h"
+#include "node/transfer/hinted_handoff/missed_writes.h"
 #include "ring/sites.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/place_quorum.h"
@@ -141,6 +142,7 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
 /// Hints that contain records were counted towards W, so they are never dropped here. If their
 /// target is no longer an owner, they are readdressed to a current owner.
 void Handoff::forget_moved(const Epoch* before) {
+  if (epoch_ != nullptr) pass_on_missed_writes(book_, before, *epoch_, options_.self);
   for (const auto& [target, groups] : book_.counts().targets()) {
     for (const auto& [partition, tally] : groups) {
       if (epoch_ == nullptr || are_owners(target, partition)) continue;
@@ -277,28 +279,9 @@ void Handoff::share_far_window() {
 }
 
 WallTime Handoff::unconfirmed_since() const {
-  std::map<PartitionId, std::map<NodeId, WallTime>> missed;
-  const auto note = [&](PartitionId partition, NodeId target, WallTime since) {
-    if (!is_far(target)) return;
-    WallTime& oldest = missed[partition].try_emplace(target, since).first->second;
-    oldest = std::min(oldest, since);
-  };
-  for (const auto& [target, groups] : book_.counts().targets()) {
-    for (const auto& [partition, tally] : groups) note(partition, target, tally.oldest);
-  }
-  for (const auto& mark : book_.marks().list()) {
-    if (mark.is_certain) note(mark.partition, mark.target, mark.since);
-  }
   WallTime out = WallTime::max();
-  for (const auto& [partition, owners] : missed) {
-    // An owner has all writes from before its oldest hint, and one owner is enough.
-    WallTime since = WallTime::min();
-    for (const NodeId owner : epoch_->readers(partition)) {
-      if (!is_far(owner)) continue;
-      const auto found = owners.find(owner);
-      since = std::max(since, found == owners.end() ? WallTime::max() : found->second);
-    }
-    if (since != WallTime::min()) out = std::min(out, since);
+  for (const auto& [partition, since] : missed_by_other_sites(book_, *epoch_, options_.self)) {
+    out = std::min(out, since);
   }
   return out;
 }

@@ -69,6 +69,12 @@ void HintBook::leave(NodeId target, PartitionId partition, BytesView key, WallTi
   const auto known = store_.get(Space::hints, hint);
   if (known && *known) {
     ++counters_.coalesced;
+    // Puts do not end in the order in which they began, and the hint has the time of the oldest.
+    if (marks_keep_age_ && now < share_of(hint, **known).since) {
+      if (!counts_.will_count(hint)) counts_.backdate(target, partition, now);
+      Write write{.space = Space::hints, .key = std::move(hint), .value = encode_since(now)};
+      (void)store_.append(std::span(&write, 1));
+    }
     return;
   }
   if (!has_room(now)) {

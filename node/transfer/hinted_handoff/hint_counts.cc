@@ -45,6 +45,12 @@ void HintCounts::add(NodeId target, PartitionId partition, const Share& share) {
   }
 }
 
+void HintCounts::backdate(NodeId target, PartitionId partition, WallTime since) {
+  for (Tally* tally : {&all_, &targets_.at(target).at(partition)}) {
+    tally->oldest = std::min(tally->oldest, since);
+  }
+}
+
 void HintCounts::subtract(NodeId target, PartitionId partition, std::size_t bytes) {
   const auto groups = targets_.find(target);
   check(groups != targets_.end(), "a hint that is erased was counted");

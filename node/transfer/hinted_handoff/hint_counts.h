@@ -60,6 +60,8 @@ class HintCounts {
   }
   void add(NodeId target, PartitionId partition, const Share& share);
   void subtract(NodeId target, PartitionId partition, std::size_t bytes);
+  /// Notes that a counted hint has got an earlier time.
+  void backdate(NodeId target, PartitionId partition, WallTime since);
 
   [[nodiscard]] const std::map<NodeId, Groups>& targets() const { return targets_; }
   [[nodiscard]] const Tally& all() const { return all_; }

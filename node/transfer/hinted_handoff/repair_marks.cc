@@ -1,5 +1,6 @@
 #include "node/transfer/hinted_handoff/repair_marks.h"
 
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <utility>
@@ -19,7 +20,11 @@ Result<void> RepairMarks::load() {
         }
         const auto [at, is_new] = marks_.try_emplace(*mark);
         if (!is_new && !at->second.is_saved) --unsaved_;
-        at->second = {.since = *since, .serial = ++last_serial_, .is_saved = true};
+        at->second = {.since = *since,
+                      .serial = ++last_serial_,
+                      .is_saved = true,
+                      .missed_since = *since,
+                      .missed_serial = last_serial_};
         return true;
       });
   if (bad) return std::unexpected(*std::move(bad));
@@ -30,7 +35,15 @@ void RepairMarks::add(PartitionId partition, NodeId target, WallTime now, bool i
   const MarkKey key{.partition = partition, .target = target};
   const auto [at, is_new] = marks_.try_emplace(key);
   at->second.serial = ++last_serial_;
-  if (is_new || is_certain) at->second.is_certain = is_certain;
+  if (is_certain) {
+    at->second.missed_since = std::min(at->second.missed_since, now);
+    at->second.missed_serial = last_serial_;
+  }
+  // A mark from before the restart keeps its time, even if it has not been loaded yet.
+  if (is_new) {
+    const auto stored = store_.get(Space::meta, encode_mark_key(key));
+    if (stored && *stored) now = std::min(now, decode_since(**stored).value_or(now));
+  }
   if (!is_new && at->second.since <= now) return;
   at->second.since = now;
   if (std::exchange(at->second.is_saved, false) || is_new) ++unsaved_;
@@ -40,7 +53,9 @@ void RepairMarks::add(PartitionId partition, NodeId target, WallTime now, bool i
 void RepairMarks::clear(const NeedsRepair& mark) {
   const MarkKey key{.partition = mark.partition, .target = mark.target};
   const auto found = marks_.find(key);
-  if (found == marks_.end() || found->second.serial != mark.serial) return;
+  if (found == marks_.end()) return;
+  if (found->second.missed_serial <= mark.serial) found->second.missed_since = WallTime::max();
+  if (found->second.serial != mark.serial) return;
   Write write{.space = Space::meta, .key = encode_mark_key(key)};
   if (found->second.is_saved && !store_.append(std::span(&write, 1))) return;
   if (!found->second.is_saved) --unsaved_;
@@ -68,7 +83,7 @@ std::vector<NeedsRepair> RepairMarks::list() const {
                    .target = key.target,
                    .since = mark.since,
                    .serial = mark.serial,
-                   .is_certain = mark.is_certain});
+                   .missed_since = mark.missed_since});
   }
   return out;
 }

@@ -20,7 +20,9 @@ struct NeedsRepair {
   /// Increases whenever `target` is found to have missed more writes. clear() keeps the mark if
   /// this number has increased since the caller read it.
   std::uint64_t serial = 0;
-  bool is_certain = true;  ///< false if the mark is only a precaution; a restart forgets that
+  /// The time of the oldest write that `target` is known to have missed. WallTime::max() if the
+  /// mark is only a precaution; a restart forgets that.
+  WallTime missed_since = WallTime::max();
 };
 
 /// One shard's marks of copies that anti-entropy must repair. They are stored in Space::meta, so
@@ -53,7 +55,8 @@ class RepairMarks {
     WallTime since;
     std::uint64_t serial = 0;
     bool is_saved = false;
-    bool is_certain = true;
+    WallTime missed_since = WallTime::max();
+    std::uint64_t missed_serial = 0;  // the serial of the last renewal that was no precaution
   };
 
   void save(const MarkKey& key, Mark& mark);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -100,6 +101,11 @@ class Cluster {
   /// Counts the hints that contain records, on all nodes that are ready.
   [[nodiscard]] std::uint64_t counted_hints() const;
 
+  /// The revisions of a register that clients were told, each with the time of its first answer.
+  using Revisions = std::map<std::uint64_t, Instant>;
+  /// Returns these revisions for each partition key of the linearizable bucket.
+  [[nodiscard]] std::map<Bytes, Revisions>& answered_revisions() { return answered_revisions_; }
+
   /// Notes that a fault disturbs the node or its links until this time.
   void disturb(NodeIndex node, Instant until);
   /// Returns whether the node must have answered its clients since this time, because no fault
@@ -119,6 +125,7 @@ class Cluster {
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   std::map<NodeIndex, Instant> disturbed_until_;
+  std::map<Bytes, Revisions> answered_revisions_;
   std::shared_ptr<const Epoch> epoch_;
 };
 

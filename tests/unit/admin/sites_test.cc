@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands/removal.h"
 #include "client/admin_tool/views/views.h"
 #include "node/admin/api/changes_admin.h"
@@ -147,6 +148,63 @@ TEST_CASE("sites: a node beyond a cut link may still be needed in its own site")
   lose(status, {9});
   for (std::uint64_t far = 4; far <= 8; ++far) status.shards[0].unreached.push_back({node_id(far)});
   CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+}
+
+TEST_CASE("sites: a third site counts on both sides of a cut link") {
+  // The link between a and b is cut, and node 6 is dead. Sites b and c have five of nine copies.
+  auto status = status_with_sites({"a", "b", "c"});
+  status.shards[0].unreached = {{node_id(4)}, {node_id(5)}, {node_id(6)}};
+  CHECK(why_needed(status, node_id(5)).empty());
+  lose(status, {6});
+  CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+  CHECK(why_needed(status, node_id(7)).contains("would have no quorum"));
+  CHECK(why_needed(status, node_id(2)).empty());
+
+  // The asked node is in the third site, and hears of a cut between b and c by gossip.
+  status = status_with_sites({"a", "b", "c"});
+  lose(status, {6});
+  CHECK(why_needed(status, node_id(2)).empty());
+  auto view = std::make_shared<RingView>(*status.view);
+  for (std::size_t i = 3; i < 9; ++i) view->peers.at(i).meta.unreached = {{node_id(i < 6 ? 7 : 4)}};
+  status.view = std::move(view);
+  CHECK(why_needed(status, node_id(2)).contains("would have no quorum"));
+  CHECK(why_needed(status, node_id(5)).contains("would have no quorum"));
+  CHECK(why_needed(status, node_id(7)).empty());
+}
+
+TEST_CASE("sites: the seconds at risk are unknown while copies are unchecked or lack data") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  const auto view = std::make_shared<RingView>(*status.view);
+  status.view = view;
+  const auto unknown = [&status] {
+    Codes out;
+    const Verdict verdict = at_noon(status);
+    for (const SiteHealth& site : verdict.sites) {
+      if (!site.is_at_risk_complete) out.push_back(site.name);
+    }
+    return out;
+  };
+  const auto gossip = [&view](RiskGaps gaps) {
+    MemberMeta& meta = view->peers.at(3).meta;
+    meta.features = wire::own_features;
+    meta.risk_gaps = gaps;
+    meta = decode_meta(encode_meta(meta)).value();
+    CHECK_FALSE(meta.unconfirmed_since);
+  };
+  CHECK(unknown().empty());
+  status.shards[1].are_owners_new = true;
+  CHECK(unknown() == Codes{"east", "west"});
+  status.shards[1].are_owners_new = false;
+  gossip({.has_lost_data = true});
+  CHECK(unknown() == Codes{"east", "west"});
+  gossip({.has_unchecked = true});
+  CHECK(unknown() == Codes{"west"});
+  CHECK(metrics_text(status, at_noon(status)).contains("at_risk_complete{site=\"west\"} 0\n"));
+  CHECK(admin_tool::status_view(status_text(status), false)->text.contains("known again when"));
+  lose(status, {4, 5, 6});
+  const auto removal = admin_tool::removal_text(
+      status_text(status), ring_document(status, std::nullopt), to_hex(node_id(4)));
+  CHECK(removal.value().contains("it is unknown how many"));
 }
 
 TEST_CASE("sites: a broken link inside another site is not taken for a cut") {

@@ -395,3 +395,47 @@ TEST_CASE(
   world.port.answer_all();
   CHECK(world.handoff->unconfirmed_since() == WallTime::max());
 }
+
+TEST_CASE("a write stays unconfirmed when an owner in another site is replaced") {
+  for (const bool restarts : {false, true}) {
+    World world;
+    world.epoch = epoch_of_two_sites();
+    world.start();
+    world.handoff->pause();
+    const Bytes key = world.new_key();
+    const PartitionId partition = world.partition(key);
+    const WallTime written = world.clock.wall_now() - 9s;
+    // The older of two puts ends later.
+    for (const Duration age : {2s, 9s}) {
+      for (const std::uint64_t owner : {4U, 5U, 6U})
+        world.handoff->leave(partition, key, node_id(owner), age);
+    }
+    CHECK(world.handoff->unconfirmed_since() == written);
+    EpochContents next = world.epoch->contents();
+    next.members.back().id = node_id(7);
+    std::ranges::replace(next.owners, node_id(6), node_id(7));
+    std::ranges::replace(next.voters, node_id(6), node_id(7));
+    world.epoch = std::make_shared<const Epoch>(Epoch::make(std::move(next)).value());
+    if (restarts) world.start();
+    world.handoff->on_view(world.epoch);
+    world.timers.advance(1s);
+    CHECK(world.handoff->unconfirmed_since() == written);
+
+    // A precaution during the repair keeps the mark, but not the time of the write.
+    const auto marks = world.handoff->needs_repair();
+    REQUIRE(marks.size() == 1);
+    world.handoff->mark(partition, node_id(7));
+    world.handoff->repaired(marks.front());
+    CHECK(world.handoff->unconfirmed_since() == WallTime::max());
+  }
+}
+
+TEST_CASE("a stored mark keeps its time if it is renewed before it is loaded") {
+  World world;
+  const WallTime old = world.clock.wall_now() - 9s;
+  RepairMarks(world.store).add(PartitionId{1}, node_id(4), old);
+  RepairMarks restarted(world.store);
+  restarted.add(PartitionId{1}, node_id(4), world.clock.wall_now(), false);
+  REQUIRE(restarted.load());
+  CHECK(restarted.list().at(0).missed_since == old);
+}
