@@ -166,6 +166,8 @@ struct StoreStatus {
   Encryption encryption = Encryption::off;
   /// Why collecting dead values or encrypting old ones fails. Empty if both work.
   std::string value_trouble{};
+  /// True while the encryption of old values waits for a record that the disk cannot read.
+  bool waits_for_refill = false;
 
   /// The size of all checkpointed data.
   [[nodiscard]] std::uint64_t data_bytes() const { return map_bytes + value_bytes; }
@@ -238,7 +240,7 @@ class Store {
   /// limits::interval_sync. All requests of one turn share one sync.
   virtual void request_sync() = 0;
   /// `handler` is called on the loop whenever written(), synced() or the state in status() has
-  /// changed, and when `encryption` or `value_trouble` has.
+  /// changed, and when `encryption`, `value_trouble` or `waits_for_refill` has.
   virtual void set_progress_handler(std::function<void()> handler) = 0;
 
   using Visitor = std::function<bool(BytesView key, BytesView value)>;

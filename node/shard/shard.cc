@@ -341,6 +341,11 @@ void Shard::on_store_progress() {
     upkeep_.purge().set_disk_full(status.state == StoreState::read_only);
     feeds_.set_disk_full(status.state == StoreState::read_only);
   }
+  if (store_news_.needs_scrub(status)) {
+    // A running scrub may have passed the record while it could still be read.
+    (void)scrub().cancel();
+    (void)scrub().start();
+  }
   gate_.release();
   if (status.state == StoreState::stopped) {
     replicas_.stop_serving("the disk of this node has failed: " + status.reason);

@@ -42,10 +42,16 @@ class StoreNews {
     }
   }
 
+  /// Returns true if the store has just begun to wait for the refill of a record.
+  bool needs_scrub(const StoreStatus& status) {
+    return !std::exchange(waits_for_refill_, status.waits_for_refill) && status.waits_for_refill;
+  }
+
  private:
   StoreState state_ = StoreState::healthy;
   Encryption encryption_ = Encryption::off;
   bool has_trouble_ = false;
+  bool waits_for_refill_ = false;
 };
 
 }  // namespace coterie

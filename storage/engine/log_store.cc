@@ -269,7 +269,8 @@ StoreStatus LogStore::status() const {
           .value_bytes = value_upkeep_.live_bytes(),
           .dead_value_bytes = value_upkeep_.dead_bytes(),
           .encryption = value_upkeep_.encryption(),
-          .value_trouble = value_upkeep_.trouble()};
+          .value_trouble = value_upkeep_.trouble(),
+          .waits_for_refill = value_upkeep_.failed_reads() > 0};
 }
 
 Backlog LogStore::backlog() const {
@@ -378,7 +379,8 @@ LogStore::News LogStore::news() const {
           .synced = synced(),
           .state = health_.state(),
           .encryption = value_upkeep_.encryption(),
-          .has_value_trouble = !value_upkeep_.trouble().empty()};
+          .has_value_trouble = !value_upkeep_.trouble().empty(),
+          .failed_reads = value_upkeep_.failed_reads()};
 }
 
 void LogStore::close(std::move_only_function<void()> done) {

@@ -115,6 +115,7 @@ class LogStore final : public Store {
     StoreState state = StoreState::healthy;
     Encryption encryption = Encryption::off;
     bool has_value_trouble = false;
+    std::uint64_t failed_reads = 0;
     bool operator==(const News&) const = default;
   };
   [[nodiscard]] News news() const;

@@ -84,8 +84,8 @@ Result<ShardValues::Loaded> ShardValues::load(ValueName name, BytesView stored, 
   }
   if (reference) {
     const auto read = reader_.read(*reference, buffers.from_file);
-    if (!read) return std::unexpected(read.error());
-    if (!*read) return Loaded{.value = damaged_value()};
+    if (!read && read.error().code != ErrorCode::corrupt) return std::unexpected(read.error());
+    if (!read.value_or(false)) return Loaded{.value = damaged_value()};
     stored = buffers.from_file;
   }
   return Loaded{.value = packer_.unpack(name, stored, buffers.unpacked).value_or(damaged_value())};

@@ -32,8 +32,9 @@ class ShardValues {
 
   /// Returns the writes with their values in the stored form. They are valid until the next call.
   [[nodiscard]] std::span<Write> pack(std::span<Write> writes);
-  /// Reads, decrypts and decompresses a stored value. If it is damaged, the result is a record or
-  /// hint with a wrong checksum. Callers already notice and repair such records. Errors: io.
+  /// Reads, decrypts and decompresses a stored value. If it is damaged or the disk cannot read it,
+  /// the result is a record or hint with a wrong checksum. Callers already notice and repair such
+  /// records. Errors: io.
   [[nodiscard]] Result<Loaded> load(ValueName name, BytesView stored, Source source, Detail detail,
                                     Buffers& buffers);
 

@@ -219,6 +219,12 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
     auto note = record_damage(parts, options, *replayed, position);
     if (!note) return std::unexpected(std::move(note).error());
     log.note = *std::move(note);
+    // If the disk read such a page again later, its batches would displace those of this run.
+    for (const auto& page : replayed->bad_pages) {
+      auto done = page.file->write_at(page.offset, Bytes(page.size, '\0'));
+      if (done) done = page.file->sync();
+      if (!done) return std::unexpected(std::move(done).error());
+    }
   }
   const auto resealing = parts.table.get(Space::meta, Resealer::meta_key);
   if (!resealing) return std::unexpected(resealing.error());

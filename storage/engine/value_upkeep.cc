@@ -66,6 +66,10 @@ void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<v
         if (*result) {
           then(*std::move(*result));
         } else {
+          if (result->error().code == ErrorCode::corrupt &&
+              encryption() == Encryption::converting) {
+            ++failed_reads_;
+          }
           may_have_dead_ = dead_bytes() > 0;
           timer_.start(retry_);
         }
@@ -146,6 +150,7 @@ void ValueUpkeep::reseal() {
       },
       [this](Resealer::Phase phase) {
         phase_ = phase;
+        failed_reads_ = 0;
         may_have_dead_ = dead_bytes() > 0;
         timer_.start(limits::reseal_pause);
       });

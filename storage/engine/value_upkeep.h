@@ -52,6 +52,8 @@ class ValueUpkeep {
   [[nodiscard]] const std::string& trouble() const {
     return trouble_.empty() ? compaction_failure_ : trouble_;
   }
+  /// Returns how often in a row the encryption of old values has met an unreadable record.
+  [[nodiscard]] std::uint64_t failed_reads() const { return failed_reads_; }
 
  private:
   struct Shared {
@@ -83,6 +85,7 @@ class ValueUpkeep {
   bool looks_again_ = false;  // a file with dead space could not be inspected
   bool has_skipped_ = false;  // such a file may still hold values with an old key
   bool is_busy_ = false;
+  std::uint64_t failed_reads_ = 0;
   std::string trouble_;
   std::string compaction_failure_;
   SingleTimer timer_;

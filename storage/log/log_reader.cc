@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -15,12 +16,44 @@ namespace {
 
 using log_format::Header;
 
+/// The kernel reports a bad sector for a whole page of this size.
+constexpr std::uint64_t disk_page_bytes = 4096;
+/// With more unreadable pages, the whole disk seems to be away. It may return, so the store refuses
+/// to open instead of giving up its log.
+constexpr std::size_t bad_pages_a_segment = 16;
+
 struct FoundSegment {
   LogSegment segment;
   std::uint64_t number = 0;
   std::optional<Header> head;  // header of the segment's first batch, if it is intact
   std::uint64_t replayed_bytes = 0;
   bool is_live = false;
+  std::set<std::uint64_t> bad_pages = {};
+
+  /// Reads bytes. Pages that the disk cannot read are zeros, so their batches count as damaged.
+  Result<Bytes> read(std::uint64_t from, std::uint64_t size) {
+    if (bad_pages.empty()) {
+      if (auto bytes = segment.file->read_at(from, size)) return bytes;
+    }
+    const std::uint64_t end = std::min(from + size, segment.size_bytes);
+    Bytes out;
+    for (std::uint64_t at = from; at < end; at = from + out.size()) {
+      const std::uint64_t page = at / disk_page_bytes;
+      const std::uint64_t to = std::min((page + 1) * disk_page_bytes, end);
+      auto bytes = bad_pages.contains(page) ? Bytes() : segment.file->read_at(at, to - at);
+      if (!bytes) bad_pages.insert(page);
+      if (!bytes && bad_pages.size() > bad_pages_a_segment) return bytes;
+      if (bytes) out += *bytes;
+      out.resize(to - from);
+    }
+    return out;
+  }
+
+  /// Returns true if a header at this offset could not have been read.
+  [[nodiscard]] bool hides_header(std::uint64_t at) const {
+    return bad_pages.contains(at / disk_page_bytes) ||
+           bad_pages.contains((at + log_format::header_bytes - 1) / disk_page_bytes);
+  }
 };
 
 /// A batch found after the missing or invalid batch that stopped the replay.
@@ -41,6 +74,15 @@ class Replayer {
     if (auto done = follow_chain(); !done) return std::unexpected(std::move(done).error());
     if (auto done = find_later(); !done) return std::unexpected(std::move(done).error());
     LogReplay replay;
+    for (const auto& found : found_) {
+      for (const std::uint64_t page : found.bad_pages) {
+        const std::uint64_t at = page * disk_page_bytes;
+        replay.bad_pages.push_back(
+            {.file = found.segment.file.get(),
+             .offset = at,
+             .size = std::min(disk_page_bytes, found.segment.size_bytes - at)});
+      }
+    }
     judge(replay);
     if (auto done = hand_over(replay.end); !done) return std::unexpected(std::move(done).error());
     return replay;
@@ -57,11 +99,12 @@ class Replayer {
       if (!file) return std::unexpected(std::move(file).error());
       auto size = (*file)->size();
       if (!size) return std::unexpected(std::move(size).error());
-      auto head = (*file)->read_at(0, log_format::header_bytes);
-      if (!head) return std::unexpected(std::move(head).error());
       found_.push_back({.segment = {.name = name, .file = std::move(*file), .size_bytes = *size},
                         .number = number,
-                        .head = log_format::read_header(*head, options_.log_id)});
+                        .head = std::nullopt});
+      auto head = found_.back().read(0, log_format::header_bytes);
+      if (!head) return std::unexpected(std::move(head).error());
+      found_.back().head = log_format::read_header(*head, options_.log_id);
     }
     return {};
   }
@@ -112,7 +155,7 @@ class Replayer {
   }
 
   Result<void> replay_segment(FoundSegment& found) {
-    auto bytes = found.segment.file->read_at(0, found.segment.size_bytes);
+    auto bytes = found.read(0, found.segment.size_bytes);
     if (!bytes) return std::unexpected(std::move(bytes).error());
     while (found.replayed_bytes < bytes->size()) {
       const auto rest = BytesView(*bytes).substr(found.replayed_bytes);
@@ -158,10 +201,12 @@ class Replayer {
   /// Looks for batches beyond the point where the replay stopped. An intact batch header proves
   /// that the log continued, even if the rest of that batch is damaged.
   Result<void> find_later() {
-    for (const auto& found : found_) {
+    for (auto& found : found_) {
       const auto from = std::min(found.replayed_bytes, found.segment.size_bytes);
-      auto bytes = found.segment.file->read_at(from, found.segment.size_bytes - from);
+      auto bytes = found.read(from, found.segment.size_bytes - from);
       if (!bytes) return std::unexpected(std::move(bytes).error());
+      if (found.hides_header(from))
+        note_hidden(from == 0 ? LogPosition{UINT64_MAX} : found.segment.last);
       // Most of a segment is zeros, which find() skips quickly.
       for (auto at = bytes->find(log_format::magic_bytes); at != Bytes::npos;
            at = bytes->find(log_format::magic_bytes, at + 1)) {
@@ -171,6 +216,7 @@ class Replayer {
         if (!header) continue;
         last_run_ = std::max(last_run_, header->run);
         note_found(header->last());
+        if (found.hides_header(from + at + header->batch_bytes())) note_hidden(header->last());
         // Skip the batch unless it shows that the log went on after the last replayed append. Even
         // an empty batch can show this, because its header says how far the log was synced.
         if ((header->appends == 0 ? header->synced : header->last()) <= last_) continue;
@@ -192,6 +238,10 @@ class Replayer {
     last_found_ = last_found_ ? std::max(*last_found_, last) : last;
   }
 
+  void note_hidden(LogPosition after) {
+    hidden_after_ = std::max(hidden_after_.value_or(after), after);
+  }
+
   /// Decides whether the log is damaged or merely ends in a batch that a crash left incomplete. The
   /// log is damaged if any data after the last replayed batch had already been synced.
   void judge(LogReplay& replay) {
@@ -206,13 +256,17 @@ class Replayer {
     // checkpoint, and an intact log always has a batch that ends there or later.
     const bool is_older = is_short && (!last_found_ || *last_found_ < options_.table);
     if (is_older || (is_short && *last_found_ > options_.table)) replay.is_damaged = true;
+    // A crash leaves no unreadable pages. So appends that may lie in them count as synced.
+    const bool may_go_on = hidden_after_ && hidden_after_ >= last_found_;
+    const bool is_readable = replay.bad_pages.empty();
+    if (may_go_on || (!is_readable && last_found_ > covered)) replay.is_damaged = true;
     if (replay.is_damaged) {
       for (const auto& batch : later_) reached = std::max(reached, batch.header.last());
       replay.what_happened =
-          is_older
+          is_older && is_readable
               ? "the log ends earlier than the LMDB table, so it was lost or comes from an old copy"
               : "a part of the log that was already synced cannot be read";
-      if (!is_short) replay.damaged = damaged_partitions();
+      if (!is_short && !may_go_on) replay.damaged = damaged_partitions();
     }
     replay.end.last = reached;
     replay.end.previous = previous_;
@@ -266,6 +320,8 @@ class Replayer {
   std::uint64_t run_ = 0;
   std::uint64_t last_run_ = 0;
   std::optional<LogPosition> last_found_;
+  // The latest position after which the log may continue in an unreadable page.
+  std::optional<LogPosition> hidden_after_;
 };
 
 }  // namespace

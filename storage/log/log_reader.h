@@ -29,6 +29,14 @@ struct LogReplay {
   /// The partitions that lost writes, or nullopt if they cannot be determined. Empty if only hints
   /// for other nodes were lost.
   std::optional<std::vector<std::uint32_t>> damaged;
+  /// The pages that the disk could not read, and that the replay took for zeros. The files belong
+  /// to `end`.
+  struct BadPage {
+    File* file = nullptr;
+    std::uint64_t offset = 0;
+    std::uint64_t size = 0;
+  };
+  std::vector<BadPage> bad_pages;
   // Describes the damage to the log for operators. Empty if nothing was damaged.
   std::string what_happened;
 };

@@ -61,6 +61,9 @@ Result<void> Resealer::reseal_page() {
   for (auto& [key, stored] : page) {
     const auto reference = ValueReference::decode(key, stored);
     const auto read = reference ? reader.read(*reference, large) : true;
+    // An unreadable record holds the work up until it is refilled. The disk may read it again
+    // later, and it may be the only copy, so its key must stay. Nothing refills a hint.
+    if (!read && read.error().code == ErrorCode::corrupt && space == Space::hints) continue;
     if (!read) return std::unexpected(read.error());
     // A damaged value stays as it is, until it is repaired from another owner.
     if (!*read || !values_.packer().reseal({.space = space, .key = key}, reference ? large : stored,

@@ -56,7 +56,9 @@ Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room
       continue;
     }
     const auto opened = files_.open(values_.path_of(file), FileSystem::Mode::read);
-    if (!opened && opened.error().code != ErrorCode::not_found) return skip(file, opened.error());
+    const bool is_lost = !opened && (opened.error().code == ErrorCode::not_found ||
+                                     opened.error().code == ErrorCode::corrupt);
+    if (!opened && !is_lost) return skip(file, opened.error());
     const auto names = opened ? (*opened)->names() : 0;
     const auto size = opened ? (*opened)->size() : 0;
     if (!names || !size) return skip(file, names ? size.error() : names.error());

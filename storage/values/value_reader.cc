@@ -9,11 +9,12 @@ Result<bool> ValueReader::read(const ValueReference& reference, Bytes& out) {
     auto file =
         files_.open(directory_ + "/" + value_file_name(reference.file), FileSystem::Mode::read);
     if (!file && file.error().code == ErrorCode::not_found) return false;
+    if (!file && file.error().code == ErrorCode::corrupt) return std::unexpected(file.error());
     if (!file) return fail(ErrorCode::io, file.error().message);
     slot = {.number = reference.file, .file = *std::move(file)};
   }
   if (auto done = slot.file->read_into(reference.offset, reference.size, out); !done) {
-    return std::unexpected(std::move(done).error());
+    return fail(ErrorCode::corrupt, done.error().message);
   }
   return out.size() == reference.size;
 }

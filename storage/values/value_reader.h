@@ -18,7 +18,8 @@ class ValueReader {
       : files_(files), directory_(std::move(directory)), slots_(open_files) {}
 
   /// Replaces `out` by the bytes that `reference` names. Returns false if the file is missing or
-  /// too short. Errors: io.
+  /// too short. Errors: corrupt if the disk cannot read the bytes; io if the file cannot be opened
+  /// for another reason, such as a lack of descriptors.
   [[nodiscard]] Result<bool> read(const ValueReference& reference, Bytes& out);
   /// Closes a file. An open file keeps its space, even if it is removed.
   void close(std::uint64_t file);

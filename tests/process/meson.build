@@ -5,6 +5,7 @@ power_loss = shared_library('power_loss', 'power_loss.cc', dependencies: depende
   override_options: ['b_sanitize=none'])
 wrong_clock = shared_library('wrong_clock', 'wrong_clock.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
+bad_sector = shared_library('bad_sector', 'bad_sector.cc', override_options: ['b_sanitize=none'])
 load = executable('load', 'load.cc', implicit_include_directories: false,
   dependencies: [client, command_line, cli11])
 
@@ -68,6 +69,7 @@ foreach name, suites : {
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load] +
+             (name == 'values' ? [bad_sector] : []) +
              (name == 'changes_command' ? [feed_example] : []) + (name == 'daily' ? [coterie_bench] : []),
     suite: suites, timeout: 400,
     is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'redis_transactions', 'soak', 'first_session'])

@@ -6,7 +6,7 @@ import pathlib
 import random
 import unittest
 
-from cluster import ADMIN, COTERIE, NODE, Cluster, run, wait_until
+from cluster import ADMIN, BUILD, COTERIE, NODE, Cluster, run, wait_until
 
 MARK = "plain-text-mark"
 MIB = 1 << 20
@@ -104,6 +104,40 @@ class LargeValues(unittest.TestCase):
             for line in lines:
                 key, value = line.split("\t")
                 self.assertEqual(cluster.coterie("get", "--r", "1", key).strip(), value)
+
+
+class BadSectors(unittest.TestCase):
+    def refilled_after(self, action, keys=(), kind="eventual"):
+        bucket = f'[[bucket]]\nname = "b"\nkind = "{kind}"\n'
+        with ValueCluster(partitions=16, extra=bucket) as cluster:
+            cluster.start()
+            lines = cluster.fill("b", [100_000])
+            peer = cluster.peers[0]
+            wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 100_000, "the copy")
+            self.assertEqual(peer.terminate(), 0)
+            peer.before = ["env", f"COTERIE_BAD_FILE={min(files_of(peer, 'shard-0/values/*'))}",
+                           "ASAN_OPTIONS=verify_asan_link_order=0"]
+            cluster.set_keys(peer, *keys)
+            peer.start(os.path.abspath(os.path.join(BUILD, "tests/process/libbad_sector.so")))
+            cluster.wait_ready()
+            wait_until(lambda: cluster.states() == ["alive"] * 3, "all nodes alive")
+            action(cluster)
+            wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 100_000, "the refill")
+            self.assertEqual(cluster.lines("b"), lines)
+
+    def test_a_scrub_refills_the_value(self):
+        self.refilled_after(lambda cluster: cluster.admin("scrub"))
+
+    def test_a_scrub_refills_a_register(self):
+        self.refilled_after(lambda cluster: cluster.admin("scrub"), kind="linearizable")
+
+    def test_a_read_refills_the_value(self):
+        self.refilled_after(lambda cluster: run(
+            [COTERIE, "export", "--bucket", "b", "--r", "all", *cluster.seeds()]))
+
+    def test_the_encryption_of_old_data_refills_the_value(self):
+        self.refilled_after(lambda cluster: cluster.peers[0].wait_for_log("Input/output error"),
+                            keys=[os.urandom(32).hex()])
 
 
 class Encryption(unittest.TestCase):

@@ -220,7 +220,14 @@ Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, Mod
   if (mode == Mode::read_write) flags = O_RDWR;
   if (mode == Mode::create) flags = O_RDWR | O_CREAT;
   FileDescriptor fd = open_at(directory_.get(), path.c_str(), flags);
-  if (!fd.is_open()) return refuse(errno, "open", root_ + "/" + path);
+  if (!fd.is_open()) {
+    const int number = errno;
+    auto refusal = refuse(number, "open", root_ + "/" + path);
+    // Unlike a lack of descriptors or rights, these errors mean that the disk has lost the file.
+    const bool is_lost = number == EIO || number == EUCLEAN || number == EBADMSG;
+    if (is_lost && mode == Mode::read) refusal.error().code = ErrorCode::corrupt;
+    return refusal;
+  }
   return std::make_unique<PosixFile>(root_ + "/" + path, std::move(fd));
 }
 

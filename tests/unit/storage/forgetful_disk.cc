@@ -13,6 +13,9 @@ class ForgetfulDisk::OpenFile final : public File {
 
   Result<Bytes> read_at(std::uint64_t offset, std::size_t size) const override {
     if (offset >= inode_->current.size()) return Bytes();
+    if (offset < inode_->unreadable.second && offset + size > inode_->unreadable.first) {
+      return fail(ErrorCode::io, "a bad sector");
+    }
     return inode_->current.substr(offset, size);
   }
 

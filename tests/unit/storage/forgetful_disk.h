@@ -34,6 +34,10 @@ class ForgetfulDisk final : public FileSystem {
   void set_simple(bool is_simple) { is_simple_ = is_simple; }
   void set_sync_fails(bool fails) { sync_fails_ = fails; }
   void set_write_fails(bool fails) { write_fails_ = fails; }
+  /// Makes all reads fail that touch these bytes of a file. This replaces the file's earlier range.
+  void set_unreadable(const std::string& path, std::uint64_t from, std::uint64_t size) {
+    names_.at(path)->unreadable = {from, from + size};
+  }
   void set_on_write(std::function<void()> on_write) { on_write_ = std::move(on_write); }
 
   /// Returns the space of the files whose paths begin with `prefix`.
@@ -60,6 +64,7 @@ class ForgetfulDisk final : public FileSystem {
     Bytes durable;
     std::set<std::size_t> dirty;       // sectors that were written since the last sync
     std::set<std::size_t> holes = {};  // sectors that take no space
+    std::pair<std::uint64_t, std::uint64_t> unreadable = {};
   };
   class OpenFile;
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
