@@ -66,7 +66,7 @@ control_lib = static_library('coterie_control',
   'process/node_sizes.cc', 'process/node_tls.cc', 'process/recover_as.cc',
   'process/recover_command.cc', 'process/service_user.cc',
   'process/shard_thread.cc', 'process/shard_threads.cc', 'process/signals.cc',
-  'process/storage_keys.cc',
+  'process/private_files.cc', 'process/storage_keys.cc', 'common/secret_files.cc',
   cpp_args: node_args, include_directories: root, implicit_include_directories: false,
   override_options: one_unit + (get_option('b_sanitize') == 'none' ? unhurried : []),
   dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing])

@@ -126,6 +126,7 @@ void Lifecycle::on_shard_opened(ShardIndex shard, const Result<OwnLog>& result) 
   }
   control_.note_log(shard, *result);
   if (is_stopping_ || ++shards_opened_ < options_.identity.shards) return;
+  if (parts_.on_shards_opened) parts_.on_shards_opened();
   begin_shards();
 }
 

@@ -47,6 +47,9 @@ class Lifecycle final : public Mesh {
     /// Called about once a second, to check resources of the machine such as file descriptors and
     /// disk space. May be left empty.
     std::function<void()> look_at_machine = {};
+    /// Called when all shards have opened their data, which proves that the storage key is right.
+    /// May be left empty.
+    std::function<void()> on_shards_opened = {};
   };
 
   Lifecycle(Parts parts, Control::Options options, Random random);

@@ -14,6 +14,7 @@
 #include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
 #include "node/process/node_tls.h"
+#include "node/process/private_files.h"
 #include "node/process/storage_keys.h"
 
 namespace coterie {
@@ -73,6 +74,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
       purpose == Purpose::ask || std::ranges::any_of(*names, [](const std::string& name) {
         return name.starts_with(shard_prefix);
       });
+  if (!has_data) reseal_secret_files(**files, config.storage.keys, log);
   const std::string host = machine_name();
   Random random(random_bits());
   auto identity = open_identity(**files, shards_wanted(config, is_new), random);
@@ -121,16 +123,18 @@ Node::~Node() {
 }
 
 Lifecycle::Parts Node::lifecycle_parts() {
-  return {.clock = loop_.clock(),
-          .timers = loop_.timers(),
-          .mailbox = loop_.mailbox(),
-          .files = *files_,
-          .worker = &worker_,
-          .log = log_,
-          .shards = shards_,
-          .close_doors = [this] { listeners_.close_to_shards(); },
-          .exit = [this] { loop_.stop(); },
-          .look_at_machine = [this] { look_at_machine(); }};
+  return {
+      .clock = loop_.clock(),
+      .timers = loop_.timers(),
+      .mailbox = loop_.mailbox(),
+      .files = *files_,
+      .worker = &worker_,
+      .log = log_,
+      .shards = shards_,
+      .close_doors = [this] { listeners_.close_to_shards(); },
+      .exit = [this] { loop_.stop(); },
+      .look_at_machine = [this] { look_at_machine(); },
+      .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); }};
 }
 
 Result<void> Node::run() {

@@ -5,9 +5,11 @@
 
 #include "base/codec.h"
 #include "base/local_user.h"
+#include "node/common/secret_files.h"
 #include "node/config/settings.h"
 #include "node/native/native_guard.h"
 #include "node/process/node.h"
+#include "node/process/private_files.h"
 #include "node/shard/shard.h"
 
 namespace coterie::accounts {
@@ -70,6 +72,7 @@ Result<void> NodeAccounts::open(Node& node) {
   if (!files) return std::unexpected(files.error());
   files_ = *std::move(files);
   audit_settings(config);
+  remove_private_file(*files_, local_password_file);
   if (config.accounts.mode == AccountsMode::off) {
     if (files_->open(users_file, FileSystem::Mode::read)) {
       log_.warn("accounts",
@@ -77,8 +80,8 @@ Result<void> NodeAccounts::open(Node& node) {
     }
     return {};
   }
-  read_copy();
-  write_local_password();
+  read_copy(config);
+  write_local_password(config);
   store_.emplace(node, *files_);
   keeper_.emplace(accounts_, *store_, log_,
                   config.redis.listen ? config.redis.databases : std::vector<std::string>());
@@ -101,10 +104,11 @@ void NodeAccounts::stop() {
   store_->interrupt();
   keeper_->stop();
   passwords_.stop();
+  if (is_password_in_memory_) remove_private_file(*files_, local_password_file);
 }
 
-void NodeAccounts::read_copy() {
-  const auto bytes = read_file(*files_, users_file);
+void NodeAccounts::read_copy(const Config& config) {
+  const auto bytes = read_secrets(*files_, config.storage.keys, users_file);
   if (bytes && !*bytes) return;
   auto table = bytes ? decode_user_table(**bytes) : std::unexpected(bytes.error());
   if (table) return accounts_.publish(*std::move(table));
@@ -112,9 +116,18 @@ void NodeAccounts::read_copy() {
                             "; no user can log in until this node has read the system bucket");
 }
 
-void NodeAccounts::write_local_password() {
+void NodeAccounts::write_local_password(const Config& config) {
   const std::string password = random_secret();
-  const auto written = replace_private_file(*files_, local_password_file, password);
+  // Tools read this password without the storage key, so it cannot be encrypted. But a snapshot of
+  // the disk must not open the running node.
+  if (!config.storage.keys.empty()) {
+    const auto linked = link_private_memory(*files_, local_password_file, password);
+    is_password_in_memory_ = linked.has_value();
+    if (!linked) log_.warn("accounts", linked.error().message + "; it is readable on the disk");
+  }
+  const auto written = is_password_in_memory_
+                           ? Result<void>()
+                           : replace_private_file(*files_, local_password_file, password);
   if (written) {
     local_password_ = password;
   } else {

@@ -29,8 +29,8 @@ class NodeAccounts {
   [[nodiscard]] const std::string& local_password() const { return local_password_; }
 
  private:
-  void read_copy();
-  void write_local_password();
+  void read_copy(const Config& config);
+  void write_local_password(const Config& config);
   void audit_settings(const Config& config);
 
   Log& log_;
@@ -38,6 +38,7 @@ class NodeAccounts {
   PasswordChecks passwords_;
   Accounts accounts_;
   std::string local_password_;
+  bool is_password_in_memory_ = false;
   std::unique_ptr<PosixFileSystem> files_;
   std::optional<NodeUserStore> store_;
   std::optional<Keeper> keeper_;

@@ -1,35 +1,19 @@
 #include "node/process/node_user_store.h"
 
-#include <fcntl.h>
-
 #include <chrono>
 #include <utility>
 
+#include "node/common/secret_files.h"
 #include "node/process/node.h"
+#include "node/process/private_files.h"
 #include "node/shard/shard.h"
 #include "ring/file_store.h"
 
 namespace coterie::accounts {
 
-Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
-                                  BytesView content) {
-  const std::string fresh = name + ".new";
-  (void)files.remove(fresh);
-  // Create the file with mode 0600 here, because FileSystem::open() would make it readable by other
-  // users.
-  const FileDescriptor created(
-      ::open((files.root() + "/" + fresh).c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
-  if (created.get() < 0) return fail(ErrorCode::io, "cannot create a file in " + files.root());
-  const auto file = files.open(fresh, FileSystem::Mode::read_write);
-  if (!file) return std::unexpected(file.error());
-  if (auto wrote = (*file)->write_at(0, content); !wrote) return wrote;
-  if (auto synced = (*file)->sync(); !synced) return synced;
-  if (auto renamed = files.rename(fresh, name); !renamed) return renamed;
-  return files.sync_directory("");
-}
-
 Result<void> NodeUserStore::keep_copy(BytesView table) {
-  auto kept = replace_private_file(files_, users_file, table);
+  auto kept = replace_private_file(files_, users_file,
+                                   encrypt_secrets(node_.config().storage.keys, users_file, table));
   // Remove the outdated file. Otherwise a restart would load it and restore revoked rights.
   if (!kept) (void)files_.remove(users_file);
   return kept;

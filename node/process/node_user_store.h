@@ -15,13 +15,6 @@ class Node;
 
 namespace coterie::accounts {
 
-/// The file in the data directory that holds the node's local copy of the user accounts.
-inline constexpr const char* users_file = "accounts";
-
-/// Durably replaces a file. The new file is readable only by the user who owns it.
-[[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
-                                                BytesView content);
-
 /// The UserStore of a running node. It reaches the system bucket through shard 0.
 class NodeUserStore final : public UserStore {
  public:

@@ -63,7 +63,7 @@ foreach name, suites : {
     'certificate_faults': ['process'],
     'election_faults': ['process'], 'lock_guard': ['process'],
     'links': ['process'], 'site_links': ['process'], 'disk': ['process'],
-    'certificates': ['process'], 'gossip_keys': ['process'],
+    'certificates': ['process'], 'gossip_keys': ['process'], 'secrets': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),
     args: ['-B', meson.current_source_dir() / name + '_test.py'],

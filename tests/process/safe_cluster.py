@@ -40,6 +40,19 @@ class SafeCluster(Cluster):
             f'authority = "{self.authority}"\nmode = "{tls}"\n[accounts]\nmode = "{accounts}"\n')
         peer.tls = ssl.create_default_context(cafile=self.authority)
 
+    def set_storage_keys(self, peer, *keys):
+        """Changes the peer's keys for encryption at rest, for its next start."""
+        file = pathlib.Path(self.path(peer.name + ".key"))
+        file.touch(0o600)
+        file.write_text("\n".join(keys))
+        config, section = pathlib.Path(peer.config), f'[storage]\nkey_file = "{file}"\n'
+        config.write_text((section if keys else "") + config.read_text().removeprefix(section))
+
+    def files_with(self, peer, secret):
+        """Returns the names of the files on a stopped peer's disk that contain these bytes."""
+        return [path.name for path in pathlib.Path(peer.data).rglob("*")
+                if path.is_file() and not path.is_symlink() and secret in path.read_bytes()]
+
     def use_tls_in_clients(self):
         self.environment["COTERIE_TLS_AUTHORITY"] = self.authority
 

@@ -10,11 +10,6 @@
 #include "node/common/identity.h"
 
 namespace coterie {
-namespace {
-
-constexpr const char* gossip_keys_path = "gossip-keys";
-
-}  // namespace
 
 GossipKeys::GossipKeys(Seams seams, std::optional<TlsMode> mode)
     : seams_(std::move(seams)), mode_(mode) {
@@ -23,7 +18,8 @@ GossipKeys::GossipKeys(Seams seams, std::optional<TlsMode> mode)
 
 void GossipKeys::open() {
   if (!mode_) return;
-  const auto stored = read_file(seams_.files, gossip_keys_path);
+  const auto stored = read_secrets(seams_.files, seams_.storage_keys, gossip_keys_file);
+  is_file_locked_ = !stored && stored.error().code == ErrorCode::invalid_argument;
   if (stored && !*stored) return;
   auto keys = stored ? gossip::KeySet::decode(**stored) : std::unexpected(stored.error());
   if (keys) {
@@ -49,7 +45,9 @@ void GossipKeys::store(gossip::KeySet keys) {
     if (&key == keys_.used()) names += " (in use)";
   }
   seams_.log.info("gossip", "the keys for packets are now " + names);
-  if (const auto kept = replace_file(seams_.files, gossip_keys_path, keys_.encode()); !kept) {
+  if (is_file_locked_) return;
+  const Bytes stored = encrypt_secrets(seams_.storage_keys, gossip_keys_file, keys_.encode());
+  if (const auto kept = replace_file(seams_.files, gossip_keys_file, stored); !kept) {
     seams_.log.warn("gossip", "cannot store the keys: " + kept.error().message +
                                   "; after a restart, this node gets them from the others");
   }

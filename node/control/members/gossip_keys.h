@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "base/address.h"
 #include "base/bytes.h"
@@ -16,6 +17,7 @@
 #include "base/wire/codec.h"
 #include "gossip/encryption/cipher.h"
 #include "gossip/encryption/key_set.h"
+#include "node/common/secret_files.h"
 #include "node/control/members/calls.h"
 
 namespace coterie {
@@ -30,6 +32,7 @@ class GossipKeys {
     Log& log;
     Calls& calls;
     std::function<std::uint64_t()> secret_bits;
+    std::vector<SecretKey> storage_keys = {};
   };
   /// `mode` says how this node uses TLS. It is nullopt if the node has no certificate, and the node
   /// then has no gossip keys either.
@@ -70,6 +73,9 @@ class GossipKeys {
   Seams seams_;
   std::optional<TlsMode> mode_;
   gossip::KeySet keys_;
+  // True if the storage key does not fit the file. The node is then about to end, and must not
+  // replace the file by a plain one.
+  bool is_file_locked_ = false;
   // The addresses of the nodes that have not yet answered a background key exchange.
   std::set<Address> asked_;
 };

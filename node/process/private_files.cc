@@ -1,0 +1,93 @@
+#include "node/process/private_files.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include "base/hash.h"
+#include "base/ids.h"
+#include "node/common/identity.h"
+#include "node/common/secret_files.h"
+
+namespace coterie {
+namespace {
+
+/// A copy of the data directory has another prefix, so its node leaves the original's file alone.
+std::string memory_prefix_of(const PosixFileSystem& files) {
+  std::error_code unknown;
+  const std::string directory = std::filesystem::canonical(files.root(), unknown).string();
+  return "/dev/shm/coterie-" + to_hex(hash64(directory)) + "-";
+}
+
+Result<void> reseal_secret_file(PosixFileSystem& files, std::span<const SecretKey> keys,
+                                const std::string& name) {
+  const auto stored = read_file(files, name);
+  if (!stored) return std::unexpected(stored.error());
+  if (!*stored) return {};
+  const auto content = decrypt_secrets(keys, name, **stored);
+  if (!content) return std::unexpected(content.error());
+  if (keys.empty()) return {};
+  if (is_encrypted_file(**stored) && decrypt_secrets(keys.first(1), name, **stored)) return {};
+  return replace_private_file(files, name, encrypt_secrets(keys, name, *content));
+}
+
+}  // namespace
+
+Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
+                                  BytesView content) {
+  const std::string fresh = name + ".new";
+  (void)files.remove(fresh);
+  // Create the file with mode 0600 here, because FileSystem::open() would make it readable by other
+  // users.
+  const FileDescriptor created(
+      ::open((files.root() + "/" + fresh).c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
+  if (created.get() < 0) return fail(ErrorCode::io, "cannot create a file in " + files.root());
+  const auto file = files.open(fresh, FileSystem::Mode::read_write);
+  if (!file) return std::unexpected(file.error());
+  if (auto wrote = (*file)->write_at(0, content); !wrote) return wrote;
+  if (auto synced = (*file)->sync(); !synced) return synced;
+  if (auto renamed = files.rename(fresh, name); !renamed) return renamed;
+  return files.sync_directory("");
+}
+
+Result<void> link_private_memory(PosixFileSystem& files, const std::string& name,
+                                 BytesView content) {
+  std::string target = memory_prefix_of(files) + "XXXXXX";
+  const std::string link = files.root() + "/" + name;
+  const FileDescriptor file(::mkostemp(target.data(), O_CLOEXEC));
+  if (file.is_open() &&
+      ::write(file.get(), content.data(), content.size()) == std::ssize(content) &&
+      ::symlink(target.c_str(), link.c_str()) == 0) {
+    return {};
+  }
+  const std::string why = std::generic_category().message(errno);
+  if (file.is_open()) ::unlink(target.c_str());
+  return fail(ErrorCode::io, "cannot keep " + link + " in /dev/shm: " + why);
+}
+
+void remove_private_file(PosixFileSystem& files, const std::string& name) {
+  std::error_code no_link;
+  const auto target = std::filesystem::read_symlink(files.root() + "/" + name, no_link);
+  if (target.parent_path() == "/dev/shm" && target.string().starts_with(memory_prefix_of(files))) {
+    ::unlink(target.c_str());
+  }
+  (void)files.remove(name);
+  (void)files.remove(name + ".new");
+}
+
+void reseal_secret_files(PosixFileSystem& files, std::span<const SecretKey> keys, Log& log) {
+  for (const std::string name : {users_file, gossip_keys_file}) {
+    (void)files.remove(name + ".new");  // a crash may have left it
+    const auto done = reseal_secret_file(files, keys, name);
+    if (done) continue;
+    log.warn("storage", "this node removes its file `" + name +
+                            "`, and gets the content from the cluster: " + done.error().message);
+    remove_private_file(files, name);
+  }
+}
+
+}  // namespace coterie

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/env/posix/posix_file.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/packing/key_file.h"
+
+namespace coterie {
+
+/// Durably replaces a file. The new file is readable only by the user who owns it.
+[[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
+                                                BytesView content);
+
+/// Creates `name` as a symbolic link to a private file in memory, which no copy of the disk has.
+[[nodiscard]] Result<void> link_private_memory(PosixFileSystem& files, const std::string& name,
+                                               BytesView content);
+/// Removes what the two functions above have made, also in an earlier run.
+void remove_private_file(PosixFileSystem& files, const std::string& name);
+
+/// Encrypts the files of node/common/secret_files.h with the first key, and removes those for which
+/// that fails. Call this only when the keys are known to be right, so that a start with a wrong key
+/// changes nothing.
+void reseal_secret_files(PosixFileSystem& files, std::span<const SecretKey> keys, Log& log);
+
+}  // namespace coterie
