@@ -1,5 +1,5 @@
 project('coterie', 'cpp',
-  version: '0.2.0',
+  version: '0.3.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
   default_options: [
@@ -91,6 +91,15 @@ elif get_option('optimization') in ['2', '3']
   sparing = ['optimization=g']
 endif
 
+version = declare_dependency(link_with: static_library('coterie_version', 'base/env/version.cc',
+  cpp_args: '-DCOTERIE_VERSION="' + meson.project_version() + '"', include_directories: root,
+  implicit_include_directories: false))
+# Only the four programs link the commit. --git-dir keeps git from finding a repository that lies around unpacked sources.
+commit_source = vcs_tag(input: 'base/env/built_commit.cc.in', output: 'built_commit.cc', fallback: 'unknown',
+  command: ['git', '--git-dir=.git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
+commit = declare_dependency(dependencies: version, link_whole: static_library('coterie_commit', commit_source,
+  implicit_include_directories: false, override_options: ['unity=off']))
+
 subdir('base/packing')
 subdir('ring/redis/dump')
 subdir('gossip')
@@ -102,17 +111,16 @@ subdir('client/admin_tool')
 subdir('bench')
 
 # The programs lie in the build directory itself, where people look for them.
-version_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"']
-coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, cpp_args: version_args,
+coterie_node = executable('coterie-node', 'node/main.cc', node_accounts,
   implicit_include_directories: false, override_options: unhurried,
-  dependencies: [node, admin, redis, s3, cli11, jemalloc], install: true)
+  dependencies: [node, admin, redis, s3, cli11, jemalloc, commit], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
-  implicit_include_directories: false, dependencies: [tool], install: true)
-cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', cpp_args: version_args,
+  implicit_include_directories: false, dependencies: [tool, commit], install: true)
+cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc',
   implicit_include_directories: false, override_options: sparing,
-  dependencies: [admin_tool, command_line, cli11], install: true)
+  dependencies: [admin_tool, command_line, cli11, commit], install: true)
 coterie_bench = executable('coterie-bench', 'bench/cli/main.cc',
-  implicit_include_directories: false, dependencies: [bench], install: true)
+  implicit_include_directories: false, dependencies: [bench, commit], install: true)
 
 subdir('tests')
 subdir('packaging')

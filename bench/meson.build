@@ -1,10 +1,6 @@
 # coterie-bench measures a running cluster. bench/three_peers also starts the cluster.
-bench_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"',
-              '-DCOTERIE_COMPILER="' + cpp.get_id() + ' ' + cpp.version() + ', -O' +
+bench_args = ['-DCOTERIE_COMPILER="' + cpp.get_id() + ' ' + cpp.version() + ', -O' +
               get_option('optimization') + '"']
-# The commit from which coterie-bench is built, or "unknown" outside a git checkout.
-built_commit = vcs_tag(input: 'machine/built_commit.cc.in', output: 'built_commit.cc', fallback: 'unknown',
-  command: ['git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
 # etcd's gRPC is carried by HTTP/2.
 nghttp2 = dependency('libnghttp2', include_type: 'system')
 bench_lib = static_library('coterie_bench',
@@ -24,11 +20,10 @@ bench_lib = static_library('coterie_bench',
   'protocols/protocol_memcache.cc', 'protocols/protocol_resp.cc', 'protocols/wire_channel.cc',
   'protocols/wire_session.cc',
   'workload/arrivals.cc', 'workload/key_space.cc', 'workload/workload.cc', 'workload/zipfian.cc',
-  built_commit,
   cpp_args: bench_args,
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, env, ring, client, command_line, cli11, hiredis, json_library, libuv,
-                 nghttp2, spdlog, threads])
+                 nghttp2, spdlog, threads, version])
 bench = declare_dependency(link_with: bench_lib, include_directories: root,
                            dependencies: [base, wire, env, ring, client, threads])
 

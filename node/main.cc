@@ -14,6 +14,7 @@
 #include "base/env/posix/descriptors.h"
 #include "base/env/posix/secret_file.h"
 #include "base/env/posix/system.h"
+#include "base/env/version.h"
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/shard_reads.h"
@@ -199,7 +200,7 @@ int main(int argc, char** argv) {
   app.add_flag("--prepare-only", only_prepares,
                "with --recover-as: prepare the data directory and exit; the next start, for "
                "example of the service, refills the node");
-  app.set_version_flag("--version", std::string("coterie-node ") + COTERIE_VERSION);
+  app.set_version_flag("--version", coterie::version_line("coterie-node"));
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -7,7 +7,6 @@ tomlplusplus = dependency('tomlplusplus', include_type: 'system')
 nlohmann_json = dependency('nlohmann_json', include_type: 'system')
 cli11 = dependency('CLI11', include_type: 'system')
 node_dependencies = [base, wire, env, ring, gossip, storage, coordinator, replica, transfer]
-node_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"']
 node_lib = static_library('coterie_node',
   'common/cluster_name.cc', 'common/identity.cc', 'common/ring_view.cc',
   'common/shared_settings.cc',
@@ -33,7 +32,7 @@ node_lib = static_library('coterie_node',
   'shard/upkeep/bucket_sweep.cc', 'shard/upkeep/handoff_performer.cc',
   'shard/upkeep/purge_performer.cc', 'shard/upkeep/shard_repair.cc',
   'shard/upkeep/shard_streams.cc', 'shard/upkeep/upkeep.cc',
-  cpp_args: node_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
+  include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [node_dependencies, nlohmann_json, threads, packing])
 # No request of a client passes through this library.
 control_lib = static_library('coterie_control',
@@ -67,9 +66,9 @@ control_lib = static_library('coterie_control',
   'process/recover_command.cc', 'process/service_user.cc',
   'process/shard_thread.cc', 'process/shard_threads.cc', 'process/signals.cc',
   'process/private_files.cc', 'process/storage_keys.cc', 'common/secret_files.cc',
-  cpp_args: node_args, include_directories: root, implicit_include_directories: false,
+  include_directories: root, implicit_include_directories: false,
   override_options: one_unit + (get_option('b_sanitize') == 'none' ? unhurried : []),
-  dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing])
+  dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing, version])
 node = declare_dependency(link_with: [node_lib, control_lib], include_directories: root, dependencies: node_dependencies)
 subdir('accounts')
 subdir('admin')

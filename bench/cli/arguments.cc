@@ -11,6 +11,7 @@
 // CLI11 is slow to compile. In this program only this file and compare_arguments.cc include it.
 #include <CLI/CLI.hpp>
 
+#include "base/env/version.h"
 #include "base/limits.h"
 #include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
@@ -314,7 +315,7 @@ Asked parse_arguments(int argc, char** argv) {
   Probes probes;
   RawProbes raw_probes;
   CLI::App app(intro, "coterie-bench");
-  app.set_version_flag("--version", std::string("coterie-bench ") + COTERIE_VERSION);
+  app.set_version_flag("--version", version_line("coterie-bench"));
   app.footer(exit_codes_help);
   add_cluster_options(app, settings, raw);
   add_work_options(app, settings, raw);

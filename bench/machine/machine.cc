@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "base/env/posix/system.h"
+#include "base/env/version.h"
 
 namespace coterie::bench {
 namespace {
@@ -38,7 +39,7 @@ Machine this_machine() {
           .kernel = kernel(),
           .memory_bytes = pages * page_bytes,
           .load_average = load,
-          .version = COTERIE_VERSION,
+          .version = release_number(),
           .compiler = COTERIE_COMPILER,
           .commit = built_commit()};
 }

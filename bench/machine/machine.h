@@ -21,10 +21,6 @@ struct Machine {
   std::string commit;
 };
 
-/// Returns the commit from which the program was built. Meson generates this function from
-/// built_commit.cc.in.
-[[nodiscard]] const char* built_commit();
-
 [[nodiscard]] Machine this_machine();
 
 }  // namespace coterie::bench

@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/env/posix/descriptors.h"
+#include "base/env/version.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/first_node.h"
@@ -87,7 +88,7 @@ int main(int argc, char** argv) {
       "remove), look at the plan, and commit it."};
   app.name("cluster-admin");
   app.require_subcommand(1);
-  app.set_version_flag("--version", std::string("cluster-admin ") + COTERIE_VERSION);
+  app.set_version_flag("--version", coterie::version_line("cluster-admin"));
   Options options;
   if (const char* door = std::getenv("COTERIE_ADMIN"); door != nullptr && *door != '\0') {
     options.usual_node = door;

@@ -12,6 +12,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/base64.h"
+#include "base/env/version.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
 #include "client/cli/quorum_option.h"
@@ -425,7 +426,7 @@ client::Options client_options(const Arguments& arguments) {
 std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) {
   CLI::App app{intro, "coterie"};
   app.footer(exit_codes_help);
-  app.set_version_flag("--version", std::string("coterie ") + COTERIE_VERSION);
+  app.set_version_flag("--version", version_line("coterie"));
   app.require_subcommand(1);
   Arguments out;
   Raw raw;

@@ -11,9 +11,8 @@ command_line_lib = static_library('coterie_command_line', '../cli/command_line.c
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
   'feed_options.cc',
-  cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],
   include_directories: root, implicit_include_directories: false, override_options: sparing,
-  dependencies: [client, command_line, cli11])
+  dependencies: [client, command_line, cli11, version])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
   'guarded_program.cc', 'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc',

@@ -10,6 +10,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/env/tls/tls.h"
+#include "base/env/version.h"
 #include "base/limits.h"
 #include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
@@ -82,7 +83,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   std::unique_ptr<Node> node(new Node({.config = std::move(config),
                                        .identity = *identity,
                                        .run = RunId{random_bits()},
-                                       .build = COTERIE_VERSION,
+                                       .build = build_name(),
                                        .gossip = {},
                                        .has_data = has_data,
                                        .host_name = is_node_name(host) ? host : ""},

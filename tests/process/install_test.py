@@ -140,7 +140,8 @@ class Install(unittest.TestCase):
 
     def test_programs_run_and_tell_their_version(self):
         for name in COMMANDS:
-            self.assertRegex(run([self.program(name), "--version"]), rf"^{name} \d+\.\d+\.\d+\n$")
+            self.assertRegex(run([self.program(name), "--version"]),
+                             rf"^{name} \d+\.\d+\.\d+( \([0-9a-f]+(-dirty)?\))?\n$")
 
     def test_each_command_is_known(self):
         for name, commands in COMMANDS.items():

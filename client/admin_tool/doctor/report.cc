@@ -16,7 +16,10 @@ const char* level_of(const Finding& finding) {
 }  // namespace
 
 std::string report_document(const Diagnosis& diagnosis) {
-  Json out = {{"format", 1}, {"findings", Json::array()}, {"unchecked", diagnosis.unchecked}};
+  Json out = {{"format", 1},
+              {"findings", Json::array()},
+              {"unchecked", diagnosis.unchecked},
+              {"builds", diagnosis.builds}};
   for (const auto& finding : diagnosis.findings) {
     out["findings"].push_back({{"level", level_of(finding)},
                                {"code", finding.code},
@@ -43,6 +46,10 @@ std::string report_text(const Diagnosis& diagnosis, bool use_color) {
   out += count == 0 ? painted("no findings", Color::good, use_color)
                     : with_commas(count) + (count == 1 ? " finding" : " findings");
   out += "\n";
+  // If there are several builds, a finding names them.
+  if (diagnosis.builds.size() == 1) {
+    out += painted("the nodes run " + diagnosis.builds.front(), Color::faint, use_color) + "\n";
+  }
   for (const auto& line : diagnosis.unchecked) {
     out += painted("not checked: " + line, Color::faint, use_color) + "\n";
   }

@@ -60,6 +60,7 @@ void check_versions(const Examination& cluster, Diagnosis& out) {
   for (const auto& node : cluster.nodes) {
     if (!node.build.empty()) names_by_build[node.build] += " " + node.name();
   }
+  for (const auto& [build, names] : names_by_build) out.builds.push_back(build);
   if (names_by_build.size() < 2) return;
   std::string text = "the nodes run different versions";
   for (const auto& [build, names] : names_by_build) {
