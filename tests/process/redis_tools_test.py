@@ -1,10 +1,11 @@
 """What tools for Redis ask a node: INFO, CLIENT, MONITOR and the map of the cluster."""
 
+import shutil
 import unittest
 
 import redis
 
-from cluster import PATIENCE, wait_until
+from cluster import PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
 
 
@@ -101,6 +102,22 @@ class Tools(unittest.TestCase):
                                   self.cluster.redis_ports[1:])
         flags = [row["flags"] for row in client.execute_command("CLUSTER NODES").values()]
         self.assertCountEqual(flags, ["myself,master", "slave", "slave"])
+
+    @unittest.skipUnless(shutil.which("redis-benchmark"), "redis-tools is not installed")
+    def test_the_cluster_modes_of_the_tools_of_redis_work(self):
+        for client in [self.client(node=node) for node in range(3)]:
+            wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
+        port = str(self.cluster.redis_ports[1])
+        for command in (["redis-cli", "--cluster", "check", "127.0.0.1:" + port],
+                        ["redis-benchmark", "-p", port, *"--cluster -n 30 -c 3 -t set".split()]):
+            code, out, errors = run(command)
+            self.assertEqual(code, 0, out + errors)
+
+    def test_a_library_that_names_its_connection_sees_one_master(self):
+        with redis.Redis("127.0.0.1", self.cluster.redis_ports[0], client_name="map") as client:
+            wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
+            rows = client.execute_command("CLUSTER NODES").values()
+        self.assertEqual(sum("master" in row["flags"] for row in rows), 1)
 
 
 if __name__ == "__main__":

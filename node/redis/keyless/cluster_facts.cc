@@ -3,6 +3,10 @@
 // These clients send SCAN, KEYS and DBSIZE to every master, and a node cannot tell them from the
 // clients that ask only one node. So the node that is asked appears as the only master, and the
 // others as its replicas. With redis.route_to_owners, every node is a master without replicas.
+//
+// `redis-cli --cluster check` needs the same map from all nodes, and `redis-benchmark --cluster`
+// needs several masters. Both ask for CLUSTER NODES without a greeting, and neither scans. So such
+// a request gets the map of the owners. Libraries ask for SLOTS or SHARDS, or they greet first.
 
 #include <algorithm>
 #include <map>
@@ -54,7 +58,7 @@ Bytes cluster_name_of(NodeId node) {
 /// Assigns a master to each Redis Cluster hash slot. With redis.route_to_owners, it is the slot's
 /// first live owner, because that node coordinates its writes. If no owner accepts Redis clients,
 /// another node is chosen and forwards the commands.
-SlotMap map_slots(const Context& context, const Caller& caller) {
+SlotMap map_slots(const Context& context, const Caller& caller, bool is_for_tool) {
   const Epoch& epoch = *context.view().epoch;
   SlotMap out;
   out.nodes[context.self] = caller.to;
@@ -62,13 +66,15 @@ SlotMap map_slots(const Context& context, const Caller& caller) {
     if (peer.liveness != wire::Liveness::alive || peer.meta.redis.port == 0) continue;
     if (epoch.member(peer.node) != nullptr) out.nodes[peer.node] = peer.meta.redis;
   }
-  if (!context.config.redis.route_to_owners) {
+  const bool routes_to_owners = context.config.redis.route_to_owners;
+  if (!routes_to_owners && !is_for_tool) {
     out.only_master = context.self;
     out.ranges.push_back({.first = 0, .last = cluster_slots - 1, .master = context.self});
     return out;
   }
   const std::uint32_t width = cluster_slots / epoch.partitions();
-  const Member* self = epoch.member(context.self);
+  // The map for tools ignores sites, so that all nodes agree on it.
+  const Member* self = routes_to_owners ? epoch.member(context.self) : nullptr;
   for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
     const auto owners = epoch.readers(PartitionId{partition});
     const auto is_live = [&](NodeId node) { return out.nodes.contains(node); };
@@ -159,7 +165,7 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   if (!chosen) return reply.append(chosen.error());
   if (*chosen == "keyslot") return reply.integer(slot_of(words[2]));
   if (*chosen == "myid") return reply.bulk(cluster_name_of(context.self));
-  const SlotMap slots = map_slots(context, caller);
+  const SlotMap slots = map_slots(context, caller, *chosen == "nodes" && !caller.has_greeted);
   if (*chosen == "slots") return write_slots(slots, reply);
   if (*chosen == "shards") return write_shards(slots, reply);
   const Bytes epoch = std::to_string(context.view().epoch->number().number);

@@ -190,6 +190,7 @@ std::optional<Bytes> run_on_connection(const Context& context, Caller& caller,
     return std::nullopt;
   for (const auto& row : on_connection::rows) {
     if (row.name != command.name) continue;
+    if (row.run != on_connection::auth) caller.has_greeted = true;
     on_connection::Call call{context, caller, words, Reply(caller.version)};
     row.run(call);
     return call.reply.take();

@@ -65,6 +65,9 @@ struct Caller {
   Instant last_used = {};
   std::size_t queued = 0;  ///< the number of commands since MULTI
   bool is_monitor = false;
+  /// True after a command with which libraries set up a connection, such as HELLO, PING or CLIENT
+  /// SETNAME. AUTH does not count.
+  bool has_greeted = false;
 };
 
 /// The bucket that a Redis database number maps to.
