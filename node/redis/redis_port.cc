@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/catalog.h"
@@ -19,7 +20,10 @@ struct PortState {
   std::array<Counters, limits::shards_most> counters;
   Config config;
   accounts::Accounts* accounts = nullptr;
-  MakeExtensions make_extensions = extensions_of_node();
+  /// A register remembers each client that has changed it lately. So a node counts as one client.
+  std::shared_ptr<service::ChangeNumbers> numbers =
+      std::make_shared<service::ChangeNumbers>(random_bits());
+  MakeExtensions make_extensions = extensions_of_node(numbers);
   std::shared_ptr<Observers> observers = std::make_shared<Observers>();
   InterimChoices interim;
   Adoption::Propose propose;
@@ -49,7 +53,7 @@ Bytes refuse_connection(const Error& why) {
 
 std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& parts) {
   Shard& shard = parts.shard;
-  auto requests = shard.make_local_client("redis", parts.seed);
+  auto requests = shard.make_local_client("redis", parts.seed, state.numbers);
   Context context{.clock = shard.clock(),
                   .timers = parts.timers,
                   .requests = *requests,
@@ -67,7 +71,8 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
   // Without a name, the requests of this client do not count as those of users.
-  server->start_adoption(shard.make_local_client("", parts.seed + 1), state.interim, state.propose);
+  server->start_adoption(shard.make_local_client("", parts.seed + 1, state.numbers), state.interim,
+                         state.propose);
   return server;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
@@ -31,7 +32,7 @@ class ChangeNumbers {
   /// answers could otherwise fill the register, and leave no room to retry the old change.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
-    const std::scoped_lock lock(mutex_);
+    const std::scoped_lock lock(mutex_of(index));
     Group& group = groups_[index];
     if (!group.open.empty() && group.next - group.open.front() / group_count >= window) {
       return std::nullopt;
@@ -42,11 +43,11 @@ class ChangeNumbers {
   /// shard has received them all. `number` identifies the unfinished change that will carry this
   /// value to the register.
   [[nodiscard]] std::uint64_t answered_through(std::uint64_t number) const {
-    const std::scoped_lock lock(mutex_);
+    const std::scoped_lock lock(mutex_of(number));
     return groups_[number % group_count].open.front() - 1;
   }
   void finish(std::uint64_t number) {
-    const std::scoped_lock lock(mutex_);
+    const std::scoped_lock lock(mutex_of(number));
     std::erase(groups_[number % group_count].open, number);
   }
 
@@ -58,8 +59,14 @@ class ChangeNumbers {
     std::uint64_t next = 1;
     std::vector<std::uint64_t> open;  // the sequence numbers of unfinished changes, ascending
   };
+
+  [[nodiscard]] std::mutex& mutex_of(std::uint64_t number) const {
+    return mutexes_[number % group_count % mutexes_.size()];
+  }
+
   const std::uint64_t client_;
-  mutable std::mutex mutex_;
+  // Each change takes a lock three times. With one lock, the shards would wait for each other.
+  mutable std::array<std::mutex, 64> mutexes_;
   std::vector<Group> groups_{group_count};
 };
 

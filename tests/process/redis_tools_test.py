@@ -1,11 +1,12 @@
 """What tools for Redis ask a node: INFO, CLIENT, MONITOR and the map of the cluster."""
 
+import json
 import shutil
 import unittest
 
 import redis
 
-from cluster import PATIENCE, run, wait_until
+from cluster import ADMIN, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
 
 
@@ -118,6 +119,25 @@ class Tools(unittest.TestCase):
             wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
             rows = client.execute_command("CLUSTER NODES").values()
         self.assertEqual(sum("master" in row["flags"] for row in rows), 1)
+
+
+class ManyShards(unittest.TestCase):
+    def test_a_key_remembers_all_shards_of_a_node_as_one_client(self):
+        with RedisCluster(peers=1, shards=4, partitions=16) as cluster:
+            cluster.start()
+            wait_for_databases(cluster.peers)
+
+            def stored_bytes_after(connections):
+                for _ in range(connections):
+                    with redis.Redis("127.0.0.1", cluster.redis_ports[0]) as client:
+                        client.incr("counter")
+                out = run([ADMIN, "scrub", "--json", "--node", cluster.peers[0].address("admin")])
+                return json.loads(out[1])["nodes"][0]["last"]["bytes"]
+
+            first = stored_bytes_after(1)
+            self.assertGreater(first, 0)
+            # A further client would take more than this, for its id and its time alone.
+            self.assertLess(stored_bytes_after(4) - first, 14)
 
 
 if __name__ == "__main__":

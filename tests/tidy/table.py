@@ -76,7 +76,7 @@ ARROWS = {
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
                      "base/packing", "node/native", "node/service/*", "node/shard"),
-    "node/redis": (*REDIS, "node/registers"),
+    "node/redis": (*REDIS, "base/env/posix", "node/registers"),
     "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers",
                             "node/redis/commands/streams"),
     "node/redis/commands/geo": (*RING, "node/redis/commands", "node/redis/formats"),

@@ -11,8 +11,8 @@
 
 namespace coterie::redis {
 
-MakeExtensions extensions_of_node() {
-  return [shards = std::make_shared<Broadcasts::Shards>(),
+MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>& numbers) {
+  return [numbers, shards = std::make_shared<Broadcasts::Shards>(),
           counts = std::make_shared<Census::Shared>()](Context& context, Shard& shard,
                                                        const std::shared_ptr<Mailbox>& mailbox) {
     const auto broadcasts = std::make_shared<Broadcasts>(context, shard.calls(), shards);
@@ -20,7 +20,7 @@ MakeExtensions extensions_of_node() {
     shard.set_broadcast_handler(std::bind_front(&Broadcasts::on_frame, broadcasts.get()));
     Extensions out;
     // Without a name, the requests of this client do not count as those of users.
-    const std::shared_ptr requests = shard.make_local_client("", context.random.next());
+    const std::shared_ptr requests = shard.make_local_client("", context.random.next(), numbers);
     auto channels = std::make_unique<Channels>(context, broadcasts);
     auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
     out.push_back(std::make_unique<KeyEvents>(context, requests, broadcasts, *channels));

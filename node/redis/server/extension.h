@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "node/redis/server/context.h"
+#include "node/service/change_numbers.h"
 
 namespace coterie {
 class Mailbox;
@@ -49,6 +50,7 @@ using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::sha
 
 /// Returns a factory for each shard's extensions. Call this once per node, because the factory
 /// holds the state that the shards share.
-[[nodiscard]] MakeExtensions extensions_of_node();
+[[nodiscard]] MakeExtensions extensions_of_node(
+    const std::shared_ptr<service::ChangeNumbers>& numbers);
 
 }  // namespace coterie::redis
