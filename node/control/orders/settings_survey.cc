@@ -15,7 +15,8 @@ namespace {
 /// The epoch holds the other settings of this kind, and gossip itself notices another
 /// `cluster.name` or `cluster.gossip_key`.
 constexpr auto settings_to_compare = std::to_array<std::string_view>(
-    {"accounts.mode", "limits.value_bytes", "purge.enabled", "tls.mode"});
+    {"accounts.mode", "limits.value_bytes", "purge.enabled", "redis.route_to_owners",
+     "s3.garbage_wait_seconds", "tls.mode"});
 
 }  // namespace
 
@@ -26,7 +27,11 @@ SharedSettings shared_settings_of(const Config& config) {
     if (std::ranges::count(settings_to_compare, name) > 0) out.values[name] = setting.show(config);
   }
   if (config.tls.certificate.empty()) out.values["tls.mode"] = "off";
-  if (!config.redis.listen) return out;
+  // A node without an S3 port still collects garbage, but one without a Redis port shows no map.
+  if (!config.redis.listen) {
+    out.values.erase("redis.route_to_owners");
+    return out;
+  }
   out.redis = {.databases = config.redis.databases,
                .atomic = config.redis.atomic,
                .states_databases = config.stated.contains("redis.databases"),

@@ -42,6 +42,21 @@ TEST_CASE("settings that differ are named with their values and nodes") {
   CHECK(problems[1].text.starts_with("purge.enabled is false at node "));
 }
 
+TEST_CASE("settings of ports are compared among the nodes that use them") {
+  Config other;
+  other.redis.listen = Address{.host = "127.0.0.1", .port = 6379};
+  other.redis.databases.clear();
+  const Config rest = other;
+  other.redis.route_to_owners = true;
+  CHECK(problems_with(other, {}).empty());
+  other.s3.garbage_wait_seconds = 5;
+  CHECK(problems_with(other, {}).size() == 1);
+  const auto problems = problems_with(other, rest);
+  REQUIRE(problems.size() == 2);
+  CHECK(problems[0].text.starts_with("redis.route_to_owners is false at nodes "));
+  CHECK(problems[1].text.starts_with("s3.garbage_wait_seconds is 5 at node "));
+}
+
 TEST_CASE("settings: the two modes of an upgrade's round are named, but are no fault") {
   std::vector<Config> rounds(4);
   for (std::size_t round = 1; round < rounds.size(); ++round) {
