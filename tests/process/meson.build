@@ -101,3 +101,7 @@ test('process upgrade', find_program('/usr/bin/python3', 'python3'),
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, load],
   suite: 'process', timeout: 900, priority: 70)
+test('process upgrade_features', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'upgrade_features_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 900)

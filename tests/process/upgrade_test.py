@@ -1,53 +1,35 @@
 """The steps of docs/guides/upgrade.md, beginning with nodes of an earlier release.
 
-COTERIE_RELEASE names the commit of that release. COTERIE_RELEASE_BUILD names a directory that has
-its coterie-node already.
+They begin with the last release, and in `./check --long` also with each older one.
 """
 
 import os
 import pathlib
-import sys
 import unittest
 
 from cluster import ADMIN, COTERIE, NODE, run, wait_until
 from load import Load
+from releases import LAST, RELEASES, node_of, release_has
 from safe_cluster import SafeCluster
 
-OLDEST_RELEASE = "54e9ad5"
-RELEASE = os.environ.get("COTERIE_RELEASE", OLDEST_RELEASE)
 FIRST_TO_DELETE_BUCKETS = "1b6c9efb"
-SKIPPED = 77
+FIRST_WITH_NEW_NAMES = "1945c119"
 GOSSIP_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
-
-
-def released_node():
-    directory = os.environ.get("COTERIE_RELEASE_BUILD")
-    if not directory:
-        script = pathlib.Path(__file__).resolve().with_name("build_release")
-        code, directory, errors = run([script, RELEASE])
-        if code != 0:
-            print(("SKIP: " if code == SKIPPED else "") + errors)
-            sys.exit(code)
-    return os.path.join(directory.strip(), "coterie-node")
-
-
-def release_has(commit):
-    here = pathlib.Path(__file__).resolve().parent
-    return run(["git", "-C", here, "merge-base", "--is-ancestor", commit, RELEASE])[0] == 0
 
 
 class ReleasedCluster(SafeCluster):
     """Three nodes of the earlier release, with a gossip key of their operator."""
 
-    listen_section = "doors"  # the only name that the release knows
+    listen_section = "doors"  # the only name that all releases know
 
-    def __init__(self):
+    def __init__(self, release):
+        self.release = release
         super().__init__(shards=2, partitions=16)
         self.buckets = ["relaxed"]
 
     def configure(self, peer, zone, cluster):
         super().configure(peer, zone, GOSSIP_KEY + cluster)
-        peer.program = RELEASED_NODE
+        peer.program = node_of(self.release)
 
     def coterie(self, *words):
         code, out, errors = run([COTERIE, *words, *self.seeds()], env=self.environment)
@@ -78,9 +60,11 @@ class ReleasedCluster(SafeCluster):
 
 
 class Upgrade(unittest.TestCase):
+    release = LAST
+
     def test_tables_and_logs_of_the_release_are_opened(self):
         """All nodes change at once, so that no old node can refill a new one."""
-        with ReleasedCluster() as cluster:
+        with ReleasedCluster(self.release) as cluster:
             cluster.start_with_data()
             for peer in cluster.peers:
                 self.assertEqual(peer.terminate(), 0)
@@ -98,12 +82,13 @@ class Upgrade(unittest.TestCase):
 
     def test_old_names_of_settings_are_no_change(self):
         """Neither the upgrade nor writing the present names makes the audit log report anything."""
-        with ReleasedCluster() as cluster:
+        with ReleasedCluster(self.release) as cluster:
             peer = cluster.peers[0]
             config = pathlib.Path(peer.config)
             config.write_text(config.read_text() + "[scrub]\nbytes_a_second = 100000\n")
             cluster.start()
-            self.assertIn("scrub.bytes_a_second", self.shown_settings(peer))
+            if not release_has(self.release, FIRST_WITH_NEW_NAMES):
+                self.assertIn("scrub.bytes_a_second", self.shown_settings(peer))
 
             def restart_with(old, new):
                 self.assertEqual(peer.terminate(), 0)
@@ -126,7 +111,7 @@ class Upgrade(unittest.TestCase):
         return out
 
     def test_node_by_node_to_this_build_to_tls_and_to_accounts(self):
-        with ReleasedCluster() as cluster:
+        with ReleasedCluster(self.release) as cluster:
             cluster.start_with_data()
             self.old_records = cluster.records()
             self.start_load(cluster)
@@ -168,7 +153,8 @@ class Upgrade(unittest.TestCase):
                 cluster.set_modes(peer, *modes)
             peer.start()
             cluster.wait_well()
-            if cluster.peers[-1].program != NODE and not release_has(FIRST_TO_DELETE_BUCKETS):
+            is_mixed = cluster.peers[-1].program != NODE
+            if is_mixed and not release_has(self.release, FIRST_TO_DELETE_BUCKETS):
                 # An old node could not read the epoch that this command would make.
                 _, _, errors = cluster.try_admin("bucket", "delete", "relaxed", "--yes")
                 self.assertIn("install a newer version", errors)
@@ -184,6 +170,14 @@ class Upgrade(unittest.TestCase):
                    "all nodes know the administrator")
 
 
+def load_tests(loader, tests, _pattern):
+    if os.environ.get("COTERIE_TEST_SCALE") == "long":
+        for release in list(RELEASES)[:-1]:
+            case = type(f"UpgradeFrom{release}", (Upgrade,), {"release": release})
+            tests.addTests(loader.loadTestsFromTestCase(case))
+    return tests
+
+
 if __name__ == "__main__":
-    RELEASED_NODE = released_node()
+    node_of(LAST)
     unittest.main()
