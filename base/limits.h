@@ -477,4 +477,8 @@ inline constexpr std::size_t gossip_seeds = 1000;
 inline constexpr std::size_t gossip_seeds_at_once = 8;
 inline constexpr std::size_t address_host_bytes = 255;
 
+// Coterie does not use these two. This header is installed, so programs of users may.
+inline constexpr std::size_t witnesses = mark_keepers;
+inline constexpr std::size_t register_leases = 1U << 16;
+
 }  // namespace coterie::limits

@@ -4,12 +4,15 @@ subproject of a Meson project.
 
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
 import subprocess
 import tempfile
 import unittest
+
+from releases import RELEASES, release_has
 
 BUILD = os.environ["COTERIE_BUILD"]
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -75,6 +78,12 @@ def run(command, **options):
     return done.stdout
 
 
+def names_in(header):
+    """Returns the names of types, constants, functions and fields that a header mentions."""
+    code = re.sub(r"//.*", "", header)
+    return set(re.findall(r"\b[A-Z]\w+|\b[a-z]\w*[a-z0-9](?=[(;{]| =)", code))
+
+
 class Sdk(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -123,6 +132,16 @@ class Sdk(unittest.TestCase):
                               check=False, timeout=60)
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("127.0.0.1:1", done.stdout + done.stderr)
+
+    def test_the_headers_keep_the_names_of_each_release(self):
+        root = pathlib.Path(self.include, "coterie")
+        paths = [str(path.relative_to(root)) for path in root.glob("*/**/*.h")]
+        present = names_in("".join((root / path).read_text() for path in paths))
+        for release in list(RELEASES)[1:]:  # the first release has installed no headers
+            if not release_has(release, release):
+                self.skipTest("this copy of the source has no git history")
+            old = run(["git", "-C", SOURCE, "grep", "-h", "", release, "--", *paths])
+            self.assertEqual(names_in(old) - present, set(), release)
 
     def test_the_programs_of_the_documentation_compile(self):
         with open(os.path.join(SOURCE, "docs/guides/sdk.md"), encoding="utf-8") as page:
