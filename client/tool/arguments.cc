@@ -106,6 +106,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (out.command == Command::export_ && out.database && !(out.is_rdb && out.names_bucket)) {
     return fail(ErrorCode::invalid_argument, "--database needs --format rdb and --bucket");
   }
+  if (out.is_for_new_redis && !out.is_rdb) {
+    return fail(ErrorCode::invalid_argument, "--for-new-redis needs --format rdb");
+  }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
     return fail(ErrorCode::invalid_argument,
@@ -362,6 +365,8 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
   command->add_option_function<std::uint32_t>(
       "--database", [&out](const std::uint32_t& number) { out.database = number; },
       "number that the database of --bucket gets in the RDB file");
+  command->add_flag("--for-new-redis", out.is_for_new_redis,
+                    "write the streams in an RDB file for Redis 8.8, Valkey 9.1 and later");
   command->add_flag("--raw", out.is_raw, "print Redis data as the stored records");
   return command;
 }

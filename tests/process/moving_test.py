@@ -260,6 +260,19 @@ class Moving(WithRedis):
         self.assertIn('"databases 17"', self.ends(DONE, *words, "--bucket", "redis-atomic")[1])
         self.assertIn("--bucket", self.ends(USAGE, *words)[1])
 
+    def test_an_export_names_the_streams_that_crash_some_servers(self):
+        sizes = {16377: b"", 16378: b"\x7f\xff", 16379: b"", 2097146: b"\x7f\xff\xff"}
+        for size in sizes:
+            self.ours().xadd(f"s{size}", {"f": "x" * size}, id="7-1")
+        for words, victim in (([], "and later crash"), (["--for-new-redis"], "Servers before")):
+            file, err = self.ends(DONE, "export", "--format=rdb", *words)
+            self.assertEqual(err.count(victim), 2)
+            for size, new_end in sizes.items():
+                self.assertEqual(f'entry 7-1 of the stream "s{size}"' in err, bool(new_end))
+                end = new_end if words or not new_end else b"\0" + b"\xff" * len(new_end)
+                self.assertTrue(size.to_bytes(4, "little") + b"x" * size + end in file, size)
+        self.assertIn("--format rdb", self.ends(USAGE, "export", "--for-new-redis")[1])
+
     def test_libraries_move_in_and_out(self):
         self.theirs().function_load(library("one", 1))
         self.saved()

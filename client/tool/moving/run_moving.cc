@@ -15,12 +15,14 @@
 #include "base/host.h"
 #include "base/redis_limits.h"
 #include "client/tool/commands.h"
+#include "client/tool/files/excerpt.h"
 #include "client/tool/files/text.h"
 #include "client/tool/interruption.h"
 #include "client/tool/moving/key_writer.h"
 #include "client/tool/moving/library_writer.h"
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/server_keys.h"
+#include "ring/redis/dump/packed_lists.h"
 
 namespace coterie::tool {
 namespace {
@@ -371,6 +373,22 @@ Exit import_keys(const Arguments& arguments, Origin& origin, const client::Clien
   return outcome ? exit_after(tally) : exit_of(outcome.error());
 }
 
+/// Names a stream that no file can hold in a way that all servers can read.
+void warn_of_listpacks(const Saved& saved, bool is_for_new_redis) {
+  for (const auto& [id, fields] : saved.value.stream.entries) {
+    const auto field = std::ranges::find_if(fields, redis::dump::is_packed_differently);
+    if (field == fields.end()) continue;
+    return tell("warning: entry " + std::to_string(id.ms) + "-" + std::to_string(id.sequence) +
+                " of the stream " + excerpt(saved.key) + " in database " +
+                std::to_string(saved.database) + " has a name or value of exactly " +
+                std::to_string(field->size()) + " bytes. " +
+                (is_for_new_redis ? "Servers before Redis 8.8 and Valkey 9.1 crash when they read "
+                                    "it; for them, leave out --for-new-redis"
+                                  : "Redis 8.8, Valkey 9.1 and later crash when they read it; for "
+                                    "them, export with --for-new-redis"));
+  }
+}
+
 bool print_bytes(const Bytes& bytes) {
   return std::fwrite(bytes.data(), 1, bytes.size(), stdout) == bytes.size();
 }
@@ -418,7 +436,8 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
   const Instant begun = clock.now();
   Progress progress(arguments.progress, "exported", begun);
   KeyTally tally;
-  redis::RdbWriter file;
+  using enum redis::dump::Listpacks;
+  redis::RdbWriter file(arguments.is_for_new_redis ? since_redis_8_8 : classic);
   std::uint32_t highest = 0;
   auto saved = keys.next();
   for (; saved && *saved; saved = keys.next()) {
@@ -429,6 +448,7 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
     if (!(*saved)->is_library) {
       (*saved)->database = arguments.database.value_or((*saved)->database);
       highest = std::max(highest, (*saved)->database);
+      warn_of_listpacks(**saved, arguments.is_for_new_redis);
     }
     // finish_output() reports a failed write.
     if (!print_bytes(file.add(**saved))) return Exit::success;

@@ -28,6 +28,11 @@ enum class Form : std::uint8_t {
   stream_8_8 = 27,
 };
 
+/// Redis 8.8 and Valkey 9.1 end a listpack's item of 2^14-1, 2^21-1 or 2^28-1 bytes with one byte
+/// less than earlier servers. Each kind of server aborts when it reads such an item of the other
+/// kind.
+enum class Listpacks : std::uint8_t { classic, since_redis_8_8 };
+
 /// In a dump of functions, this byte stands before the code of each library.
 inline constexpr std::uint8_t library_mark = 245;
 

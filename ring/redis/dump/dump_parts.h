@@ -103,7 +103,7 @@ class Source {
 void write_length(ByteWriter& writer, std::uint64_t length);
 void write_text(ByteWriter& writer, BytesView text);
 /// Writes the value in the form that form_of() returns for its type.
-void write_value(ByteWriter& writer, const Dumped& value);
+void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks);
 
 /// Returns the checksum that Redis uses (CRC-64/Jones). To continue a checksum over further bytes,
 /// pass the previous result as `sum`.

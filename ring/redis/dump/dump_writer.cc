@@ -22,8 +22,8 @@ void write_lengths(ByteWriter& writer, StreamId id) {
 
 /// Packs stream entries. The listpack begins with the number of entries, the number of deleted
 /// entries, and the field names of the first entry. Each id is stored relative to the first id.
-Bytes listpack_of(std::span<const DumpedStream::Entry> entries) {
-  ListpackWriter list;
+Bytes listpack_of(std::span<const DumpedStream::Entry> entries, Listpacks listpacks) {
+  ListpackWriter list(listpacks);
   const DumpedStream::Entry& first = entries.front();
   list.integer(std::ssize(entries));
   list.integer(0);
@@ -64,13 +64,13 @@ void write_group(ByteWriter& writer, const DumpedStream::Group& group) {
   }
 }
 
-void write_stream(ByteWriter& writer, const DumpedStream& stream) {
+void write_stream(ByteWriter& writer, const DumpedStream& stream, Listpacks listpacks) {
   write_length(writer, (stream.entries.size() + entries_a_listpack - 1) / entries_a_listpack);
   for (std::span rest = stream.entries; !rest.empty();) {
     const auto some = rest.first(std::min(rest.size(), entries_a_listpack));
     write_length(writer, stream_id_bytes);
     write_id(writer, some.front().id);
-    write_text(writer, listpack_of(some));
+    write_text(writer, listpack_of(some, listpacks));
     rest = rest.subspan(some.size());
   }
   write_length(writer, stream.entries.size());
@@ -121,9 +121,9 @@ Form form_of(Type type) {
   return type == Type::sorted_set ? Form::sorted_set : Form::stream_7_0;
 }
 
-void write_value(ByteWriter& writer, const Dumped& value) {
+void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks) {
   if (value.type == Type::stream) {
-    write_stream(writer, value.stream);
+    write_stream(writer, value.stream, listpacks);
   } else if (value.type != Type::string) {
     write_length(writer, value.items.size() / (value.type == Type::hash ? 2 : 1));
   }
@@ -139,7 +139,7 @@ Bytes write_dump(const Dumped& value) {
   Bytes out;
   ByteWriter writer(out);
   writer.u8(std::to_underlying(dump::form_of(value.type)));
-  dump::write_value(writer, value);
+  dump::write_value(writer, value, dump::Listpacks::classic);
   seal_dump(out, value.type == Type::stream ? dump::version_7_0 : dump::version_5_0);
   return out;
 }

@@ -19,12 +19,13 @@ Bytes signed_digits(ByteReader& reader, unsigned bytes) {
 
 /// Each item of a listpack ends with its own size, so that Redis can walk backwards. Returns the
 /// bytes that this size takes.
-std::size_t back_size_bytes(std::size_t size) {
-  return size <= 127 ? 1 : size < 16383 ? 2 : size < 2097151 ? 3 : size < 268435455 ? 4 : 5;
+std::size_t back_size_bytes(std::size_t size, Listpacks kind) {
+  if (size <= 127) return 1;
+  if (kind == Listpacks::classic) ++size;
+  return size < 1U << 14 ? 2 : size < 1U << 21 ? 3 : size < 1U << 28 ? 4 : 5;
 }
 
-/// Reads the size that ends an item, and checks it. For two sizes, Redis writes a leading zero
-/// that Valkey leaves out.
+/// Reads the size that ends an item, and checks it. It takes both kinds of Listpacks.
 bool read_back_size(ByteReader& reader, std::size_t size) {
   std::size_t read = reader.u8();
   for (int more = 0; more < 4 && read < size; ++more) read = read << 7 | (reader.u8() & 127);
@@ -112,6 +113,12 @@ bool read_integer_set(BytesView bytes, const TakeItem& take) {
   return true;
 }
 
+bool is_packed_differently(BytesView text) {
+  const std::size_t size = 1 + sizeof(std::uint32_t) + text.size();
+  return back_size_bytes(size, Listpacks::classic) !=
+         back_size_bytes(size, Listpacks::since_redis_8_8);
+}
+
 void ListpackWriter::text(BytesView item) {
   const std::size_t begin = items_.size();
   ByteWriter writer(items_);
@@ -139,7 +146,7 @@ void ListpackWriter::integer(std::int64_t item) {
 
 void ListpackWriter::end_item(std::size_t begin) {
   const std::size_t size = items_.size() - begin;
-  const std::size_t bytes = back_size_bytes(size);
+  const std::size_t bytes = back_size_bytes(size, kind_);
   for (std::size_t i = 0; i < bytes; ++i) {
     items_ += static_cast<char>((size >> 7 * (bytes - 1 - i) & 127) | (i == 0 ? 0 : 128));
   }

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "base/bytes.h"
+#include "ring/redis/dump/dump_format.h"
 
 /// The compact lists inside of a dump. Their items are strings or integers.
 namespace coterie::redis::dump {
@@ -17,8 +18,13 @@ using TakeItem = std::function<void(BytesView)>;
 [[nodiscard]] bool read_ziplist(BytesView bytes, const TakeItem& take);
 [[nodiscard]] bool read_integer_set(BytesView bytes, const TakeItem& take);
 
+/// Returns true if the two kinds of listpacks differ in how they hold this text.
+[[nodiscard]] bool is_packed_differently(BytesView text);
+
 class ListpackWriter {
  public:
+  explicit ListpackWriter(Listpacks kind) : kind_(kind) {}
+
   void text(BytesView item);
   void integer(std::int64_t item);
   [[nodiscard]] Bytes finish() const;
@@ -26,6 +32,7 @@ class ListpackWriter {
  private:
   void end_item(std::size_t begin);
 
+  Listpacks kind_;
   Bytes items_;
   std::size_t count_ = 0;
 };

@@ -248,7 +248,7 @@ Bytes RdbWriter::add(const Saved& saved) {
     }
     writer.u8(std::to_underlying(dump::form_of(saved.value.type)));
     dump::write_text(writer, saved.key);
-    dump::write_value(writer, saved.value);
+    dump::write_value(writer, saved.value, listpacks_);
   }
   checksum_ = dump::checksum_of(out, checksum_);
   return out;

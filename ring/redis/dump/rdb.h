@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "ring/redis/dump/dump_format.h"
 #include "ring/redis/dump/dumped.h"
 
 /// RDB files, the snapshots of Redis and Valkey.
@@ -75,12 +76,16 @@ class RdbReader {
 /// Makes the bytes of an RDB file. Redis 5 and later load it; streams and libraries need Redis 7.
 class RdbWriter {
  public:
+  explicit RdbWriter(dump::Listpacks listpacks = dump::Listpacks::classic)
+      : listpacks_(listpacks) {}
+
   /// Returns the next bytes of the file. No key may come twice.
   [[nodiscard]] Bytes add(const Saved& saved);
   /// Returns the last bytes of the file.
   [[nodiscard]] Bytes finish();
 
  private:
+  dump::Listpacks listpacks_;
   Bytes header_ = "REDIS0009";  // empty once it has been returned
   std::optional<std::uint32_t> database_;
   std::uint64_t checksum_ = 0;
