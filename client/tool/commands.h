@@ -3,6 +3,7 @@
 #include "client/client.h"
 #include "client/tool/arguments.h"
 #include "client/tool/exit_codes.h"
+#include "client/tool/interruption.h"
 
 namespace coterie::tool {
 
@@ -16,8 +17,10 @@ namespace coterie::tool {
                                        Bytes value);
 [[nodiscard]] Exit run_add(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_watch(const Arguments& arguments, client::Client& client);
-[[nodiscard]] Exit run_changes(const Arguments& arguments, client::Client& client);
-[[nodiscard]] Exit run_analyze(const Arguments& arguments, client::Client& client);
+[[nodiscard]] Exit run_changes(const Arguments& arguments, client::Client& client,
+                               const Interruption& interruption);
+[[nodiscard]] Exit run_analyze(const Arguments& arguments, client::Client& client,
+                               const Interruption& interruption);
 /// Runs the `lock` or `elect` command. If the command starts a child program, the result may be
 /// that program's exit code.
 [[nodiscard]] Exit run_with_lock(const Arguments& arguments);

@@ -6,10 +6,26 @@
 #include "client/client.h"
 #include "client/tool/arguments.h"
 #include "client/tool/commands.h"
+#include "client/tool/connect.h"
 #include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {
+
+Exit run_feed_command(Arguments arguments) {
+  const bool analyzes = arguments.command == Command::analyze;
+  FeedChoice& feed = arguments.feed;
+  if (analyzes) feed.follows = feed.every_ms != 0;
+  const Interruption interruption;
+  auto client = feed.follows ? wait_for_cluster(arguments, {interruption, true, 0})
+                             : client::Client::connect(client_options(arguments));
+  if (interruption.signal() != 0) {
+    if (!feed.follows) Interruption::end_by(interruption.signal());
+    return Exit::success;
+  }
+  if (!client) return complain(arguments, client.error());
+  return (analyzes ? run_analyze : run_changes)(arguments, *client, interruption);
+}
 
 Exit run(Arguments arguments) {
   if (arguments.has_usual_seeds) arguments.seeds = usual_addresses(NodePort::client);
@@ -18,7 +34,13 @@ Exit run(Arguments arguments) {
   if (arguments.command == Command::lock || arguments.command == Command::elect) {
     return run_with_lock(arguments);
   }
-  auto client = client::Client::connect(client_options(arguments));
+  if (arguments.command == Command::changes || arguments.command == Command::analyze) {
+    return run_feed_command(arguments);
+  }
+  const bool follows =
+      arguments.command == Command::watch && !arguments.coordination.known_revision;
+  auto client = follows ? wait_for_cluster(arguments, {})
+                        : client::Client::connect(client_options(arguments));
   if (!client) return complain(arguments, client.error());
   switch (arguments.command) {
     case Command::get:
@@ -32,9 +54,7 @@ Exit run(Arguments arguments) {
     case Command::watch:
       return run_watch(arguments, *client);
     case Command::changes:
-      return run_changes(arguments, *client);
     case Command::analyze:
-      return run_analyze(arguments, *client);
     case Command::lock:
     case Command::elect:
       break;

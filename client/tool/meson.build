@@ -16,7 +16,7 @@ tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'c
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
   'guarded_program.cc', 'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc',
-  'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc',
+  'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc', 'outage.cc',
   'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'bulk/record_flow.cc', 'bulk/run_export.cc',
   'bulk/redis_export.cc', 'bulk/summary.cc',
   'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc',
@@ -31,13 +31,14 @@ tool_lib = static_library('coterie_tool',
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
   'changes/text_sinks.cc', 'changes/database.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
-  'changes/query.cc', 'changes/result_writer.cc', 'outage.cc',
+  'changes/query.cc', 'changes/result_writer.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
 tool_collect_lib = static_library('coterie_tool_collect',
   'collect/item_writer.cc', 'collect/kafka_source.cc', 'collect/line_items.cc', 'collect/log_cursor.cc',
   'collect/log_source.cc', 'collect/pipe_source.cc', 'collect/rejects.cc', 'collect/run_collect.cc',
   'kafka/connection.cc', 'kafka/kafka_sink.cc', 'kafka/message.cc', 'kafka/topic_index.cc', 'kafka/topic_reader.cc',
+  'kafka/record_names.cc', 'kafka/topic_writer.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   link_with: tool_changes_lib, dependencies: [client, dependency('rdkafka', version: '>=1.6', include_type: 'system')])
 tool = declare_dependency(link_with: [tool_lib, tool_changes_lib, tool_collect_lib], include_directories: root, dependencies: [client])

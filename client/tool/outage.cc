@@ -8,10 +8,6 @@
 
 namespace coterie::tool {
 
-bool is_passing(const Error& error) {
-  return client::may_pass(error) && error.code != ErrorCode::io && error.code != ErrorCode::closed;
-}
-
 Result<void> Outage::failed(const std::string& why) {
   const Instant now = SystemClock().now();
   if (!since_) since_ = now;
@@ -22,9 +18,11 @@ Result<void> Outage::failed(const std::string& why) {
     return fail(ErrorCode::unavailable,
                 "gave up waiting for " + subject_ + " after --retry-for: " + why);
   }
-  if (!shown_ || now >= *shown_ + outage_reminder_pause) {
+  const Duration pause = why == shown_cause_ ? outage_reminder_pause : outage_new_cause_pause;
+  if (!shown_ || now >= *shown_ + pause) {
     std::fprintf(stderr, "coterie: waiting for %s: %s\n", subject_.c_str(), why.c_str());
     shown_ = now;
+    shown_cause_ = why;
   }
   return {};
 }
@@ -38,12 +36,22 @@ Result<void> Outage::insist(const std::function<Result<void>()>& attempt) {
   for (const Instant began = SystemClock().now();;) {
     auto done = attempt();
     if (done) end();
-    if (done || !is_passing(done.error())) return done;
+    if (done || !client::may_pass(done.error())) return done;
     const bool is_first = !since_;
     if (auto waits = failed(done.error().message); !waits) return waits;
     if (is_first) since_ = began;
     std::this_thread::sleep_for(outage_retry_pause);
+    if (patience_.is_interrupted()) return failed(done.error().message);
   }
+}
+
+Result<void> Outage::wait_for_file(const Error& error) {
+  if (!patience_.follows() || error.code != ErrorCode::io || error.retry_after_ms == 0) {
+    return std::unexpected(error);
+  }
+  auto waits = failed(error.message);
+  if (waits) std::this_thread::sleep_for(std::chrono::milliseconds(error.retry_after_ms));
+  return waits;
 }
 
 }  // namespace coterie::tool

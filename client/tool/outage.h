@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/error.h"
@@ -15,27 +16,29 @@ namespace coterie::tool {
 
 /// The pause before a failed request is repeated.
 inline constexpr std::chrono::milliseconds outage_retry_pause{200};
-/// A lasting outage is shown again after this time.
+/// A lasting outage is shown again after this time, or after the second if its cause is new.
 inline constexpr std::chrono::minutes outage_reminder_pause{5};
+inline constexpr std::chrono::seconds outage_new_cause_pause{15};
 
 /// How long a command waits for a server that is away.
 struct Patience {
+  /// For a command that waits for ever, and that a signal terminates at once.
+  Patience() = default;
   /// A command that follows its input waits for ever. Other commands wait for `retry_for_s`.
   Patience(const Interruption& signals, bool follows, std::int64_t retry_for_s)
       : interruption(&signals) {
     if (!follows) retry_for = std::chrono::seconds(retry_for_s);
   }
-  [[nodiscard]] bool is_interrupted() const { return interruption->signal() != 0; }
+  [[nodiscard]] bool is_interrupted() const {
+    return interruption != nullptr && interruption->signal() != 0;
+  }
+  [[nodiscard]] bool follows() const { return !retry_for; }
 
-  const Interruption* interruption;
+  const Interruption* interruption = nullptr;
   std::optional<Duration> retry_for;
 };
 
-/// Returns true if waiting for a server may end the error. A full disk or a closed pipe on this
-/// machine ends the command instead.
-[[nodiscard]] bool is_passing(const Error& error);
-
-/// Tells the user that a server is away, and that it is back.
+/// Tells the user that a server or a file is unavailable, and that it is back.
 class Outage {
  public:
   /// `subject` is what the command waits for, such as "the cluster".
@@ -46,15 +49,34 @@ class Outage {
   [[nodiscard]] Result<void> failed(const std::string& why);
   /// Notes a try that has succeeded.
   void end();
-  /// Repeats `attempt` while its error is passing and the patience lasts. Unless --retry-for is 0,
+  /// Repeats a request while its error is passing and the patience lasts. Unless --retry-for is 0,
   /// there is always a second attempt, however long the first one took.
   [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt);
+  /// Repeats work on a file while it fails with an error `io` that has `retry_after_ms`. Only a
+  /// command that follows does this. Other commands get the first error.
+  template <class Attempt>
+  [[nodiscard]] std::invoke_result_t<Attempt> outlast(const Attempt& attempt) {
+    for (;;) {
+      auto done = attempt();
+      if (done) {
+        end();
+        return done;
+      }
+      if (auto waited = wait_for_file(done.error()); !waited)
+        return std::unexpected(waited.error());
+    }
+  }
+  [[nodiscard]] bool is_going_on() const { return since_.has_value(); }
+  [[nodiscard]] const Patience& patience() const { return patience_; }
 
  private:
+  Result<void> wait_for_file(const Error& error);
+
   std::string subject_;
   Patience patience_;
   std::optional<Instant> since_;
   std::optional<Instant> shown_;
+  std::string shown_cause_;
 };
 
 }  // namespace coterie::tool

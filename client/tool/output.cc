@@ -1,12 +1,82 @@
 #include "client/tool/output.h"
 
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <climits>
 #include <csignal>
 #include <cstdio>
 
+#include "base/env/posix/system.h"
+#include "client/tool/files/system_calls.h"
+
 namespace coterie::tool {
+namespace {
+
+/// The reader of a pipe counts as stalled after this time. It also has this long after a signal.
+constexpr std::chrono::milliseconds pipe_reader_time{3000};
+
+/// Removes the unfinished line at the end of `written`, if standard output is a regular file that
+/// ends with these bytes. Otherwise the next run would append its first event to that line.
+/// Returns false if the line stays.
+bool cut_unfinished_line(std::string_view written) {
+  const auto unfinished = static_cast<off_t>(written.size() - (written.rfind('\n') + 1));
+  const off_t end = ::lseek(STDOUT_FILENO, 0, SEEK_CUR);
+  struct stat status {};
+  if (::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode) && status.st_size == end &&
+      ::ftruncate(STDOUT_FILENO, end - unfinished) == 0) {
+    ::lseek(STDOUT_FILENO, end - unfinished, SEEK_SET);
+    return true;
+  }
+  return false;
+}
+
+Result<void> print_to_file(std::string_view text, Outage& outage) {
+  return outage.outlast([&text]() -> Result<void> {
+    const std::string_view written = text.substr(0, write_until_error(STDOUT_FILENO, text));
+    if (written.size() == text.size()) return {};
+    auto error = cannot("write to standard output");
+    text.remove_prefix(cut_unfinished_line(written) ? written.rfind('\n') + 1 : written.size());
+    return error;
+  });
+}
+
+/// Writes only as much at a time as a pipe takes without blocking, and whole lines if they fit.
+Result<void> print_to_pipe(std::string_view text, Outage& outage) {
+  const Patience& patience = outage.patience();
+  Instant due = SystemClock().now() + pipe_reader_time;
+  while (!text.empty()) {
+    pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+    if (::poll(&output, 1, outage_retry_pause.count()) == 1) {
+      std::string_view piece = text.substr(0, PIPE_BUF);
+      if (piece.contains('\n')) piece = piece.substr(0, piece.rfind('\n') + 1);
+      const ssize_t written = ::write(STDOUT_FILENO, piece.data(), piece.size());
+      if (written >= 0) {
+        text.remove_prefix(static_cast<std::size_t>(written));
+        if (!patience.is_interrupted()) due = SystemClock().now() + pipe_reader_time;
+      } else if (errno == EPIPE) {
+        return fail(ErrorCode::closed, "standard output is closed");
+      } else if (errno != EINTR && errno != EAGAIN) {
+        return std::unexpected(system_error(ErrorCode::io, "cannot write to standard output"));
+      }
+    }
+    if (text.empty() || SystemClock().now() < due) continue;
+    if (!patience.follows() && !patience.is_interrupted()) continue;
+    if (auto waits = outage.failed("its reader does not take the lines"); !waits) return waits;
+  }
+  outage.end();
+  return {};
+}
+
+}  // namespace
+
+Result<void> print_now(std::string_view text, const Patience& patience) {
+  if (is_reader_gone()) return fail(ErrorCode::closed, "standard output is closed");
+  Outage outage("standard output", patience);
+  return is_regular_file(STDOUT_FILENO) ? print_to_file(text, outage) : print_to_pipe(text, outage);
+}
 
 bool is_reader_gone() {
   pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};

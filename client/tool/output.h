@@ -1,12 +1,20 @@
 #pragma once
 
+#include <string_view>
+
 #include "client/tool/exit_codes.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
 /// Returns true if the program that reads standard output has ended, as `head` does in `coterie
 /// export | head`.
 [[nodiscard]] bool is_reader_gone();
+
+/// Writes lines to standard output, without a buffer. It waits for a slow reader, and a command
+/// that follows also waits for room on the disk. Errors: `closed` if the reader is gone, even for
+/// an empty text; `unavailable` if a signal has ended the wait; `io`.
+[[nodiscard]] Result<void> print_now(std::string_view text, const Patience& patience);
 
 /// Flushes standard output and returns the program's exit code: normally `exit`, but `failed` if
 /// the command succeeded and its output was lost, for example on a full disk. If the reader has

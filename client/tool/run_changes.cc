@@ -1,5 +1,7 @@
 // The commands `add` and `watch`, and `put` with a condition. They need a linearizable bucket.
 
+#include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <string>
 #include <thread>
@@ -9,6 +11,7 @@
 #include "client/core/lock_rules.h"
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {
@@ -44,16 +47,13 @@ Exit complain_of_condition(const Arguments& arguments, const client::Found& now)
   return exit_of(error);
 }
 
-void print_state(const Arguments& arguments, const client::Found& now) {
-  if (arguments.json) {
-    std::printf("%s\n", to_json(changed_key(arguments), now).c_str());
-  } else if (now.is_present) {
-    std::fwrite(now.value.data(), 1, now.value.size(), stdout);
-    std::fputc('\n', stdout);
-  } else {
-    std::fprintf(stderr, "coterie: not found\n");
-  }
-  std::fflush(stdout);
+/// Returns the line for standard output. Without --json, it tells of a missing value on standard
+/// error instead.
+std::string report_state(const Arguments& arguments, const client::Found& now) {
+  if (arguments.json) return to_json(changed_key(arguments), now) + '\n';
+  if (now.is_present) return now.value + '\n';
+  std::fprintf(stderr, "coterie: not found\n");
+  return {};
 }
 
 }  // namespace
@@ -78,29 +78,37 @@ Exit run_add(const Arguments& arguments, client::Client& client) {
   const auto done = client.apply(
       batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
   if (!done) return complain(arguments, done.error());
-  print_state(arguments, done->records.front());
+  std::fputs(report_state(arguments, done->records.front()).c_str(), stdout);
   return Exit::success;
 }
 
 Exit run_watch(const Arguments& arguments, client::Client& client) {
-  constexpr auto longest_wait = 30s;
+  // A silent cluster is noticed only at the end of a wait.
+  const auto longest_wait = std::max(5000ms, std::chrono::milliseconds(arguments.deadline_ms));
   const bool ends = arguments.coordination.known_revision.has_value();
   std::optional<std::uint64_t> known = arguments.coordination.known_revision;
   auto batch = batch_of(arguments, client::Change::read(arguments.sort_key));
-  for (;;) {
+  Patience printing;
+  if (ends) printing.retry_for = Duration();
+  for (Outage outage("the cluster", {});;) {
     const auto read = client.apply(batch, {.deadline = longest_wait});
     if (!read) {
       if (!client::may_pass(read.error())) return complain(arguments, read.error());
-      std::fprintf(stderr, "coterie: %s; trying again\n", read.error().message.c_str());
+      (void)outage.failed(read.error().message);  // it never gives up
+      batch.after_revision = {};
       std::this_thread::sleep_for(1s);
       continue;
     }
+    outage.end();
     const client::Found& now = read->records.front();
     const std::uint64_t revision = now.is_present ? now.revision : 0;
     if (revision != known) {
-      print_state(arguments, now);
+      if (const auto printed = print_now(report_state(arguments, now), printing); !printed) {
+        if (is_reader_gone()) Interruption::end_by(SIGPIPE);
+        std::fprintf(stderr, "coterie: %s\n", printed.error().message.c_str());
+        return Exit::failed;
+      }
       if (ends) return now.is_present ? Exit::success : Exit::not_found;
-      if (std::ferror(stdout) != 0) return Exit::failed;
     }
     known = revision;
     batch.after_revision = read->revision;

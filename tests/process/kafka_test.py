@@ -1,19 +1,23 @@
 """coterie import kafka:// and coterie changes --to kafka://, against the mock cluster of
 librdkafka. kcat is at the other end."""
 
+import ctypes
 import json
 import os
 import shutil
+import socketserver
 import subprocess
+import threading
 import unittest
 
 import redis
 from cluster import ADMIN, PATIENCE, run, wait_until
 from collecting import DONE, FAILED, UNAVAILABLE, USAGE, CollectingTest, buckets
-from mock_kafka import PRODUCE, MockKafka
+from mock_kafka import FETCH, OFFSET_COMMIT, PRODUCE, MockKafka, RefusingBroker, call
 from redis_cluster import RedisCluster
 
-UNKNOWN_TOPIC, MESSAGE_TOO_LARGE = 3, 10  # errors in Kafka's protocol
+# Errors in Kafka's protocol.
+SERVER_ERROR, UNKNOWN_TOPIC, MESSAGE_TOO_LARGE, OUT_OF_ORDER = -1, 3, 10, 45
 
 
 @unittest.skipUnless(shutil.which("kcat"), "kcat is missing; `tests/setup full` installs it")
@@ -24,11 +28,11 @@ class Kafka(CollectingTest):
         cls.cluster = cls.enterClassContext(RedisCluster(
             peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
             extra=buckets("in", "in-lin", "fields", "group", "copy", "copy-lin", "followed",
-                          "redis-lin")))
+                          "redis-lin", "rows", "rows-lin", "quiet", "steady")))
         cls.cluster.start()
         node = "--node=" + cls.cluster.peers[0].address("admin")
         for words in [("set", "redis-lin")] + [
-                ("create", name) for name in ("out", "parts", "expiring", "outage")]:
+                ("create", name) for name in ("out", "parts", "expiring", "outage", "shaky")]:
             wait_until(lambda: run([ADMIN, "bucket", *words, "--feed=1h", node])[0] == DONE, words)
 
     def kcat(self, topic, *words, text=""):
@@ -51,6 +55,13 @@ class Kafka(CollectingTest):
         return ("changes", bucket, "--to", f"kafka://{self.kafka.brokers}/{bucket}",
                 "--cursor", self.cluster.path(bucket + ".cursor"), *words)
 
+    def config(self, text):
+        path = self.cluster.path(self._testMethodName + ".properties")
+        with open(path, "w", encoding="utf-8") as out:
+            out.write(text)
+        os.chmod(path, 0o600)
+        return "--kafka-config=" + path
+
     def test_import_with_keys_and_tombstones(self):
         url = self.kafka.create("in")
         self.produce("in", "a=1\nb=2\na=3\nc=4\n")
@@ -69,6 +80,99 @@ class Kafka(CollectingTest):
         _, errors = self.coterie("import", "fields", "--key=id", url, code=USAGE)
         self.assertIn("fields, partition 0, offset 1: it is not a JSON object", errors)
         self.assertEqual(self.records("fields"), [("2", "", '{"id":2}')])
+
+    def test_a_tombstone_finds_the_record_of_its_key_or_is_reported(self):
+        url = self.kafka.create("rows", partitions=1)
+
+        def imports(rows, left, code=DONE):
+            self.kcat("rows", "-P", "-K|", "-Z", text="".join(
+                f"{key}|{json.dumps({'id': id_}) if id_ else ''}\n" for key, id_ in rows))
+            for bucket in ("rows", "rows-lin"):
+                said = self.coterie("import", bucket, "--key=id", "--json", "--group", bucket, url,
+                                    code=code)
+                self.assertEqual([key for key, _, _ in self.records(bucket)], left)
+            return json.loads(said[0])["acknowledged"], said[1]
+
+        keys = {"Struct{part=7,id=1,5}": "1,5", '"2"': "2", '{"schema":{},"payload":{"id":3}}': 3,
+                '{"schema":{},"payload":4}': 4, "5": 5, "opaque": 6}
+        # The key 6 is not that of the record 6, and the record 8 moves to another key.
+        rows = [*keys.items(), ("6", 7), ("6", 8), ("other", 8), ("6", None), ("6", None)]
+        self.assertEqual(imports(rows, ["1,5", "2", "3", "4", "5", "6", "8"])[1], "")
+        acknowledged, errors = imports([(key, None) for key in keys], ["6", "8"], USAGE)
+        self.assertEqual(acknowledged, 5)
+        self.assertIn('its key "opaque" lacks the field of --key', errors)
+        self.assertEqual(imports([("9", 9), ("compacted", None)], ["6", "8", "9"]), (2, ""))
+
+    def test_offsets_of_quiet_partitions_are_stored_again(self):
+        words = ("import", "quiet", "--group=quiet", self.config("debug=topic\n"),
+                 self.kafka.create("quiet", partitions=2))
+        for partitions in ("01", "", "0"):
+            for partition in partitions:
+                self.kcat("quiet", "-P", "-p", partition, text="v\n")
+            self.assertRegex(self.coterie(*words)[1], r"OffsetCommitRequest\(v\d+, 2/2 partition")
+        follower = self.start(*words, "--follow")
+        wait_until(lambda: follower.errors().count("2/2 partition") >= 2, "two renewals")
+
+    def test_followers_outlast_passing_errors(self):
+        url = self.kafka.create("shaky", partitions=1)
+        self.kafka.fail_topic("shaky", UNKNOWN_TOPIC)
+        both = [self.start(*self.changes("shaky", "--follow")),
+                self.start("import", "steady", "--follow", "--group=steady", url)]
+        values = []
+
+        def put():
+            values.append(f"v{len(values)}")
+            self.coterie("put", "shaky", values[-1], values[-1])
+
+        def both_say(text):
+            wait_until(lambda: all(text in each.errors().split("available again")[-1]
+                                   for each in both), text)
+
+        def all_arrives():
+            self.wait_for_values("steady", values)
+            wait_until(lambda: all("waiting" not in each.errors().split("available again")[-1]
+                                   for each in both), "the end of the outage")
+
+        both_say("Kafka has no topic shaky")
+        self.kafka.fail_topic("shaky", 0)
+        put()
+        all_arrives()
+
+        self.kafka.fail_topic("shaky", UNKNOWN_TOPIC)
+        self.kafka.set_leader("shaky", 0, -1)  # the mock would take messages otherwise
+        put()
+        both_say("waiting for Kafka")
+        self.kafka.set_leader("shaky", 0, 1)
+        for request, error in ((PRODUCE, SERVER_ERROR), (PRODUCE, OUT_OF_ORDER),
+                               (FETCH, SERVER_ERROR), (OFFSET_COMMIT, UNKNOWN_TOPIC)):
+            self.kafka.fail_next(request, error)
+        self.kafka.fail_topic("shaky", 0)
+        all_arrives()
+
+        self.kafka.set_leader("shaky", 0, -1)
+        put()
+        both_say("partition 0 of shaky has no leader")
+        self.assertEqual([each.end() for each in both], [UNAVAILABLE, DONE])
+
+    def test_a_topic_is_created_only_if_the_user_asks(self):
+        # The mock creates any topic, so the test looks at the producer's settings.
+        for line, shown in (("", "false"), ("allow.auto.create.topics=true", "true")):
+            errors = self.coterie("changes", "out", "--from-now", "--to", self.kafka.create("new"),
+                                  self.config("debug=conf\n" + line))[1]
+            self.assertIn("allow.auto.create.topics = " + shown, errors)
+
+    def test_a_refused_log_in_names_the_flaw_of_old_libraries(self):
+        broker = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), RefusingBroker))
+        threading.Thread(target=broker.serve_forever, args=(0.05,)).start()
+        self.addCleanup(broker.shutdown)
+        config = self.config("security.protocol=sasl_plaintext\nsasl.mechanism=SCRAM-SHA-256\n"
+                             "sasl.username=u\nsasl.password=p\n")
+        follower = self.start("import", "in", "--follow", config,
+                              "kafka://%s:%d/t" % broker.server_address)
+        follower.wait_for("invalid credentials")
+        self.assertEqual(follower.end(), DONE)
+        self.assertEqual("cannot use SCRAM with Kafka 4" in follower.errors(),
+                         call("version", ctypes.c_int) < 0x02060100)
 
     def test_a_group_commits_only_what_is_acknowledged(self):
         words = ("import", "group", "--json", "--group=g", self.kafka.create("group"))
@@ -161,13 +265,10 @@ class Kafka(CollectingTest):
     def test_wrong_topics_and_properties(self):
         url = self.kafka.create("unknown")
         self.kafka.fail_topic("unknown", UNKNOWN_TOPIC)
-        config = self.cluster.path("kafka.properties")
-        with open(config, "w", encoding="utf-8") as out:
-            out.write("# a comment\nclient.id = test\nsasl.password: secret==\n")
-        os.chmod(config, 0o600)
+        config = self.config("# a comment\nclient.id = test\nsasl.password: secret==\n")
         for words, message in (([url], "Kafka has no topic unknown"),
                                ([url + "/x"], "kafka://BROKER[,BROKER]/TOPIC"),
-                               ([url, "--kafka-config", config], "line 3: it is not NAME=VALUE")):
+                               ([url, config], "line 3: it is not NAME=VALUE")):
             for command in (("import", "in"), ("changes", "out", "--to")):
                 errors = self.coterie(*command, *words, code=USAGE)[1]
                 self.assertIn(message, errors)

@@ -47,7 +47,7 @@ foreach name, suites : {
     'doctor': ['process'],
     'redis_port': ['process'],
     'redis_layout': ['process'],
-    'collect': ['process'], 'kafka': ['process'],
+    'collect': ['process'], 'kafka': ['process'], 'outages': ['process'],
     'moving': ['process'],
     'changes_command': ['process'], 'analyze': ['process'], 'live_analysis': ['process'],
     'redis_tools': ['process', 'tsan'],

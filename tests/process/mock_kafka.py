@@ -1,11 +1,15 @@
 """The mock cluster of librdkafka, which runs on threads of this process and listens on loopback."""
 
+import contextlib
 import ctypes
+import socketserver
+import struct
 from ctypes import c_char_p, c_int, c_size_t, c_void_p
 
 LIBRARY = ctypes.CDLL("librdkafka.so.1")
 BROKERS = 2
-PRODUCE = 0  # the number of this request in Kafka's protocol
+# The numbers of requests in Kafka's protocol.
+PRODUCE, FETCH, OFFSET_COMMIT, SASL_HANDSHAKE, API_VERSIONS, SASL_AUTHENTICATE = 0, 1, 8, 17, 18, 36
 
 
 def call(name, result, *arguments):
@@ -45,3 +49,25 @@ class MockKafka:
 
     def fail_topic(self, topic, error):
         call("mock_topic_set_error", None, self.cluster, topic.encode(), error)
+
+    def set_leader(self, topic, partition, broker):
+        """The broker -1 is none."""
+        call("mock_partition_set_leader", c_int, self.cluster, topic.encode(), partition, broker)
+
+
+class RefusingBroker(socketserver.StreamRequestHandler):
+    """Refuses each log-in. The mock cluster has no SASL."""
+
+    ANSWERS = {
+        API_VERSIONS: struct.pack(">hb", 0, 4) + b"".join(
+            struct.pack(">hhhb", request, 0, newest, 0) for request, newest in
+            ((SASL_HANDSHAKE, 1), (API_VERSIONS, 3), (SASL_AUTHENTICATE, 0))) + bytes(5),
+        SASL_HANDSHAKE: struct.pack(">hi", 0, 0),
+        SASL_AUTHENTICATE: struct.pack(">hh19si", 58, 19, b"invalid credentials", 0)}
+
+    def handle(self):
+        with contextlib.suppress(ConnectionError):
+            while size := self.rfile.read(4):
+                request = self.rfile.read(int.from_bytes(size, "big"))
+                answer = request[4:8] + self.ANSWERS[request[1]]
+                self.wfile.write(struct.pack(">i", len(answer)) + answer)

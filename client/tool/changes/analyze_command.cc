@@ -6,8 +6,8 @@
 #include "client/tool/changes/mirror.h"
 #include "client/tool/changes/query.h"
 #include "client/tool/changes/result_writer.h"
-#include "client/tool/changes/text_sinks.h"
 #include "client/tool/commands.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {
@@ -72,20 +72,22 @@ class Analysis final : public Sink {
     if (!rows) return std::unexpected(rows.error());
     const auto write = [&] { return results_->write(*rows, mirror_->dropped_until_ms()); };
     if (results_) return insists ? outage_.insist(write) : write();
-    if (*rows == printed_) return print_now({});
+    if (*rows == printed_) return print_now({}, outage_.patience());
     std::string text;
     if (arguments_.json) {
       for (const SqlRow& row : *rows) text.append(row_as_json(query_.columns(), row)).append("\n");
     } else {
       text = (printed_ ? "\n" : "") + rows_as_table(query_.columns(), *rows);
     }
-    printed_ = *std::move(rows);
-    return print_now(text);
+    auto shown = print_now(text, outage_.patience());
+    if (shown) printed_ = *std::move(rows);
+    return shown;
   }
 
   /// If a query has worked before, new records have caused its error, and later ones may end it.
   static bool may_go_on(const Error& error, bool is_first_run) {
-    return is_passing(error) || error.code == ErrorCode::too_large ||
+    return error.code == ErrorCode::unavailable || error.retry_after_ms != 0 ||
+           error.code == ErrorCode::too_large ||
            (error.code == ErrorCode::invalid_argument && !is_first_run);
   }
 
@@ -111,26 +113,26 @@ Result<void> analyze(const Arguments& arguments, client::Client& client,
   const bool is_reserved = ::strncasecmp(arguments.bucket.c_str(), "sqlite_", 7) == 0 ||
                            ::strcasecmp(arguments.bucket.c_str(), "coterie_cursors") == 0;
   const std::string table = is_reserved ? "records" : arguments.bucket;
-  auto mirror = Mirror::open({choice.state_file, table, arguments.bucket, "analyze"}, choice);
-  if (!mirror) return std::unexpected(mirror.error());
+  auto mirror = Mirror::open({choice.state_file, table, arguments.bucket, "analyze"}, choice,
+                             patience_of(choice, interruption));
+  if (!mirror) return failed_start(mirror.error(), interruption);
   Target target{.own_cursor = (*mirror)->cursor(), .how_to_reset = (*mirror)->how_to_reset()};
   auto owned = std::make_unique<Analysis>(arguments, *std::move(mirror), table, interruption);
   Analysis& analysis = *owned;
   target.sink = std::move(owned);
 
   Result<void> done = analysis.prepare(client);
-  if (done) done = follow_feed(arguments, client, target, interruption);
+  if (!done) return failed_start(done.error(), interruption);
+  done = follow_feed(arguments, client, target, interruption);
   if (!done || choice.follows || interruption.signal() != 0) return done;
   return analysis.run_once();
 }
 
 }  // namespace
 
-Exit run_analyze(const Arguments& arguments, client::Client& client) {
-  Arguments own = arguments;
-  own.feed.follows = own.feed.every_ms != 0;
-  const Interruption interruption;
-  return end_feed_command(own, analyze(own, client, interruption), interruption);
+Exit run_analyze(const Arguments& arguments, client::Client& client,
+                 const Interruption& interruption) {
+  return end_feed_command(arguments, analyze(arguments, client, interruption), interruption);
 }
 
 }  // namespace coterie::tool

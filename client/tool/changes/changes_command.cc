@@ -16,7 +16,8 @@ std::string scheme_of_target(const std::string& target) {
   return colon != std::string::npos && target[colon] == ':' ? target.substr(0, colon + 1) : "";
 }
 
-Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Target& target) {
+Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, const Patience& patience,
+                                               Target& target) {
   const FeedChoice& choice = arguments.feed;
   const std::string file = choice.target.substr(choice.target.find(':') + 1);
   if (file.empty() || file.starts_with("//")) {
@@ -29,7 +30,7 @@ Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Targe
   }
   auto mirror = Mirror::open(
       {file, choice.table.empty() ? arguments.bucket : choice.table, arguments.bucket, "changes"},
-      choice);
+      choice, patience);
   if (!mirror) return std::unexpected(mirror.error());
   target.own_cursor = (*mirror)->cursor();
   target.how_to_reset = (*mirror)->how_to_reset();
@@ -47,12 +48,18 @@ KafkaSinkOptions kafka_options(const Arguments& arguments, const client::Client&
           .follows = choice.follows};
 }
 
-Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& target) {
+Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, const Patience& patience,
+                                        Target& target) {
   const FeedChoice& choice = arguments.feed;
   const std::string scheme = scheme_of_target(choice.target);
-  if (choice.target.empty() || choice.target == "-") return open_output_sink(arguments.json);
-  if (scheme.empty()) return open_folder_sink(choice);
-  if (scheme == "sqlite:") return open_sqlite_sink(arguments, target);
+  if (choice.target.empty() || choice.target == "-")
+    return open_output_sink(arguments.json, patience);
+  if (scheme.empty()) {
+    return Outage("the folder " + choice.target, patience).outlast([&] {
+      return open_folder_sink(choice, patience);
+    });
+  }
+  if (scheme == "sqlite:") return open_sqlite_sink(arguments, patience, target);
   // The rest of a URL may have a password, so the message leaves it out.
   return fail(ErrorCode::invalid_argument,
               "--to knows no target \"" + scheme +
@@ -80,8 +87,9 @@ Result<void> open_target(const Arguments& arguments, const client::Client& clien
                 "for a database, give --to sqlite:" + name + "; for a folder, end the name with /");
   }
   target.how_to_reset = "run the command once with --forget";
+  const Patience patience = patience_of(choice, interruption);
   auto sink = scheme == "kafka:" ? open_kafka_sink(kafka_options(arguments, client, interruption))
-                                 : open_sink(arguments, target);
+                                 : open_sink(arguments, patience, target);
   if (!sink) return std::unexpected(sink.error());
   target.sink = *std::move(sink);
 
@@ -91,7 +99,8 @@ Result<void> open_target(const Arguments& arguments, const client::Client& clien
   }
   if (path.empty()) return {};
   target.how_to_reset = "remove " + path + ". Then drop the records that do not come again";
-  auto file = CursorFile::open(path);
+  auto file =
+      Outage("the cursor's file", patience).outlast([&path] { return CursorFile::open(path); });
   if (!file) return std::unexpected(file.error());
   target.cursor_file = *std::move(file);
   return {};
@@ -99,16 +108,17 @@ Result<void> open_target(const Arguments& arguments, const client::Client& clien
 
 }  // namespace
 
-Exit run_changes(const Arguments& arguments, client::Client& client) {
-  const Interruption interruption;
+Exit run_changes(const Arguments& arguments, client::Client& client,
+                 const Interruption& interruption) {
   Target target;
   const auto ready = arguments.feed.forgets
                          ? client::FeedReader::forget(
                                client, {.bucket = arguments.bucket, .name = arguments.feed.reader})
                          : open_target(arguments, client, interruption, target);
-  if (!ready) return complain(arguments, with_advice(ready.error(), arguments, target));
-  if (arguments.feed.forgets) return Exit::success;
-  const auto outcome = follow_feed(arguments, client, target, interruption);
+  if (ready && arguments.feed.forgets) return Exit::success;
+  const auto outcome =
+      ready ? follow_feed(arguments, client, target, interruption)
+            : failed_start(with_advice(ready.error(), arguments, target), interruption);
   return end_feed_command(arguments, outcome, interruption);
 }
 

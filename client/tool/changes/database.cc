@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/files/system_calls.h"
 #include "client/tool/outage.h"
 
 namespace coterie::tool {
@@ -119,11 +120,16 @@ std::unexpected<Error> Database::last_error() const {
   if ((code == SQLITE_IOERR || code == SQLITE_CANTOPEN) && cause != 0) {
     message.append(" (").append(std::strerror(cause)).append(")");
   }
-  if (code == SQLITE_FULL || code == SQLITE_IOERR) {
-    message += ". Nothing is lost: make room on the disk, and run the command again";
+  const bool is_of_disk = code == SQLITE_FULL || code == SQLITE_IOERR;
+  if (is_of_disk) message += ". Nothing is lost, but the disk needs room";
+  if (code == SQLITE_BUSY) {
+    message += " by another program, for longer than " + std::to_string(patience_.count()) + " s";
   }
-  if (code == SQLITE_BUSY) message += " by another program, for longer than --retry-for";
-  return fail(ErrorCode::io, name_ + ": " + message);
+  const bool may_pass = is_of_disk || code == SQLITE_BUSY || code == SQLITE_PROTOCOL ||
+                        (code == SQLITE_CANTOPEN && is_passing_errno(cause));
+  return std::unexpected(Error{.code = ErrorCode::io,
+                               .message = name_ + ": " + message,
+                               .retry_after_ms = may_pass ? file_retry_ms : 0});
 }
 
 Result<SqlRows> Database::run(const std::string& sql,

@@ -16,12 +16,10 @@
 
 namespace coterie::tool {
 
-Result<void> sync_and_rename(int descriptor, const std::string& from, const std::string& to) {
-  if (::fsync(descriptor) != 0) return cannot("write " + from);
-  if (std::rename(from.c_str(), to.c_str()) != 0) return cannot("create " + to);
-  const std::string folder = to.substr(0, to.rfind('/') + 1) + '.';
+Result<void> sync_folder_of(const std::string& path) {
+  const std::string folder = path.substr(0, path.rfind('/') + 1) + '.';
   const FileDescriptor opened(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
-  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return cannot("sync the folder of " + to);
+  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return cannot("sync the folder of " + path);
   return {};
 }
 
@@ -76,7 +74,9 @@ Result<void> CursorFile::save(const Bytes& cursor) {
   if (file.get() < 0 || !write_fully(file.get(), to_base64(cursor) + '\n')) {
     return cannot("save the cursor in " + fresh);
   }
-  if (auto renamed = sync_and_rename(file.get(), fresh, path_); !renamed) return renamed;
+  if (::fsync(file.get()) != 0) return cannot("write " + fresh);
+  if (std::rename(fresh.c_str(), path_.c_str()) != 0) return cannot("create " + path_);
+  if (auto synced = sync_folder_of(path_); !synced) return synced;
   cursor_ = cursor;
   return {};
 }

@@ -8,9 +8,8 @@
 
 namespace coterie::tool {
 
-/// Syncs the open file `from`, renames it to `to`, and syncs the folder.
-[[nodiscard]] Result<void> sync_and_rename(int descriptor, const std::string& from,
-                                           const std::string& to);
+/// Makes the name of a file durable.
+[[nodiscard]] Result<void> sync_folder_of(const std::string& path);
 
 /// Creates and locks the file `path` for as long as the result lives. `subject` says in the error
 /// what another process is using. Readers with a different `name` can share the file.

@@ -7,6 +7,7 @@
 #include "client/feed.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/commands.h"
+#include "client/tool/files/system_calls.h"
 #include "client/tool/output.h"
 
 namespace coterie::tool {
@@ -98,7 +99,8 @@ class Follower {
     if (cursor_.empty()) return {};
     if (auto flushed = target_.sink->flush(); !flushed) return flushed;
     has_news_ = false;
-    return target_.cursor_file ? target_.cursor_file->save(cursor_) : Result<void>();
+    if (!target_.cursor_file) return {};
+    return saving_.outlast([this] { return as_passing(target_.cursor_file->save(cursor_)); });
   }
 
   Result<void> publish() {
@@ -117,6 +119,7 @@ class Follower {
   std::optional<std::uint64_t> pass_;
   Instant saved_at_;
   Outage reading_{"the cluster", patience_of(choice_, stop_)};
+  Outage saving_{"the cursor's file", patience_of(choice_, stop_)};
   Outage publishing_{"the bucket of cursors", patience_of(choice_, stop_)};
 };
 
@@ -127,9 +130,14 @@ Result<void> follow_feed(const Arguments& arguments, client::Client& client, Tar
   Follower follower(arguments, target, interruption);
   Outage outage("the cluster", patience_of(arguments.feed, interruption));
   auto outcome = outage.insist([&] { return follower.open(client); });
-  if (outcome) outcome = follower.run();
+  outcome = outcome ? follower.run() : failed_start(outcome.error(), interruption);
   if (!outcome) return std::unexpected(with_advice(outcome.error(), arguments, target));
   return {};
+}
+
+Result<void> failed_start(const Error& error, const Interruption& interruption) {
+  if (interruption.signal() != 0 && error.code == ErrorCode::unavailable) return {};
+  return std::unexpected(error);
 }
 
 Error with_advice(Error error, const Arguments& arguments, const Target& target) {
@@ -153,9 +161,9 @@ Exit end_feed_command(const Arguments& arguments, const Result<void>& outcome,
   }
   if (!outcome) {
     // On a full disk, the error's JSON line could become an unfinished line among the events.
+    // A full pipe would block it.
     Arguments shown = arguments;
-    shown.json =
-        shown.json && !outcome.error().message.starts_with("cannot write to standard output");
+    shown.json = shown.json && !outcome.error().message.contains(" standard output: ");
     return complain(shown, outcome.error());
   }
   if (interruption.signal() != 0 && !arguments.feed.follows) {

@@ -36,6 +36,10 @@ struct Target {
 [[nodiscard]] Result<void> follow_feed(const Arguments& arguments, client::Client& client,
                                        Target& target, const Interruption& interruption);
 
+/// Returns the outcome of a command that could not begin to read. If a signal has ended its wait,
+/// that is no error.
+[[nodiscard]] Result<void> failed_start(const Error& error, const Interruption& interruption);
+
 /// Adds advice to an error about a damaged cursor, or about the grants of a named reader.
 [[nodiscard]] Error with_advice(Error error, const Arguments& arguments, const Target& target);
 

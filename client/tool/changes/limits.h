@@ -17,6 +17,8 @@ inline constexpr std::size_t cursor_file_bytes = 16U << 20;
 inline constexpr std::chrono::milliseconds changes_file_time_default{5000};
 inline constexpr std::size_t changes_file_bytes = 128U << 20;
 
+/// A command that follows waits this long for a lock of SQLite. Then it says so, and tries again.
+inline constexpr std::chrono::seconds mirror_lock_wait{1};
 /// A mirror deletes expired and old rows at this interval, and before each query.
 inline constexpr std::chrono::seconds mirror_prune_pause{1};
 /// The most memory that the result of a query may take.

@@ -42,8 +42,10 @@ SqlParameter null_if_zero(std::uint64_t number) {
 
 }  // namespace
 
-Mirror::Mirror(Database database, const Place& place, const FeedChoice& choice)
+Mirror::Mirror(Database database, const Place& place, const FeedChoice& choice,
+               const Patience& patience)
     : database_(std::move(database)),
+      outage_("the database", patience),
       place_(place),
       part_(choice.part),
       parts_(choice.parts),
@@ -52,10 +54,20 @@ Mirror::Mirror(Database database, const Place& place, const FeedChoice& choice)
       put_sql_("INSERT INTO " + table_ + put_values),
       trim_sql_("DELETE FROM " + table_ + " WHERE key = ? AND sort_key = ? AND sibling >= ?") {}
 
-Result<std::unique_ptr<Mirror>> Mirror::open(const Place& place, const FeedChoice& choice) {
-  auto database = Database::open(place.file, std::chrono::seconds(choice.retry_for_s));
+Result<std::unique_ptr<Mirror>> Mirror::open(const Place& place, const FeedChoice& choice,
+                                             const Patience& patience) {
+  return Outage("the database", patience).outlast([&] {
+    return try_open(place, choice, patience);
+  });
+}
+
+Result<std::unique_ptr<Mirror>> Mirror::try_open(const Place& place, const FeedChoice& choice,
+                                                 const Patience& patience) {
+  auto database =
+      Database::open(place.file, choice.follows ? limits::mirror_lock_wait
+                                                : std::chrono::seconds(choice.retry_for_s));
   if (!database) return std::unexpected(database.error());
-  auto mirror = std::make_unique<Mirror>(*std::move(database), place, choice);
+  auto mirror = std::make_unique<Mirror>(*std::move(database), place, choice, patience);
   if (!place.file.empty()) {
     auto lock = lock_for_reader(place.file + ".lock",
                                 "the table " + sql_name(place.table) + " in " + place.file,
@@ -148,6 +160,10 @@ Result<void> Mirror::prune() {
 }
 
 Result<void> Mirror::commit(const client::FeedPage& page, OwnPartitions own) {
+  return outage_.outlast([&] { return try_commit(page, own); });
+}
+
+Result<void> Mirror::try_commit(const client::FeedPage& page, OwnPartitions own) {
   Result<void> done = without_rows(database_.run("BEGIN IMMEDIATE"));
   // This comes first, because an event may delete an expired row without noting its time.
   if (done) done = delete_old_rows();

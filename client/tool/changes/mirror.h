@@ -8,6 +8,7 @@
 #include "client/tool/changes/database.h"
 #include "client/tool/changes/sink.h"
 #include "client/tool/feed_options.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
@@ -25,8 +26,9 @@ class Mirror final : public Sink {
   /// Opens or creates the table. Refuses a table that is not this command's mirror of this bucket.
   /// `choice` gives the part, --keep and --retry-for.
   [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const Place& place,
-                                                            const FeedChoice& choice);
-  Mirror(Database database, const Place& place, const FeedChoice& choice);
+                                                            const FeedChoice& choice,
+                                                            const Patience& patience);
+  Mirror(Database database, const Place& place, const FeedChoice& choice, const Patience& patience);
 
   Result<void> write(const client::FeedPage& page, OwnPartitions own) override;
   bool wants_flush() const override { return true; }
@@ -45,6 +47,9 @@ class Mirror final : public Sink {
   [[nodiscard]] Database& database() { return database_; }
 
  private:
+  static Result<std::unique_ptr<Mirror>> try_open(const Place& place, const FeedChoice& choice,
+                                                  const Patience& patience);
+  Result<void> try_commit(const client::FeedPage& page, OwnPartitions own);
   Result<void> create_tables();
   Result<void> load_cursor();
   Result<void> apply(const client::FeedEvent& event, std::int64_t pass, OwnPartitions own);
@@ -57,6 +62,7 @@ class Mirror final : public Sink {
 
   FileDescriptor lock_;
   Database database_;
+  Outage outage_;
   Place place_;
   std::int64_t part_;
   std::int64_t parts_;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <cstdio>
 
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/event_text.h"
@@ -24,7 +25,7 @@ constexpr std::size_t file_number_digits = 13;
 
 class OutputSink final : public Sink {
  public:
-  explicit OutputSink(bool is_json) : is_json_(is_json) {}
+  OutputSink(bool is_json, const Patience& patience) : is_json_(is_json), patience_(patience) {}
 
   Result<void> write(const client::FeedPage& page, OwnPartitions own) override {
     text_.clear();
@@ -32,11 +33,11 @@ class OutputSink final : public Sink {
       (is_json_ ? append_json_line : append_plain_lines)(text_, event, own);
     }
     is_synced_ = is_synced_ && text_.empty();
-    return print_now(text_);
+    return print_now(text_, patience_);
   }
   bool wants_flush() const override { return true; }
   Result<void> flush() override {
-    if (auto open = print_now({}); !open) return open;
+    if (auto open = print_now({}, patience_); !open) return open;
     // Pipes and terminals cannot be synced.
     if (!is_synced_ && ::fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS) {
       return cannot("write to standard output");
@@ -47,6 +48,7 @@ class OutputSink final : public Sink {
 
  private:
   bool is_json_;
+  Patience patience_;
   bool is_synced_ = true;
   std::string text_;
 };
@@ -63,7 +65,8 @@ struct FolderPast {
 /// pass, so the sink can tell a new cursor from one that goes on.
 class FolderSink final : public Sink {
  public:
-  FolderSink(const FeedChoice& choice, FileDescriptor lock, FolderPast past, CursorFile pass_file)
+  FolderSink(const FeedChoice& choice, FileDescriptor lock, FolderPast past, CursorFile pass_file,
+             const Patience& patience)
       : folder_(choice.target),
         part_(choice.part_name()),
         unfinished_(folder_ + "/.writing-" + part_),
@@ -73,7 +76,8 @@ class FolderSink final : public Sink {
         last_number_(past.last_number),
         marks_new_cursor_(past.has_predecessor && !choice.from_now),
         pass_file_(std::move(pass_file)),
-        pass_(pass_file_.cursor()) {
+        pass_(pass_file_.cursor()),
+        outage_("the folder " + folder_, patience) {
     ::unlink(unfinished_.c_str());  // no cursor has passed its events, so they come again
   }
   ~FolderSink() override { ::unlink(unfinished_.c_str()); }
@@ -89,33 +93,56 @@ class FolderSink final : public Sink {
       }
     }
     if (text_.empty()) return {};
-    if (bytes_ == 0) {
-      file_ = FileDescriptor(
-          ::open(unfinished_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
-      due_ = SystemClock().now() + file_time_;
-    }
-    if (file_.get() < 0 || !write_fully(file_.get(), text_)) return cannot("write " + unfinished_);
-    bytes_ += text_.size();
-    return {};
+    return outage_.outlast([this] { return as_passing(append()); });
   }
   bool wants_flush() const override {
     return bytes_ == 0 || bytes_ >= limits::changes_file_bytes || SystemClock().now() >= due_;
   }
   Result<void> flush() override {
-    if (bytes_ == 0) return pass_file_.save(pass_);
-    last_number_ = std::max(last_number_ + 1, wall_clock_ms());  // the clock may go back
-    std::string name = std::to_string(last_number_);
-    name.insert(0, file_number_digits - std::min(file_number_digits, name.size()), '0');
-    auto finished =
-        sync_and_rename(file_.get(), unfinished_, folder_ + '/' + name + '-' + part_ + ".jsonl");
-    if (!finished) return finished;
-    bytes_ = 0;
-    return pass_file_.save(pass_);
+    if (bytes_ > 0) {
+      if (auto finished = finish_file(); !finished) return finished;
+    }
+    return outage_.outlast([this] { return as_passing(pass_file_.save(pass_)); });
   }
 
  private:
   using Kind = client::FeedEvent::Kind;
   static constexpr const char* marked = "gap";
+
+  /// Moves `text_` into the unfinished file, as far as it fits.
+  Result<void> append() {
+    if (!file_.is_open()) {
+      due_ = SystemClock().now() + file_time_;
+      file_ = FileDescriptor(
+          ::open(unfinished_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
+    }
+    const std::size_t written = file_.is_open() ? write_until_error(file_.get(), text_) : 0;
+    bytes_ += written;
+    if (!text_.erase(0, written).empty()) return cannot("write " + unfinished_);
+    return {};
+  }
+
+  Result<void> finish_file() {
+    // After a failed sync, the system may have dropped the bytes. So it must not be repeated.
+    if (::fsync(file_.get()) != 0) return cannot("write " + unfinished_);
+    last_number_ = std::max(last_number_ + 1, wall_clock_ms());  // the clock may go back
+    std::string name = std::to_string(last_number_);
+    name.insert(0, file_number_digits - std::min(file_number_digits, name.size()), '0');
+    name = folder_ + '/' + name + '-' + part_ + ".jsonl";
+    auto renamed = outage_.outlast([&]() -> Result<void> {
+      struct stat status {};
+      if (::fstat(file_.get(), &status) == 0 && status.st_nlink == 0) {
+        return fail(ErrorCode::io,
+                    unfinished_ + " was removed; the next run writes its events again");
+      }
+      if (std::rename(unfinished_.c_str(), name.c_str()) == 0) return {};
+      return as_passing(cannot("create " + name));
+    });
+    if (!renamed) return renamed;
+    file_ = FileDescriptor();
+    bytes_ = 0;
+    return outage_.outlast([&name] { return as_passing(sync_folder_of(name)); });
+  }
 
   void note_pass(const client::FeedPage& page, OwnPartitions own) {
     const std::string pass = std::to_string(page.pass) + ' ';
@@ -137,6 +164,7 @@ class FolderSink final : public Sink {
   bool marks_new_cursor_;
   CursorFile pass_file_;
   Bytes pass_;  // the number and a blank, and then `marked` if this sink has begun a gap
+  Outage outage_;
   FileDescriptor file_;
   std::size_t bytes_ = 0;  // in the unfinished file
   Instant due_;
@@ -165,36 +193,13 @@ Result<FolderPast> past_of_folder(const FeedChoice& choice) {
   return out;
 }
 
-/// Removes the unfinished line at the end of `written`, if standard output is a regular file that
-/// ends with these bytes. Otherwise the next run would append its first event to that line.
-void cut_unfinished_line(std::string_view written) {
-  const auto unfinished = static_cast<off_t>(written.size() - (written.rfind('\n') + 1));
-  const off_t end = ::lseek(STDOUT_FILENO, 0, SEEK_CUR);
-  struct stat status {};
-  if (::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode) && status.st_size == end &&
-      ::ftruncate(STDOUT_FILENO, end - unfinished) == 0) {
-    ::lseek(STDOUT_FILENO, end - unfinished, SEEK_SET);
-  }
-}
-
 }  // namespace
 
-Result<void> print_now(std::string_view text) {
-  const std::size_t written = write_until_error(STDOUT_FILENO, text);
-  if (text.empty() ? !is_reader_gone() : written == text.size()) return {};
-  if (!text.empty() && errno != EPIPE) {
-    auto error = cannot("write to standard output");
-    cut_unfinished_line(text.substr(0, written));
-    return error;
-  }
-  return fail(ErrorCode::closed, "standard output is closed");
+std::unique_ptr<Sink> open_output_sink(bool is_json, const Patience& patience) {
+  return std::make_unique<OutputSink>(is_json, patience);
 }
 
-std::unique_ptr<Sink> open_output_sink(bool is_json) {
-  return std::make_unique<OutputSink>(is_json);
-}
-
-Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice) {
+Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice, const Patience& patience) {
   const std::string& folder = choice.target;
   for (std::size_t end = 0; end != std::string::npos;) {
     end = folder.find('/', end + 1);
@@ -212,7 +217,8 @@ Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice) {
     return fail(ErrorCode::io, pass_path + " is damaged; remove it and the cursor to begin again");
   }
   if (!pass_file) return std::unexpected(pass_file.error());
-  return std::make_unique<FolderSink>(choice, *std::move(lock), *past, *std::move(pass_file));
+  return std::make_unique<FolderSink>(choice, *std::move(lock), *past, *std::move(pass_file),
+                                      patience);
 }
 
 }  // namespace coterie::tool

@@ -22,6 +22,18 @@ std::chrono::milliseconds time_left(const client::Sibling& value) {
   return WallTime(std::chrono::milliseconds(value.expires_ms)) - SystemClock().wall_now();
 }
 
+/// Takes out the deletes that have guessed their key and find no record. Returns false if no item
+/// is left.
+bool check_guesses(std::vector<Item*>& items, bool exists) {
+  for (Item* item : items) {
+    exists = exists || !item->values.empty();
+    if (!exists) item->problem = item->problem_if_absent;
+    item->problem_if_absent.clear();  // a later round may find that the delete has worked
+  }
+  std::erase_if(items, [](const Item* item) { return !item->problem.empty(); });
+  return !items.empty();
+}
+
 }  // namespace
 
 Result<void> ItemWriter::store(std::vector<Item>& items) {
@@ -73,6 +85,7 @@ client::Key ItemWriter::key_of(const Job& job) const {
 void ItemWriter::read(Job& job) {
   client_.get(key_of(job), {}, [this, &job](Result<client::GetResult> found) {
     if (!found) return on_error(job, found.error());
+    if (!check_guesses(job.items, found->is_found())) return;
     std::erase_if(job.items.back()->values, [](const client::Sibling& value) {
       return value.expires_ms != 0 && time_left(value).count() <= 0;
     });

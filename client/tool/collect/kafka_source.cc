@@ -1,7 +1,10 @@
 #include <tuple>
+#include <utility>
 
 #include "client/tool/collect/sources.h"
+#include "client/tool/files/excerpt.h"
 #include "client/tool/files/json_record.h"
+#include "client/tool/kafka/record_names.h"
 #include "client/tool/kafka/topic_reader.h"
 
 namespace coterie::tool {
@@ -16,7 +19,21 @@ class KafkaSource final : public Source {
     const auto messages = reader_.read();
     if (!messages) return std::unexpected(messages.error());
     std::vector<Item> out;
-    for (const KafkaMessage& message : *messages) out.push_back(item_of(message));
+    for (const KafkaMessage& message : *messages) {
+      Item item = item_of(message);
+      if ((choice_.key || choice_.sort_key) && message.key && item.problem.empty()) {
+        if (!message.value) {
+          add_deletes(*message.key, std::move(item), out);
+          continue;
+        }
+        names_.note(*message.key, {item.key, item.sort_key});
+      }
+      out.push_back(std::move(item));
+    }
+    // If the keys are known to be right, a missing record was deleted before, or compacted away.
+    if (names_.do_keys_agree() == true) {
+      for (Item& item : out) item.problem_if_absent.clear();
+    }
     return out;
   }
 
@@ -32,10 +49,7 @@ class KafkaSource final : public Source {
               .key = message.key.value_or(""),
               .values = values_of(message)};
     if (origin_of(message)) std::tie(item.key, item.sort_key) = split_message_key(item.key);
-    if (!message.value) {
-      if (choice_.key || choice_.sort_key) name_by_key_fields(item);
-      return item;
-    }
+    if (!message.value) return item;
     if (item.key.empty()) item.key = reader_.topic() + ":" + partition + ":" + offset;
     if (!choice_.has_columns() && !choice_.format) return item;
     auto record = record_of_fields(*message.value, choice_, item.key);
@@ -50,20 +64,34 @@ class KafkaSource final : public Source {
     return item;
   }
 
-  /// A tombstone has no value with fields. Its key may have them, as in the topics of Debezium.
-  void name_by_key_fields(Item& tombstone) const {
-    FileChoice fields = choice_;
-    fields.value.reset();
-    if (const auto record = record_of_fields(tombstone.key, fields, tombstone.key)) {
-      tombstone.key = record->key;
-      tombstone.sort_key = record->sort_key;
-    } else if (choice_.sort_key) {
-      tombstone.problem = "it is a tombstone, and its key lacks the field of --sort-key";
+  void add_deletes(const Bytes& kafka_key, Item tombstone, std::vector<Item>& out) {
+    if (const auto names = names_.find(kafka_key)) {
+      for (const auto& name : *names) {
+        std::tie(tombstone.key, tombstone.sort_key) = name;
+        out.push_back(tombstone);
+      }
+      return;
     }
+    const std::string lack =
+        "it is a tombstone, and its key " + excerpt(kafka_key) + " lacks the field of ";
+    if (choice_.sort_key) {
+      tombstone.problem = lack + "--sort-key";
+    } else {
+      tombstone.key = RecordNames::bare_key(tombstone.key);
+      tombstone.problem_if_absent = lack + "--key. No record has that key, so nothing is deleted";
+      if (names_.do_keys_agree() == false && !std::exchange(has_warned_, true)) {
+        tell(tombstone.place + ": " + lack +
+             "--key. Such a tombstone deletes the record with its key, but in this topic the keys "
+             "differ from that field");
+      }
+    }
+    out.push_back(std::move(tombstone));
   }
 
   TopicReader reader_;
   FileChoice choice_;
+  RecordNames names_{choice_};
+  bool has_warned_ = false;
 };
 
 }  // namespace

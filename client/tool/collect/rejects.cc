@@ -19,15 +19,23 @@ Result<Rejects> Rejects::open(const std::string& path) {
   return out;
 }
 
-Result<void> Rejects::keep(const std::vector<Item>& items) {
+Result<void> Rejects::keep(const std::vector<Item>& items, const Patience& patience) {
   Bytes texts;
   for (const Item& item : items) {
     if (!item.problem.empty()) texts += item.text;
   }
+  std::string_view rest = texts;
+  const auto write = [&]() -> Result<void> {
+    rest.remove_prefix(write_until_error(file_.get(), rest));
+    return rest.empty() ? Result<void>() : cannot("write to " + path_);
+  };
+  const bool writes = file_.is_open() && !texts.empty();
   Result<void> written;
+  if (writes) {
+    written = is_regular_file(file_.get()) ? Outage(path_, patience).outlast(write) : write();
+  }
   // fsync() fails with EINVAL for a pipe or a device.
-  if (file_.is_open() && !texts.empty() &&
-      (!write_fully(file_.get(), texts) || (::fsync(file_.get()) != 0 && errno != EINVAL))) {
+  if (writes && written && ::fsync(file_.get()) != 0 && errno != EINVAL) {
     written = cannot("write to " + path_);
   }
   for (const Item& item : items) {

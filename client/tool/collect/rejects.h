@@ -5,6 +5,7 @@
 
 #include "base/env/posix/file_descriptor.h"
 #include "client/tool/collect/source.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
@@ -15,8 +16,8 @@ class Rejects {
   [[nodiscard]] static Result<Rejects> open(const std::string& path);
 
   /// Reports the items that have a problem. Their text is durable in the file after a success, and
-  /// is on standard error after a failure.
-  [[nodiscard]] Result<void> keep(const std::vector<Item>& items);
+  /// is on standard error after a failure. A command that follows waits for room on the disk.
+  [[nodiscard]] Result<void> keep(const std::vector<Item>& items, const Patience& patience);
 
  private:
   std::string path_;

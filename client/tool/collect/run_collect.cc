@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <thread>
 
 #include "base/env/posix/system.h"
 #include "client/tool/bulk/summary.h"
@@ -10,6 +9,8 @@
 #include "client/tool/collect/rejects.h"
 #include "client/tool/collect/sources.h"
 #include "client/tool/commands.h"
+#include "client/tool/connect.h"
+#include "client/tool/files/system_calls.h"
 #include "client/tool/interruption.h"
 #include "client/tool/kafka/kafka_options.h"
 
@@ -78,27 +79,17 @@ const char* flaw_of(const Arguments& arguments, Input input) {
 }
 
 Result<client::Client> connect_patiently(const Arguments& arguments, const Patience& patience) {
-  Outage outage("the cluster", patience);
-  for (;;) {
-    auto client = client::Client::connect(client_options(arguments));
-    if (client) {
-      outage.end();
-      if (std::ranges::count(client->buckets(), arguments.bucket) > 0) return client;
-      // The seed may not have heard of a new bucket yet. A read makes the client ask again.
-      const auto read = client->get({.bucket = arguments.bucket, .partition_key = "?"});
-      if (read || read.error().code != ErrorCode::unknown_bucket) return client;
-      return std::unexpected(read.error());
-    }
-    if (exit_of(client.error()) != Exit::unavailable) return client;
-    if (auto waits = outage.failed(client.error().message); !waits) {
-      return std::unexpected(waits.error());
-    }
-    std::this_thread::sleep_for(outage_retry_pause);
-  }
+  auto client = wait_for_cluster(arguments, patience);
+  if (!client || std::ranges::count(client->buckets(), arguments.bucket) > 0) return client;
+  // The seed may not have heard of a new bucket yet. A read makes the client ask again.
+  const auto read = client->get({.bucket = arguments.bucket, .partition_key = "?"});
+  if (read || read.error().code != ErrorCode::unknown_bucket) return client;
+  return std::unexpected(read.error());
 }
 
 /// A file that cannot be opened is a mistake in the command line.
-Exit complain_of_file(const Arguments& arguments, Error error) {
+Exit complain_of_file(const Arguments& arguments, Error error, const Patience& patience) {
+  if (patience.follows() && patience.is_interrupted()) return Exit::success;
   if (error.code == ErrorCode::io) error.code = ErrorCode::invalid_argument;
   return complain(arguments, error);
 }
@@ -126,7 +117,7 @@ struct Collector {
       auto items = source.read();
       outcome = items ? store(*items) : std::unexpected(items.error());
       if (outcome && clock.now() - committed >= collect_commit_pause) {
-        outcome = source.commit();
+        outcome = commit();
         committed = clock.now();
       }
       client.poll({});
@@ -136,7 +127,13 @@ struct Collector {
       if (auto rest = source.abandon()) outcome = store(*rest);
     }
     progress.finish(state(), clock.now());
-    return outcome ? source.commit() : outcome;
+    return outcome ? commit() : outcome;
+  }
+
+  Result<void> commit() {
+    return Outage("the cursor's file", patience).outlast([this] {
+      return as_passing(source.commit());
+    });
   }
 
   Result<void> store(std::vector<Item>& items) {
@@ -149,7 +146,7 @@ struct Collector {
       // No later run can read these lines again.
       if (rest && !item.is_stored && item.problem.empty()) item.problem = not_acknowledged;
     }
-    const auto kept = rejects.keep(items);
+    const auto kept = rejects.keep(items, patience);
     return stored ? kept : stored;
   }
 };
@@ -173,18 +170,21 @@ Exit run_collect(Arguments arguments) {
   const bool follows = arguments.collecting.follows;
   const Interruption interruption;
   const Patience patience(interruption, follows, arguments.retry_for_s);
-  auto rejects = Rejects::open(arguments.collecting.rejects);
-  if (!rejects) return complain_of_file(arguments, rejects.error());
-  const auto source = input == Input::kafka ? open_kafka_source(arguments, patience)
-                      : input == Input::log ? open_log_source(arguments)
-                                            : open_pipe_source(arguments);
-  if (!source) return complain_of_file(arguments, source.error());
+  Outage disk("the disk", patience);
+  auto rejects = disk.outlast([&] { return Rejects::open(arguments.collecting.rejects); });
+  if (!rejects) return complain_of_file(arguments, rejects.error(), patience);
+  const auto source = disk.outlast([&] {
+    return input == Input::kafka ? open_kafka_source(arguments, patience)
+           : input == Input::log ? open_log_source(arguments)
+                                 : open_pipe_source(arguments);
+  });
+  if (!source) return complain_of_file(arguments, source.error(), patience);
   auto client = connect_patiently(arguments, patience);
   if (!client) {
     auto unread = interruption.signal() != 0 ? (*source)->abandon() : std::nullopt;
     if (unread) {
       for (Item& item : *unread) item.problem = not_acknowledged;
-      (void)rejects->keep(*unread);  // after a failure, the lines are on standard error
+      (void)rejects->keep(*unread, patience);  // after a failure, the lines are on standard error
     }
     return complain(arguments, client.error());
   }

@@ -21,6 +21,8 @@ struct Item {
   std::vector<client::Sibling> values{};
   /// Why the item cannot be stored. It is empty for a good item.
   std::string problem{};
+  /// For a delete whose key is a guess: its problem if the record does not exist.
+  std::string problem_if_absent{};
   bool is_stored = false;
 };
 

@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <future>
+#include <mutex>
+#include <span>
 #include <sstream>
+#include <thread>
 
 #include "base/bytes.h"
 #include "base/env/posix/secret_file.h"
@@ -12,6 +16,7 @@ namespace coterie::tool {
 namespace {
 
 constexpr std::size_t topic_name_bytes_most = 249;
+constexpr std::chrono::seconds kafka_close_time{1};
 using KafkaErrorText = std::array<char, 512>;
 
 bool is_topic_name(std::string_view name) {
@@ -61,7 +66,66 @@ Result<void> set_properties_of_file(rd_kafka_conf_t* conf, const std::string& pa
   return {};
 }
 
+/// Kafka 4 answers a flaw in the SCRAM of older versions of librdkafka like a wrong password.
+std::string advice_on_log_in(const rd_kafka_conf_t* conf, const std::string& failure) {
+  constexpr int mended_version = 0x02060100;
+  KafkaErrorText mechanism{};
+  std::size_t size = mechanism.size();
+  rd_kafka_conf_get(conf, "sasl.mechanisms", mechanism.data(), &size);
+  if (rd_kafka_version() >= mended_version || !failure.contains("SASL authentication error") ||
+      !std::string_view(mechanism.data()).starts_with("SCRAM")) {
+    return {};
+  }
+  return std::string(". The password may be right: librdkafka ") + rd_kafka_version_str() +
+         " cannot use SCRAM with Kafka 4. Install librdkafka 2.6.1 or later, or log in with PLAIN "
+         "over TLS or with a certificate";
+}
+
 }  // namespace
+
+bool is_lasting(rd_kafka_resp_err_t code) {
+  switch (code) {
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION:
+    case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
+    case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
+    case RD_KAFKA_RESP_ERR_INVALID_RECORD:
+    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP:
+    case RD_KAFKA_RESP_ERR_INVALID_REQUIRED_ACKS:
+    case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:
+    case RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE:
+    case RD_KAFKA_RESP_ERR_UNSUPPORTED_VERSION:
+    case RD_KAFKA_RESP_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT:
+    case RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE:
+    case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
+    case RD_KAFKA_RESP_ERR__BAD_COMPRESSION:
+    case RD_KAFKA_RESP_ERR__BAD_MSG:
+    case RD_KAFKA_RESP_ERR__INVALID_ARG:
+    case RD_KAFKA_RESP_ERR__NOT_IMPLEMENTED:
+    case RD_KAFKA_RESP_ERR__STATE:
+    case RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE:
+      return true;
+    default:
+      return false;
+  }
+}
+
+/// The threads of librdkafka write to this. They may outlive the connection.
+struct KafkaConnection::Log {
+  std::mutex mutex;
+  std::string last_failure;
+};
+
+KafkaConnection::KafkaConnection(KafkaOptions options, rd_kafka_type_t type,
+                                 const std::string& brokers, std::string topic)
+    : options_(std::move(options)),
+      type_(type),
+      topic_(std::move(topic)),
+      outage_("Kafka at " + brokers, options_.patience),
+      conf_(rd_kafka_conf_new(), &rd_kafka_conf_destroy),
+      log_(std::make_shared<Log>()) {}
 
 Result<std::unique_ptr<KafkaConnection>> KafkaConnection::open(const KafkaOptions& options,
                                                                const Role& role) {
@@ -76,36 +140,53 @@ Result<std::unique_ptr<KafkaConnection>> KafkaConnection::open(const KafkaOption
   }
   const std::string brokers = rest.substr(0, slash);
   std::unique_ptr<KafkaConnection> out(
-      new KafkaConnection(brokers, rest.substr(slash + 1), options.patience));
-  rd_kafka_conf_t* conf = rd_kafka_conf_new();
-  rd_kafka_conf_set_opaque(conf, out.get());
+      new KafkaConnection(options, role.type, brokers, rest.substr(slash + 1)));
+  rd_kafka_conf_t* conf = out->conf_.get();
+  rd_kafka_conf_set_opaque(conf, out->log_.get());
   rd_kafka_conf_set_log_cb(conf, &on_log);
   // The log has these errors too.
   rd_kafka_conf_set_error_cb(conf, [](rd_kafka_t*, int, const char*, void*) {});
   if (role.type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_DR);
-  auto set = set_properties(conf, {{"client.id", "coterie"}, {"reconnect.backoff.max.ms", "2000"}});
+  auto set = set_properties(conf, {{"client.id", "coterie"},
+                                   {"allow.auto.create.topics", "false"},
+                                   {"reconnect.backoff.max.ms", "2000"}});
   if (set) set = set_properties(conf, role.defaults);
   if (set) set = set_properties_of_file(conf, options.config_file);
   if (set) set = set_properties(conf, role.fixed);
   if (set) set = set_properties(conf, {{"bootstrap.servers", brokers}});
-  KafkaErrorText why{};
-  if (set) out->handle_ = rd_kafka_new(role.type, conf, why.data(), why.size());
-  if (out->handle_ == nullptr) {
-    rd_kafka_conf_destroy(conf);
-    if (!set) return std::unexpected(set.error());
-    return fail(ErrorCode::invalid_argument, std::string("Kafka's properties: ") + why.data());
-  }
-  out->topic_handle_ = rd_kafka_topic_new(out->handle_, out->topic_.c_str(), nullptr);
-  if (out->topic_handle_ == nullptr) {
-    return fail(ErrorCode::invalid_argument,
-                std::string("Kafka's properties: ") + rd_kafka_err2str(rd_kafka_last_error()));
-  }
+  if (set) set = out->reconnect();
+  if (!set) return std::unexpected(set.error());
   return out;
 }
 
-KafkaConnection::~KafkaConnection() {
-  if (topic_handle_ != nullptr) rd_kafka_topic_destroy(topic_handle_);
-  if (handle_ != nullptr) rd_kafka_destroy_flags(handle_, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+Result<void> KafkaConnection::reconnect() {
+  close();
+  KafkaErrorText why{};
+  rd_kafka_conf_t* conf = rd_kafka_conf_dup(conf_.get());
+  handle_ = rd_kafka_new(type_, conf, why.data(), why.size());
+  if (handle_ == nullptr) {
+    rd_kafka_conf_destroy(conf);
+    return fail(ErrorCode::invalid_argument, std::string("Kafka's properties: ") + why.data());
+  }
+  if (type_ == RD_KAFKA_CONSUMER) rd_kafka_poll_set_consumer(handle_);
+  topic_handle_ = rd_kafka_topic_new(handle_, topic_.c_str(), nullptr);
+  if (topic_handle_ != nullptr) return {};
+  return fail(ErrorCode::invalid_argument,
+              std::string("Kafka's properties: ") + rd_kafka_err2str(rd_kafka_last_error()));
+}
+
+void KafkaConnection::close() {
+  if (topic_handle_ != nullptr) rd_kafka_topic_destroy(std::exchange(topic_handle_, nullptr));
+  if (handle_ == nullptr) return;
+  // librdkafka waits for its threads without a limit. One may be looking up a name, and a consumer
+  // of a topic that has vanished may never end.
+  std::packaged_task<void()> destroy([handle = std::exchange(handle_, nullptr), log = log_] {
+    rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+  });
+  const auto destroyed = destroy.get_future();
+  std::thread thread(std::move(destroy));
+  destroyed.wait_for(kafka_close_time) == std::future_status::ready ? thread.join()
+                                                                    : thread.detach();
 }
 
 void KafkaConnection::on_log(const rd_kafka_t* handle, int level, const char* facility,
@@ -120,26 +201,34 @@ void KafkaConnection::on_log(const rd_kafka_t* handle, int level, const char* fa
   if (level == debug || (kind == "OFFSET" && level <= warning)) {
     std::fprintf(stderr, "coterie: Kafka: %s\n", text);
   } else if (kind == "FAIL") {
-    auto* self = static_cast<KafkaConnection*>(rd_kafka_opaque(handle));
-    const std::lock_guard lock(self->mutex_);
+    auto* log = static_cast<Log*>(rd_kafka_opaque(handle));
+    const std::lock_guard lock(log->mutex);
     // The end of the text has only the inner state of the library.
-    self->last_failure_.assign(text, std::min(std::strlen(text), BytesView(text).find(" (after ")));
+    log->last_failure.assign(text, std::min(std::strlen(text), BytesView(text).find(" (after ")));
   }
 }
 
 Error KafkaConnection::error(rd_kafka_resp_err_t code) {
   const std::string text = rd_kafka_err2str(code);
   if (code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC) {
-    return {.code = ErrorCode::invalid_argument, .message = "Kafka has no topic " + topic_};
+    // A broker that has just started may not know the topic yet.
+    const bool waits = options_.has_seen_topic || options_.patience.follows();
+    const char* advice = type_ == RD_KAFKA_PRODUCER && !options_.has_seen_topic
+                             ? ". Check the name, or create it with cleanup.policy=compact"
+                             : "";
+    return {.code = waits ? ErrorCode::unavailable : ErrorCode::invalid_argument,
+            .message = "Kafka has no topic " + topic_ + advice};
   }
   if (code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ||
       code == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED) {
     return {.code = ErrorCode::forbidden, .message = "topic " + topic_ + ": " + text};
   }
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(log_->mutex);
+  const std::string& failure = log_->last_failure;
   const bool is_local = code < 0;  // no broker has answered
   return {.code = ErrorCode::unavailable,
-          .message = is_local && !last_failure_.empty() ? last_failure_ : text};
+          .message = is_local && !failure.empty() ? failure + advice_on_log_in(conf_.get(), failure)
+                                                  : text};
 }
 
 Result<int> KafkaConnection::partitions() {
@@ -147,13 +236,20 @@ Result<int> KafkaConnection::partitions() {
   auto code = rd_kafka_metadata(handle_, 0, topic_handle_, &metadata, kafka_answer_time.count());
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error(code));
   int count = 0;
+  missing_leader_.reset();
   if (metadata->topic_cnt == 1) {
     code = metadata->topics->err;
     count = metadata->topics->partition_cnt;
+    for (const auto& each :
+         std::span(metadata->topics->partitions, static_cast<std::size_t>(count))) {
+      if (each.leader >= 0) continue;
+      missing_leader_ = "partition " + std::to_string(each.id) + " of " + topic_ + " has no leader";
+    }
   }
   rd_kafka_metadata_destroy(metadata);
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error(code));
   if (count == 0) return std::unexpected(error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE));
+  options_.has_seen_topic = true;
   return count;
 }
 

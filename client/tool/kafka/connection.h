@@ -4,7 +4,7 @@
 
 #include <chrono>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +15,13 @@ namespace coterie::tool {
 
 /// The longest wait for one answer of a broker. After this time, a broker counts as away.
 inline constexpr std::chrono::milliseconds kafka_answer_time{2000};
+
+/// The shortest time between a failure and the next producer or consumer.
+inline constexpr std::chrono::milliseconds kafka_reconnect_pause{1000};
+
+/// Returns true if a request or a message that has failed like this would fail again, until
+/// somebody changes a right or a setting. All other errors count as passing.
+[[nodiscard]] bool is_lasting(rd_kafka_resp_err_t code);
 
 /// A producer or a consumer of librdkafka, for one topic.
 class KafkaConnection {
@@ -32,29 +39,40 @@ class KafkaConnection {
   KafkaConnection(const KafkaConnection&) = delete;
   KafkaConnection& operator=(const KafkaConnection&) = delete;
   /// Drops the messages that are not sent yet.
-  ~KafkaConnection();
+  ~KafkaConnection() { close(); }
+  /// Replaces handle() by a new one, without its messages and partitions. librdkafka does not
+  /// recover from all errors by itself.
+  [[nodiscard]] Result<void> reconnect();
 
   [[nodiscard]] rd_kafka_t* handle() const { return handle_; }
   [[nodiscard]] const std::string& topic() const { return topic_; }
 
   /// Asks once for the number of partitions. Errors: those of error().
   [[nodiscard]] Result<int> partitions();
-  /// Returns `invalid_argument` for an unknown topic, `forbidden` for a missing right, and
-  /// otherwise `unavailable` with the last reason that librdkafka has logged.
+  /// Says which partition had no leader in the last answer to partitions(), if any.
+  [[nodiscard]] const std::optional<std::string>& missing_leader() const { return missing_leader_; }
+  /// Returns `forbidden` for a missing right, and `invalid_argument` for a topic that was never
+  /// seen, unless the command follows. Otherwise it returns `unavailable` with the cause.
   [[nodiscard]] Error error(rd_kafka_resp_err_t code);
   [[nodiscard]] Outage& outage() { return outage_; }
 
  private:
-  KafkaConnection(const std::string& brokers, std::string topic, const Patience& patience)
-      : topic_(std::move(topic)), outage_("Kafka at " + brokers, patience) {}
-  static void on_log(const rd_kafka_t* handle, int level, const char* facility, const char* text);
+  struct Log;
 
+  KafkaConnection(KafkaOptions options, rd_kafka_type_t type, const std::string& brokers,
+                  std::string topic);
+  static void on_log(const rd_kafka_t* handle, int level, const char* facility, const char* text);
+  void close();
+
+  KafkaOptions options_;
+  rd_kafka_type_t type_;
   std::string topic_;
   Outage outage_;
+  std::unique_ptr<rd_kafka_conf_t, decltype(&rd_kafka_conf_destroy)> conf_;
+  std::shared_ptr<Log> log_;
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_topic_t* topic_handle_ = nullptr;
-  std::mutex mutex_;  // the threads of librdkafka write `last_failure_`
-  std::string last_failure_;
+  std::optional<std::string> missing_leader_;
 };
 
 }  // namespace coterie::tool

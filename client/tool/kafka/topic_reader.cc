@@ -1,8 +1,8 @@
 #include "client/tool/kafka/topic_reader.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
+#include <thread>
 
 #include "base/env/posix/system.h"
 
@@ -12,16 +12,8 @@ namespace {
 constexpr std::size_t read_messages_most = 4096;
 constexpr std::size_t read_message_bytes_most = 4U << 20;
 constexpr int read_wait_ms = 50;
-
-/// librdkafka tries again after these errors. After the others, it may stop or skip messages.
-constexpr std::array passing_read_errors{RD_KAFKA_RESP_ERR__TRANSPORT,
-                                         RD_KAFKA_RESP_ERR__TIMED_OUT,
-                                         RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE,
-                                         RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT,
-                                         RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE,
-                                         RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
-                                         RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE,
-                                         RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS};
+/// Offsets are stored at least this often. A broker keeps them for a minute or more.
+constexpr std::chrono::seconds offset_renewal_pause{5};
 
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
                                       decltype(&rd_kafka_topic_partition_list_destroy)>;
@@ -33,6 +25,13 @@ PartitionList partition_list(const std::string& topic,
     rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
   }
   return list;
+}
+
+rd_kafka_resp_err_t first_error_in(const rd_kafka_topic_partition_list_t* list) {
+  for (int i = 0; list != nullptr && i < list->cnt; ++i) {
+    if (list->elems[i].err != RD_KAFKA_RESP_ERR_NO_ERROR) return list->elems[i].err;
+  }
+  return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
 std::optional<Bytes> copy_of(const void* bytes, std::size_t size) {
@@ -74,61 +73,84 @@ Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& 
   if (!options.group.empty()) role.fixed.emplace_back("group.id", options.group);
   auto connection = KafkaConnection::open(kafka, role);
   if (!connection) return std::unexpected(connection.error());
-  rd_kafka_poll_set_consumer((*connection)->handle());
   TopicReader out(*std::move(connection), options);
   const auto added = out.connection_->outage().insist([&out] { return out.add_partitions(); });
   if (!added) return std::unexpected(added.error());
+  out.owes_commit_ = !options.follows;
   out.heard_ = out.checked_ = SystemClock().now();
   return out;
 }
 
-/// Begins to read the partitions that are new to this reader.
-Result<void> TopicReader::add_partitions() {
-  const auto count = connection_->partitions();
-  if (!count) return std::unexpected(count.error());
-  std::map<std::int32_t, std::int64_t> starts;
-  for (int partition = partitions_; partition < *count; ++partition) {
-    if (!options_.follows) {
-      std::int64_t begin = 0;
-      std::int64_t end = 0;
-      const auto code =
-          rd_kafka_query_watermark_offsets(connection_->handle(), topic().c_str(), partition,
-                                           &begin, &end, kafka_answer_time.count());
-      if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
-      if (begin == end) continue;
-      ends_[partition] = end;
-    }
-    starts[partition] = RD_KAFKA_OFFSET_BEGINNING;
+Result<void> TopicReader::find_ends(int count) {
+  if (options_.follows || has_ends_) return {};
+  for (int partition = 0; partition < count; ++partition) {
+    std::int64_t begin = 0;
+    std::int64_t end = 0;
+    const auto code = rd_kafka_query_watermark_offsets(
+        connection_->handle(), topic().c_str(), partition, &begin, &end, kafka_answer_time.count());
+    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
+    if (begin != end) ends_[partition] = end;
   }
-  const PartitionList list = partition_list(topic(), starts);
-  if (auto found = find_committed(*list); !found) return found;
-  partitions_ = std::max(partitions_, *count);
-  if (starts.empty()) return {};
-  rd_kafka_error_t* error = rd_kafka_incremental_assign(connection_->handle(), list.get());
-  if (error == nullptr) return {};
-  const std::string why = rd_kafka_error_string(error);
-  rd_kafka_error_destroy(error);
-  return fail(ErrorCode::io, "cannot read the topic " + topic() + ": " + why);
+  has_ends_ = true;
+  return {};
 }
 
-/// Sets the offsets in `list` to those of the group. librdkafka can do this by itself, but it would
-/// not try again after a failure.
-Result<void> TopicReader::find_committed(rd_kafka_topic_partition_list_t& list) {
-  if (options_.group.empty() || list.cnt == 0) return {};
-  auto code = rd_kafka_committed(connection_->handle(), &list, kafka_answer_time.count());
-  for (auto& partition : std::span(list.elems, static_cast<std::size_t>(list.cnt))) {
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = partition.err;
-    if (partition.offset < 0) partition.offset = RD_KAFKA_OFFSET_BEGINNING;
+/// Begins to read the partitions that are new to the consumer. After a breakdown, a new consumer
+/// goes on with all partitions.
+Result<void> TopicReader::add_partitions() {
+  auto count = connection_->partitions();
+  if (count && breakdown_) {
+    if (auto connected = connection_->reconnect(); !connected) return connected;
+    breakdown_.reset();
+    partitions_ = 0;
+    count = connection_->partitions();
   }
+  if (!count) return std::unexpected(count.error());
+  if (auto found = find_ends(*count); !found) return found;
+  if (auto loaded = load_positions(*count); !loaded) return loaded;
+  std::map<std::int32_t, std::int64_t> starts;
+  for (; partitions_ < *count; ++partitions_) {
+    if (!options_.follows && !ends_.contains(partitions_)) continue;
+    const auto known = positions_.find(partitions_);
+    starts[partitions_] = known == positions_.end() ? RD_KAFKA_OFFSET_BEGINNING : known->second;
+  }
+  if (starts.empty()) return {};
+  const PartitionList list = partition_list(topic(), starts);
+  rd_kafka_error_t* error = rd_kafka_incremental_assign(connection_->handle(), list.get());
+  if (error == nullptr) return {};
+  breakdown_ = "cannot read the topic " + topic() + ": " + rd_kafka_error_string(error);
+  rd_kafka_error_destroy(error);
+  return fail(ErrorCode::unavailable, *breakdown_);
+}
+
+/// Asks for the group's offsets in the new partitions. librdkafka can do this by itself, but it
+/// would not try again after a failure.
+Result<void> TopicReader::load_positions(int count) {
+  if (options_.group.empty() || count <= partitions_) return {};
+  const PartitionList list = partition_list(topic(), {});
+  rd_kafka_topic_partition_list_add_range(list.get(), topic().c_str(), partitions_, count - 1);
+  auto code = rd_kafka_committed(connection_->handle(), list.get(), kafka_answer_time.count());
+  if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = first_error_in(list.get());
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
+  // If a topic is deleted and created again, it has lost its offsets, and maybe some partitions.
+  positions_.erase(positions_.lower_bound(count), positions_.end());
+  for (const auto& each : std::span(list->elems, static_cast<std::size_t>(list->cnt))) {
+    if (each.offset >= 0) {
+      positions_.try_emplace(each.partition, each.offset);
+    } else if (committed_.erase(each.partition) > 0) {
+      positions_.erase(each.partition);
+    }
+  }
   return {};
 }
 
 Result<std::vector<KafkaMessage>> TopicReader::read() {
   if (auto fine = check_brokers(); !fine) return std::unexpected(fine.error());
   std::vector<KafkaMessage> out;
+  if (breakdown_) std::this_thread::sleep_for(std::chrono::milliseconds(read_wait_ms));
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < read_messages_most && bytes < read_message_bytes_most; ++i) {
+  for (std::size_t i = 0; !breakdown_ && i < read_messages_most && bytes < read_message_bytes_most;
+       ++i) {
     rd_kafka_message_t* message =
         rd_kafka_consumer_poll(connection_->handle(), i == 0 ? read_wait_ms : 0);
     if (message == nullptr) break;
@@ -147,9 +169,11 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
     if (message.err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED && options_.group.empty()) {
       return {};
     }
-    if (std::ranges::count(passing_read_errors, message.err) > 0) return {};
-    return fail(ErrorCode::io,
-                "cannot read the topic " + topic() + ": " + rd_kafka_message_errstr(&message));
+    std::string why = "cannot read the topic " + topic() + ": " + rd_kafka_message_errstr(&message);
+    if (is_lasting(message.err)) return fail(ErrorCode::io, why);
+    // After an error, librdkafka may stop or skip messages.
+    breakdown_ = std::move(why);
+    return wait_for_brokers(*breakdown_);
   }
   if (!options_.follows) {
     const auto end = ends_.find(message.partition);
@@ -159,9 +183,10 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
     if (is_behind_end) return {};
   }
   heard_ = SystemClock().now();
-  connection_->outage().end();
+  if (!options_.follows) connection_->outage().end();
+  positions_[message.partition] = message.offset + (is_end ? 0 : 1);
   if (is_end) return {};
-  uncommitted_[message.partition] = message.offset + 1;
+  owes_commit_ = true;
   out.push_back(copy_of(message));
   return {};
 }
@@ -169,43 +194,63 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
 /// Silence is normal only for a reader that follows. That reader asks the brokers from time to
 /// time, and so it also finds new partitions.
 Result<void> TopicReader::check_brokers() {
-  Outage& outage = connection_->outage();
-  if (!options_.follows) {
-    if (!is_silent_) return {};
-    return outage.failed(connection_->error(RD_KAFKA_RESP_ERR__TIMED_OUT).message);
+  const bool is_reading = !breakdown_ && partitions_ > 0;
+  if (is_reading && !options_.follows && !is_silent_) return {};
+  if (SystemClock().now() - checked_ < (is_reading ? kafka_answer_time : kafka_reconnect_pause)) {
+    return {};
   }
-  if (SystemClock().now() - checked_ < kafka_answer_time) return {};
   auto added = add_partitions();
   checked_ = SystemClock().now();
-  if (added) outage.end();
-  if (added || added.error().code != ErrorCode::unavailable) return added;
-  (void)outage.failed(added.error().message);  // the caller notices Ctrl-C by itself
+  if (!added && added.error().code != ErrorCode::unavailable) return added;
+  if (!added) return wait_for_brokers(added.error().message);
+  if (const auto& missing = connection_->missing_leader()) return wait_for_brokers(*missing);
+  if (!is_reading) return {};  // the new consumer may fail like the last one
+  if (!options_.follows) return wait_for_brokers("the brokers do not send the messages");
+  connection_->outage().end();
   return {};
 }
 
+Result<void> TopicReader::wait_for_brokers(const std::string& why) {
+  const auto waits = connection_->outage().failed(why);
+  return options_.follows ? Result<void>() : waits;  // the caller notices Ctrl-C by itself
+}
+
 Result<void> TopicReader::commit() {
-  if (options_.group.empty() || uncommitted_.empty()) return {};
-  return connection_->outage().insist([this] { return try_commit(); });
+  if (options_.group.empty() || positions_.empty()) return {};
+  if (owes_commit_) return committing_.insist([this] { return try_commit(); });
+  if (SystemClock().now() < renew_at_ || breakdown_ || partitions_ == 0 ||
+      committing_.patience().is_interrupted()) {
+    return {};
+  }
+  auto renewed = try_commit();
+  if (renewed) committing_.end();
+  if (renewed || renewed.error().code != ErrorCode::unavailable) return renewed;
+  (void)committing_.failed(renewed.error().message);  // the reading goes on meanwhile
+  return {};
 }
 
 Result<void> TopicReader::try_commit() {
   // The answer comes through a queue, because rd_kafka_commit() has no time limit.
   rd_kafka_queue_t* answers = rd_kafka_queue_new(connection_->handle());
-  auto code =
-      rd_kafka_commit_queue(connection_->handle(), partition_list(topic(), uncommitted_).get(),
-                            answers, nullptr, nullptr);
+  auto code = rd_kafka_commit_queue(
+      connection_->handle(), partition_list(topic(), positions_).get(), answers, nullptr, nullptr);
   if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
     rd_kafka_event_t* answer = rd_kafka_queue_poll(answers, kafka_answer_time.count());
     code = answer == nullptr ? RD_KAFKA_RESP_ERR__TIMED_OUT : rd_kafka_event_error(answer);
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      code = first_error_in(rd_kafka_event_topic_partition_list(answer));
+    }
     rd_kafka_event_destroy(answer);
   }
   rd_kafka_queue_destroy(answers);
+  renew_at_ = SystemClock().now() + offset_renewal_pause;
   if (code == RD_KAFKA_RESP_ERR_UNKNOWN_MEMBER_ID || code == RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION) {
     return fail(ErrorCode::refused, "other consumers use the group " + options_.group +
                                         "; give the import a group of its own");
   }
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
-  uncommitted_.clear();
+  committed_ = positions_;
+  owes_commit_ = false;
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,24 +30,36 @@ class TopicReader {
   /// Returns the next messages, or none if none arrive within a moment.
   [[nodiscard]] Result<std::vector<KafkaMessage>> read();
   [[nodiscard]] bool is_at_end() const { return !options_.follows && ends_.empty(); }
-  /// Stores the offsets behind all messages that read() has returned.
+  /// Stores the offsets behind all messages that read() has returned. Call it also if there were
+  /// none, because Kafka drops the offsets that are not stored again from time to time.
   [[nodiscard]] Result<void> commit();
   [[nodiscard]] const std::string& topic() const { return connection_->topic(); }
 
  private:
   TopicReader(std::unique_ptr<KafkaConnection> connection, Options options)
-      : connection_(std::move(connection)), options_(std::move(options)) {}
+      : connection_(std::move(connection)),
+        options_(std::move(options)),
+        committing_("the group " + options_.group + " of Kafka", connection_->outage().patience()) {
+  }
+  Result<void> find_ends(int count);
   Result<void> add_partitions();
-  Result<void> find_committed(rd_kafka_topic_partition_list_t& list);
+  Result<void> load_positions(int count);
   Result<void> take(const rd_kafka_message_t& message, std::vector<KafkaMessage>& out);
   Result<void> check_brokers();
+  Result<void> wait_for_brokers(const std::string& why);
   Result<void> try_commit();
 
   std::unique_ptr<KafkaConnection> connection_;
   Options options_;
-  int partitions_ = 0;
+  Outage committing_;
+  int partitions_ = 0;  // the present consumer knows this many
+  bool has_ends_ = false;
   std::map<std::int32_t, std::int64_t> ends_;  // of the partitions that are not read to their end
-  std::map<std::int32_t, std::int64_t> uncommitted_;
+  std::map<std::int32_t, std::int64_t> positions_;  // the next offsets, where they are known
+  std::map<std::int32_t, std::int64_t> committed_;  // what this reader has last stored
+  bool owes_commit_ = false;
+  Instant renew_at_;
+  std::optional<std::string> breakdown_;  // why the present consumer must be replaced
   Instant heard_;    // when a broker has last sent a message or the end of a partition
   Instant checked_;  // when check_brokers() has last asked
   bool is_silent_ = false;
