@@ -13,7 +13,7 @@ import unittest
 import redis
 from cluster import ADMIN, PATIENCE, run, wait_until
 from collecting import DONE, FAILED, UNAVAILABLE, USAGE, CollectingTest, buckets
-from mock_kafka import FETCH, OFFSET_COMMIT, PRODUCE, MockKafka, RefusingBroker, call
+from mock_kafka import FETCH, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE, MockKafka, RefusingBroker, call
 from redis_cluster import RedisCluster
 
 # Errors in Kafka's protocol.
@@ -153,6 +153,12 @@ class Kafka(CollectingTest):
         put()
         both_say("partition 0 of shaky has no leader")
         self.assertEqual([each.end() for each in both], [UNAVAILABLE, DONE])
+
+    def test_a_silent_broker_does_not_hold_the_start(self):
+        kafka = self.enterContext(MockKafka())
+        kafka.delay_next(LIST_OFFSETS, PATIENCE)
+        hasty = self.start("import", "in", "--retry-for=0", kafka.create("silent"))
+        self.assertEqual(hasty.process.wait(PATIENCE / 2), UNAVAILABLE)
 
     def test_a_topic_is_created_only_if_the_user_asks(self):
         # The mock creates any topic, so the test looks at the producer's settings.

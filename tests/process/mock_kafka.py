@@ -9,7 +9,8 @@ from ctypes import c_char_p, c_int, c_size_t, c_void_p
 LIBRARY = ctypes.CDLL("librdkafka.so.1")
 BROKERS = 2
 # The numbers of requests in Kafka's protocol.
-PRODUCE, FETCH, OFFSET_COMMIT, SASL_HANDSHAKE, API_VERSIONS, SASL_AUTHENTICATE = 0, 1, 8, 17, 18, 36
+PRODUCE, FETCH, LIST_OFFSETS, OFFSET_COMMIT = 0, 1, 2, 8
+SASL_HANDSHAKE, API_VERSIONS, SASL_AUTHENTICATE = 17, 18, 36
 
 
 def call(name, result, *arguments):
@@ -46,6 +47,11 @@ class MockKafka:
     def fail_next(self, request, error):
         call("mock_push_request_errors_array", None, self.cluster, request, c_size_t(1),
              (c_int * 1)(error))
+
+    def delay_next(self, request, seconds):
+        for broker in range(1, BROKERS + 1):
+            call("mock_broker_push_request_error_rtts", c_int, self.cluster, broker, request,
+                 c_size_t(1), 0, seconds * 1000)
 
     def fail_topic(self, topic, error):
         call("mock_topic_set_error", None, self.cluster, topic.encode(), error)

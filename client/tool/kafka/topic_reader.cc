@@ -83,13 +83,22 @@ Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& 
 
 Result<void> TopicReader::find_ends(int count) {
   if (options_.follows || has_ends_) return {};
-  for (int partition = 0; partition < count; ++partition) {
-    std::int64_t begin = 0;
-    std::int64_t end = 0;
-    const auto code = rd_kafka_query_watermark_offsets(
-        connection_->handle(), topic().c_str(), partition, &begin, &end, kafka_answer_time.count());
+  // rd_kafka_query_watermark_offsets() would be simpler, but it ignores its time limit.
+  const PartitionList begins = partition_list(topic(), {});
+  const PartitionList ends = partition_list(topic(), {});
+  for (auto* list : {begins.get(), ends.get()}) {
+    rd_kafka_topic_partition_list_add_range(list, topic().c_str(), 0, count - 1);
+    for (int i = 0; i < count; ++i) {
+      list->elems[i].offset = list == ends.get() ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
+    }
+    auto code = rd_kafka_offsets_for_times(connection_->handle(), list, kafka_answer_time.count());
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = first_error_in(list);
     if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
-    if (begin != end) ends_[partition] = end;
+  }
+  for (int i = 0; i < count; ++i) {
+    const std::int64_t end = ends->elems[i].offset;
+    if (end < 0) return std::unexpected(connection_->error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE));
+    if (end != begins->elems[i].offset) ends_[i] = end;
   }
   has_ends_ = true;
   return {};

@@ -39,8 +39,7 @@ class TopicReader {
   TopicReader(std::unique_ptr<KafkaConnection> connection, Options options)
       : connection_(std::move(connection)),
         options_(std::move(options)),
-        committing_("the group " + options_.group + " of Kafka", connection_->outage().patience()) {
-  }
+        committing_(connection_->outage()) {}
   Result<void> find_ends(int count);
   Result<void> add_partitions();
   Result<void> load_positions(int count);
@@ -51,7 +50,7 @@ class TopicReader {
 
   std::unique_ptr<KafkaConnection> connection_;
   Options options_;
-  Outage committing_;
+  Outage committing_;   // commits can fail while reads work
   int partitions_ = 0;  // the present consumer knows this many
   bool has_ends_ = false;
   std::map<std::int32_t, std::int64_t> ends_;  // of the partitions that are not read to their end
