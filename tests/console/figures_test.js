@@ -93,6 +93,28 @@ test("a line breaks where its rows are missing", () => {
     [[0, 2, 4, 6, 10, 12], [1, 1, 1, null, 1, 1], 2]);
 });
 
+const valuesOf = (...lines) => linesOf(lines.flatMap((times, i) => times.map(
+  timeS => ({timeS, labels: [], numbers: [[`n${i}`, 1]]})))).lines.map(line => line.values);
+
+test("a gap is a gap in all its length, also where other lines have rows", () => {
+  assert.deepEqual(valuesOf([0, 1, 5, 6], [0, 1, 2, 3, 4, 5, 6])[0],
+    [1, 1, null, null, null, 1, 1]);
+  assert.deepEqual(valuesOf([0, 2, 8], [1, 3, 5, 7])[0],
+    [1, undefined, 1, null, null, null, null, 1]);
+});
+
+test("a line breaks even if it has more gaps than steps, but not at rows that come late", () => {
+  assert.deepEqual(valuesOf([0, 1, 4, 7]), [[1, 1, null, 1, null, 1]]);
+  assert.deepEqual(valuesOf([0, 3], [0, 1, 2, 3])[0], [1, null, null, 1]);
+  assert.ok(!valuesOf([0, 10, 21, 30, 31, 40, 52, 60])[0].includes(null));
+});
+
+test("the time in which the page has not asked is a gap", () => {
+  const history = new History();
+  for (const timeS of [0, 2, 300]) history.add({nodes: [report("a", timeS, 0)]}, timeS);
+  assert.deepEqual(history.points.map(point => "latency" in point), [false, true, false, true]);
+});
+
 test("an update reads the newest times again, or all rows if they are not sorted by time", () => {
   const rowsAt = (...times) => times.map(timeS => ({timeS}));
   assert.equal(firstOpenRow(rowsAt(1, 1, 2, 2, 3, 3, 4)), 2);

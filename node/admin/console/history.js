@@ -2,6 +2,9 @@
 
 export const KINDS = ["get", "put", "scan", "read", "change"];
 const KEPT_S = 15 * 60;
+// The page has not asked for so long if its tab was hidden, or the computer was asleep.
+const GAP_LEAST_S = 15;
+const GAP_PER_NODE_S = 0.2;
 // The table of nodes shows averages over this many answers, so that its figures are calm.
 const ANSWERS_AVERAGED = 5;
 
@@ -49,6 +52,10 @@ export class History {
   #reportsByNode = new Map();
 
   add(activity, timeS) {
+    const lastS = this.points.at(-1)?.timeS;
+    if (timeS - lastS > GAP_LEAST_S + GAP_PER_NODE_S * activity.nodes.length) {
+      this.addGap((lastS + timeS) / 2);
+    }
     const rates = [];
     for (const node of activity.nodes) {
       if (node.error || node.shards_answering < node.shards) continue;

@@ -11,6 +11,8 @@ const ISO_TIME =
 const OPEN_TIMES = 3;
 // A line breaks where two rows lie this many usual steps apart. Rows that come a little late do not.
 const BREAK_STEPS = 1.9;
+// If rows usually lie more shortest steps apart than this, that step is an accident, not a window.
+const WINDOWS_APART = 5;
 
 /** Returns seconds since 1970, or NaN. A text without a zone is in UTC, as in SQLite. */
 export function secondsOf(value) {
@@ -44,13 +46,39 @@ export function rowOf(text = "") {
   return {timeS, numbers, labels: [...columns.values()].filter(each => typeof each === "string")};
 }
 
-/** Returns the usual step of a line, and adds a null wherever rows are missing. */
-function markBreaks(points) {
-  const times = [...points.keys()].sort((a, b) => a - b);
-  const steps = times.slice(1).map((time, i) => time - times[i]);
-  const stepS = [...steps].sort((a, b) => a - b)[Math.floor((steps.length - 1) / 2)] ?? Infinity;
-  steps.forEach((step, i) => step > BREAK_STEPS * stepS && points.set(times[i] + stepS, null));
-  return stepS;
+const ascending = numbers => [...numbers].sort((a, b) => a - b);
+
+/** Returns the usual time between the rows of a line. */
+function stepOf({points}) {
+  const times = ascending(points.keys());
+  const steps = ascending(times.slice(1).map((time, i) => time - times[i]));
+  // Gaps may be more common than plain steps. The shortest step counts if the others are multiples.
+  const isMultiple = step => Math.abs(step / steps[0] - Math.round(step / steps[0])) < 0.01;
+  const usualS = steps[Math.floor((steps.length - 1) / 4)] ?? Infinity;
+  return usualS <= WINDOWS_APART * steps[0] && steps.every(isMultiple) ? steps[0] : usualS;
+}
+
+/** Adds a null wherever the rows of a line are missing. Returns the shortest step of all lines. */
+function markBreaks(lines) {
+  const found = lines.map(line => ({own: new Set(line.points.keys()), stepS: stepOf(line)}));
+  for (const {points} of lines) {
+    const times = ascending(points.keys());
+    // A line with few rows has the windows of any line that has rows at all of its times.
+    const stepS = Math.min(...found.filter(({own}) => times.every(time => own.has(time)))
+      .map(each => each.stepS));
+    times.forEach((time, i) =>
+      times[i + 1] - time > BREAK_STEPS * stepS && points.set(time + stepS, null));
+  }
+  return Math.min(...found.map(each => each.stepS));
+}
+
+/** uPlot leaves out a line only next to a null, so each time within a gap needs one. */
+function valuesAt(times, points) {
+  const values = times.map(time => points.get(time));
+  const spread = (_, i) => values[i] === undefined && values[i - 1] === null && (values[i] = null);
+  values.forEach(spread);
+  values.reverse().forEach(spread);
+  return values.reverse();
 }
 
 /**
@@ -70,10 +98,10 @@ export function linesOf(rows) {
   }
   const shown = [...all.values()].sort((a, b) => b.peak - a.peak).slice(0, LINES_MOST)
     .sort((a, b) => a.id.localeCompare(b.id, "en", {numeric: true}));
-  const stepS = Math.min(...shown.map(line => markBreaks(line.points)));
+  const stepS = markBreaks(shown);
   const times = [...new Set(shown.flatMap(line => [...line.points.keys()]))].sort((a, b) => a - b);
   const lines = shown.map(({id, column, labels, points}) => ({
-    id, label: [column, ...labels].join(" · "), values: times.map(time => points.get(time)),
+    id, label: [column, ...labels].join(" · "), values: valuesAt(times, points),
   }));
   return {times, lines, total: all.size, stepS};
 }
