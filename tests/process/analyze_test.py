@@ -9,7 +9,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import PATIENCE, wait_until
+from cluster import PATIENCE, run, wait_until
 from feed_commands import FeedCase, objects
 
 SUMS = "SELECT key AS host, sum(value ->> 'n') AS n FROM records GROUP BY 1"
@@ -42,6 +42,21 @@ class Analyze(FeedCase):
         query = """SELECT 1.5 AS z, NULL AS a, 'x"' AS t, x'ff' AS b, count(*) FROM "my-events";"""
         self.assertEqual(self.coterie(*words, "--json", query),
                          '{"z":1.5,"a":null,"t":"x\\"","b_base64":"/w==","count(*)":3}\n')
+
+    def test_numbers_that_are_compared_as_text_get_a_warning(self):
+        self.bucket("n")
+        self.load("n", [("a", "", "9"), ("b", "", "10"), ("c", "", "100")])
+        for query, result, warns in (
+                ("max(value) AS x FROM n", "9", True),
+                ("count(*) AS x FROM n WHERE value > 9", 0, True),
+                ("key AS x FROM n ORDER BY value LIMIT 1", "b", True),
+                ("max(CAST(value AS NUMERIC)) AS x FROM n", 100, False),
+                ("sum(value) AS x FROM n", 119, False),
+                ("key AS x FROM n WHERE value = 10", "b", False),
+                ("count(DISTINCT value) AS x FROM n", 3, False)):
+            code, out, errors = run(self.command("analyze", "-b", "n", "--json", "SELECT " + query))
+            self.assertEqual((code, objects(out), "CAST(value AS NUMERIC)" in errors),
+                             (0, [{"x": result}], warns), query)
 
     def test_a_closed_pipe_ends_the_command(self):
         self.bucket("piped")

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstring>
+#include <optional>
 #include <thread>
 
 #include <sqlite3.h>
@@ -59,6 +60,32 @@ SqlCell cell_at(sqlite3_stmt* statement, int column) {
 int refuse_side_effects(void* /*data*/, int action, const char* /*first*/, const char* /*second*/,
                         const char* /*database*/, const char* /*view*/) {
   return action == SQLITE_PRAGMA || action == SQLITE_ATTACH ? SQLITE_DENY : SQLITE_OK;
+}
+
+std::optional<double> number_in_text(std::string_view text) {
+  text = bare_line(text);
+  double number = 0;
+  const char* end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data(), end, number);
+  if (error != std::errc() || rest != end || !std::isfinite(number)) return std::nullopt;
+  return number;
+}
+
+int compare_watched(void* state, int left_size, const void* left_bytes, int right_size,
+                    const void* right_bytes) {
+  auto& order = *static_cast<WatchedOrder*>(state);
+  const std::string_view left(static_cast<const char*>(left_bytes),
+                              static_cast<std::size_t>(left_size));
+  const std::string_view right(static_cast<const char*>(right_bytes),
+                               static_cast<std::size_t>(right_size));
+  const int as_text = left.compare(right);
+  const auto one = number_in_text(left);
+  const auto other = number_in_text(right);
+  // An order must be transitive, so all numbers come before all other texts.
+  if (order.is_numeric && one.has_value() != other.has_value()) return one ? -1 : 1;
+  if (!one || !other || *one == *other || (*one < *other) == (as_text < 0)) return as_text;
+  order.has_misordered_numbers = true;
+  return order.is_numeric ? -as_text : as_text;
 }
 
 }  // namespace
@@ -183,6 +210,13 @@ Result<SqlRows> Database::run_until(const Interruption& interruption, const std:
   auto rows = run(sql);
   sqlite3_progress_handler(connection_.get(), 0, nullptr, nullptr);
   return rows;
+}
+
+Result<void> Database::watch_order(WatchedOrder& order) {
+  const int code =
+      sqlite3_create_collation(connection_.get(), "watched", SQLITE_UTF8, &order, compare_watched);
+  if (code != SQLITE_OK) return last_error();
+  return {};
 }
 
 Result<std::vector<std::string>> Database::check_query(const std::string& sql) {

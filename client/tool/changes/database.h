@@ -50,6 +50,12 @@ using SqlRows = std::vector<SqlRow>;
 /// Returns a name in the quotation marks of SQL.
 [[nodiscard]] std::string sql_name(std::string_view name);
 
+/// The state of the collation `watched`. It orders texts by their bytes, as SQLite does by default.
+struct WatchedOrder {
+  bool has_misordered_numbers = false;  ///< it has compared texts such as "9" and "10"
+  bool is_numeric = false;              ///< if true, it orders such texts as numbers
+};
+
 /// A connection to SQLite.
 class Database {
  public:
@@ -69,6 +75,9 @@ class Database {
   [[nodiscard]] Result<void> run_script(const std::string& sql);
   /// Like run(), but a signal ends the statement with an error.
   [[nodiscard]] Result<SqlRows> run_until(const Interruption& interruption, const std::string& sql);
+
+  /// Defines the collation `watched`. `order` must live while statements use the collation.
+  [[nodiscard]] Result<void> watch_order(WatchedOrder& order);
 
   /// Returns the names of the columns if `sql` is exactly one query that only reads.
   [[nodiscard]] Result<std::vector<std::string>> check_query(const std::string& sql);

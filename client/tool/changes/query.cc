@@ -36,14 +36,16 @@ Result<void> Query::create_views(const std::string& condition) {
   // A temporary view hides the table with the same name.
   for (const std::string& name : {sql_name(table_), sql_name("records")}) {
     script.append("DROP VIEW IF EXISTS temp.").append(name).append("; CREATE TEMP VIEW ");
-    script.append(name).append(" AS SELECT key, sort_key, value, time_ms, expires_ms, sibling, ");
-    script.append("revision, type FROM main.").append(sql_name(table_));
+    script.append(name).append(" AS SELECT key, sort_key, value COLLATE watched AS value, ");
+    script.append("time_ms, expires_ms, sibling, revision, type FROM main.")
+        .append(sql_name(table_));
     script.append(" WHERE ").append(condition).append(";");
   }
   return database_.run_script(script);
 }
 
 Result<void> Query::prepare(const std::string& sql) {
+  if (auto made = database_.watch_order(order_); !made) return made;
   if (auto made = create_views("1"); !made) return made;
   auto columns = database_.check_query(sql);
   if (!columns && columns.error().code != ErrorCode::invalid_argument) {
@@ -69,8 +71,24 @@ Result<void> Query::prepare(const std::string& sql) {
   return {};
 }
 
+void Query::check_order(const SqlRows& rows) {
+  if (!order_.has_misordered_numbers || has_warned_of_order_) return;
+  // The order does not matter to every comparison, for example not to a test for equality.
+  order_.is_numeric = true;
+  const auto as_numbers = database_.run_until(interruption_, sql_);
+  order_ = {};
+  if (!as_numbers || *as_numbers == rows) return;
+  has_warned_of_order_ = true;
+  std::fputs(
+      "coterie: warning: the column value is text, so the query has compared numbers as text, "
+      "where 9 comes after 10. To compare them as numbers, write CAST(value AS NUMERIC) in place "
+      "of value\n",
+      stderr);
+}
+
 Result<SqlRows> Query::run() {
   auto rows = database_.run_until(interruption_, sql_);
+  if (rows) check_order(*rows);
   if (rows || rows.error().code != ErrorCode::invalid_argument) return rows;
   if (!sees_only_json_ && rows.error().message.contains("malformed JSON")) {
     const auto others = database_.run("SELECT key, sort_key, value, count(*) OVER () FROM main." +

@@ -27,12 +27,16 @@ class Query {
 
  private:
   Result<void> create_views(const std::string& condition);
+  /// Warns once if the query would have other rows if it compared numbers in `value` as numbers.
+  void check_order(const SqlRows& rows);
 
   Database& database_;
   const Interruption& interruption_;
   std::string table_;
   std::string sql_;
   ColumnNames columns_;
+  WatchedOrder order_;
+  bool has_warned_of_order_ = false;
   bool sees_only_json_ = false;
 };
 
