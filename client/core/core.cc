@@ -53,6 +53,11 @@ std::uint32_t wire_deadline_ms(Duration left) {
 Error unknown_bucket(const std::string& name, const Epoch& epoch) {
   std::string known;
   for (const auto& bucket : epoch.buckets()) known += (known.empty() ? "" : ", ") + bucket.name;
+  if (std::ranges::any_of(epoch.buckets(), &Bucket::holds_files)) {
+    known +=
+        ". S3 buckets are not among these. For their files, use an S3 client at the address of "
+        "s3.listen: aws --endpoint-url URL s3 cp s3://BUCKET/KEY FILE";
+  }
   return {.code = ErrorCode::unknown_bucket,
           .message = "there is no bucket \"" + name + "\"; the cluster has: " + known};
 }

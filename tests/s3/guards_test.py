@@ -192,6 +192,9 @@ class Guards(WithBucket):
 
         self.assertIn("with an S3 client",
                       self.cluster.try_admin("bucket", "delete", self.bucket, "--yes")[2])
+        for words in (["get", "name"], ["put", "name", "value"], ["export"]):
+            self.assertIn("use an S3 client",
+                          run([COTERIE, *words, "-b", self.bucket, *self.cluster.seeds()])[2])
         for name in (INDEX, BLOCKS):
             assert_refused(run([COTERIE, "put", self.bucket, "value", "--bucket", name,
                                 *self.cluster.seeds()]), "through the S3 port")
