@@ -165,6 +165,9 @@ void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool wr
 void add_names(CLI::App& command, Arguments& out) {
   command.add_option("key", out.key, "the key (the partition key)")->required();
   command.add_option("--sort-key", out.sort_key, "second part of the key");
+  command.add_flag(
+      "--raw", out.is_raw,
+      "in a Redis database: mean the plain record with this key, and not the Redis key");
 }
 
 void add_key(CLI::App& command, Arguments& out, Raw& raw) {
@@ -439,7 +442,16 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   speak_plainly(app);
   const auto words = command_first(app, argc, argv);
   if (complain_of_command(app, words)) return static_cast<int>(Exit::usage);
-  if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) return *code;
+  if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) {
+    if (out.collecting.follows && all.import->remaining_size() > 0 &&
+        !all.import->remaining().front().starts_with('-')) {
+      std::fputs(
+          "To follow several files, give one pattern in quotation marks: 'logs/*.log' or "
+          "'{a,b}.log'\n",
+          stderr);
+    }
+    return *code;
+  }
   out.command = command_of(all);
   out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
   if (auto good = interpret(raw, out); !good) {

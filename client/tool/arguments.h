@@ -77,7 +77,7 @@ struct Arguments {
   std::optional<Format> format;
   bool is_rdb = false;                    // true for --format rdb; `format` is then nullopt
   std::optional<std::uint32_t> database;  // the only Redis database that `import` reads
-  bool is_raw = false;            // `export` prints the records that hold Redis keys, not the keys
+  bool is_raw = false;            // the command works on stored records, and not on Redis keys
   bool is_for_new_redis = false;  // the RDB file has the listpacks of Redis 8.8
   std::size_t in_flight = 128;
   FileChoice file;

@@ -9,6 +9,7 @@
 
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
+#include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
@@ -92,8 +93,15 @@ Exit complain(const Arguments& arguments, const Error& error) {
 }
 
 Exit run_get(const Arguments& arguments, client::Client& client) {
-  const auto result = client.get(key_of(arguments), {.r = arguments.r, .sloppy = arguments.sloppy});
-  if (!result) return complain(arguments, result.error());
+  auto result = client.get(key_of(arguments), {.r = arguments.r, .sloppy = arguments.sloppy});
+  if (!result) {
+    if (exit_of(result.error()) == Exit::usage) warn_of_redis_database(arguments, client);
+    return complain(arguments, result.error());
+  }
+  const auto text = read_redis_string(arguments, client, result->is_found());
+  if (!text) return complain(arguments, text.error());
+  // The context and the revision stay those of the plain record, which a put would write.
+  if (*text) result->siblings.push_back(**text);
   if (arguments.json) {
     std::printf("%s\n", to_json(key_of(arguments), *result).c_str());
     return result->is_found() ? Exit::success : Exit::not_found;
@@ -114,6 +122,7 @@ Exit run_get(const Arguments& arguments, client::Client& client) {
 }
 
 Exit run_put(const Arguments& arguments, client::Client& client) {
+  warn_of_redis_database(arguments, client);
   Bytes value = arguments.value;
   if (value == "-") {
     value.assign(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
@@ -130,6 +139,7 @@ Exit run_put(const Arguments& arguments, client::Client& client) {
 }
 
 Exit run_remove(const Arguments& arguments, client::Client& client) {
+  warn_of_redis_database(arguments, client);
   auto context = context_for(arguments, client);
   if (!context) return complain(arguments, context.error());
   return report_write(arguments,

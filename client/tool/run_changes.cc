@@ -12,6 +12,7 @@
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
 #include "client/tool/output.h"
+#include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
@@ -75,6 +76,7 @@ Exit run_conditional_put(const Arguments& arguments, client::Client& client, Byt
 }
 
 Exit run_add(const Arguments& arguments, client::Client& client) {
+  warn_of_redis_database(arguments, client);
   const auto done = client.apply(
       batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
   if (!done) return complain(arguments, done.error());
@@ -83,6 +85,7 @@ Exit run_add(const Arguments& arguments, client::Client& client) {
 }
 
 Exit run_watch(const Arguments& arguments, client::Client& client) {
+  warn_of_redis_database(arguments, client);
   // A silent cluster is noticed only at the end of a wait.
   const auto longest_wait = std::max(5000ms, std::chrono::milliseconds(arguments.deadline_ms));
   const bool ends = arguments.coordination.known_revision.has_value();

@@ -9,7 +9,7 @@ import unittest
 import redis
 
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
 
 
 class WithCluster(unittest.TestCase):
@@ -89,6 +89,35 @@ class Commands(WithCluster):
         self.assertEqual(self.exchange(b"", self.block(b"BLPOP left 0")), b"")
         self.client().rpush("left", "kept")
         self.assertEqual(self.client(1).blpop("left", 30), (b"left", b"kept"))
+
+    def test_the_command_coterie_reads_strings_and_says_how_to_do_the_rest(self):
+        wait_for_databases(self.cluster.peers)
+        for database, bucket in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
+            def coterie(*words):
+                return run([COTERIE, *words, "--bucket", bucket, *self.cluster.seeds()])
+
+            client = self.client(0, database)
+            client.set("{tool}text", "hello")
+            client.hset("tool-hash", "a", 1)
+            self.assertEqual(coterie("get", "{tool}text"), (0, "hello", ""))
+            file = self.cluster.path("plain.tsv")
+            with open(file, "w", encoding="utf-8") as out:
+                out.write("tool-line\t1\n")
+            for words, code, message in (
+                    (("get", "--raw", "{tool}text"), 3, "not found"),
+                    (("get", "tool-hash"), 3, "is a Redis hash"),
+                    (("delete", "tool-hash"), 3, f"/{database} DEL KEY"),
+                    (("add", "tool-count", "1"), 0, "INCRBY"),
+                    (("import", file), 0, "Redis clients do not see"),
+                    (("put", "{tool}text", "plain"), 0, "SET KEY VALUE"),
+                    (("get", "{tool}text"), 0, "also names a Redis string")):
+                result = coterie(*words)
+                self.assertEqual(result[0], code, result)
+                self.assertIn(message, result[2])
+            self.assertEqual(coterie("get", "--raw", "{tool}text"), (0, "plain", ""))
+            for key in ("{tool}text", "tool-count", "tool-line"):
+                self.assertEqual(coterie("delete", "--raw", key), (0, "", ""))
+            self.assertEqual(client.delete("{tool}text", "tool-hash"), 2)
 
     def test_an_eventual_database_serves_plain_strings(self):
         client = self.client(0, EVENTUAL)

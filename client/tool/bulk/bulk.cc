@@ -19,6 +19,7 @@
 #include "client/tool/interruption.h"
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/run_moving.h"
+#include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
@@ -102,6 +103,7 @@ std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summa
     }
   }
   for (const auto& note : file->notes()) std::fprintf(stderr, "coterie: %s\n", note.c_str());
+  if (client != nullptr && file->has_plain_keys()) warn_of_redis_database(arguments, *client);
   return std::move(*file);
 }
 

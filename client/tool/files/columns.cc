@@ -64,7 +64,8 @@ Result<Columns> Columns::choose(const FileChoice& choice, Format format, const R
                                                is_name(choice.value) || is_ours);
   auto good = choice.has_columns() ? out.find(choice) : out.guess(format);
   if (!good) return std::unexpected(good.error());
-  const bool is_settled = choice.has_header || (choice.format && format == Format::tsv);
+  const bool is_settled = (choice.has_header && !(out.has_header_ && out.is_exported_)) ||
+                          (choice.format && format == Format::tsv);
   if (is_settled) out.note_.clear();
   return out;
 }
@@ -107,15 +108,12 @@ Result<void> Columns::guess(Format format) {
     value_ = named("value");
     return {};
   }
-  if (format == Format::tsv && !has_header_) {
+  if (format == Format::tsv && (!has_header_ || (width == 3 && !names_.back().empty()))) {
     is_exported_ = true;
     if (width == 3) {
       note_ =
           "three fields in a line are read as key, sort key and value. --key and --value choose "
           "other columns";
-    }
-    if (named("key") && named("value")) {
-      note_ = "the first line is stored as a record. If it names the columns, add --header";
     }
     return {};
   }

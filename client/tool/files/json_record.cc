@@ -35,7 +35,8 @@ struct Member {
   std::string value;  // the member's value as JSON, with no whitespace between tokens
 };
 
-/// Returns the members of `object`, which must be valid JSON with no whitespace between tokens.
+/// Returns the members of an object, or the elements of an array with their indexes as names.
+/// `object` must be valid JSON with no whitespace between tokens.
 std::vector<Member> members_of(const std::string& object) {
   std::vector<Member> members;
   JsonNesting nesting;
@@ -45,24 +46,41 @@ std::vector<Member> members_of(const std::string& object) {
     const bool is_between = nesting.depth() == 1 && !nesting.is_in_string();
     nesting.take(object[i]);
     if (is_between && object[i] == ':') colon = i;
-    if (!is_between || (object[i] != ',' && i + 1 != object.size()) || colon == 0) continue;
-    members.push_back({Json::parse(object.substr(begin, colon - begin)).get<std::string>(),
-                       object.substr(colon + 1, i - colon - 1)});
+    if (!is_between || (object[i] != ',' && i + 1 != object.size()) || i == begin) continue;
+    if (object.starts_with('[')) {
+      members.push_back({std::to_string(members.size()), object.substr(begin, i - begin)});
+    } else {
+      members.push_back({Json::parse(object.substr(begin, colon - begin)).get<std::string>(),
+                         object.substr(colon + 1, i - colon - 1)});
+    }
     begin = i + 1;
-    colon = 0;
   }
   return members;
 }
 
-Result<const Member*> find_member(const std::vector<Member>& members, const std::string& name) {
-  const Member* found = nullptr;
+/// Adds the members that `path` names. A name with dots, such as "user.id", leads into a nested
+/// object or array, unless a member has this very name.
+void gather_members(const std::vector<Member>& members, std::string_view path,
+                    std::vector<Member>& out) {
+  const std::size_t before = out.size();
   for (const auto& member : members) {
-    if (member.name != name) continue;
-    if (found != nullptr) return no_record("it has the field " + excerpt(name) + " twice");
-    found = &member;
+    if (member.name == path) out.push_back(member);
   }
-  if (found == nullptr) return no_record("it has no field " + excerpt(name));
-  return found;
+  if (out.size() > before) return;
+  for (const auto& member : members) {
+    if (!path.starts_with(member.name + '.')) continue;
+    gather_members(members_of(member.value), path.substr(member.name.size() + 1), out);
+  }
+}
+
+Result<Member> find_member(const std::vector<Member>& members, const std::string& name) {
+  std::vector<Member> found;
+  gather_members(members, name, found);
+  if (found.size() == 1) return std::move(found.front());
+  if (!found.empty()) return no_record("it has the field " + excerpt(name) + " twice");
+  const bool has_other_syntax = name.starts_with('.') || name.find_first_of("$/[") != Bytes::npos;
+  return no_record("it has no field " + excerpt(name) +
+                   (has_other_syntax ? "; write a nested field like user.id or tags.0" : ""));
 }
 
 Bytes text_of(const Member& member) {
@@ -73,10 +91,10 @@ Bytes text_of(const Member& member) {
 Result<Bytes> key_part(const std::vector<Member>& members, const std::string& name) {
   const auto member = find_member(members, name);
   if (!member) return std::unexpected(member.error());
-  if (std::string_view("{[tfn").contains((*member)->value.front())) {
+  if (std::string_view("{[tfn").contains(member->value.front())) {
     return no_record("its " + excerpt(name) + " is neither text nor a number");
   }
-  return text_of(**member);
+  return text_of(*member);
 }
 
 }  // namespace
@@ -113,7 +131,7 @@ Result<FileRecord> record_of_fields(std::string_view object, const FileChoice& c
   if (choice.value) {
     const auto value = find_member(members, *choice.value);
     if (!value) return std::unexpected(value.error());
-    record.value = text_of(**value);
+    record.value = text_of(*value);
   }
   return record;
 }

@@ -13,6 +13,7 @@
 #include "client/tool/files/csv_rows.h"
 #include "client/tool/files/json_objects.h"
 #include "client/tool/files/json_record.h"
+#include "client/tool/files/title_line.h"
 #include "client/tool/files/tsv_reading.h"
 #include "client/tool/files/tsv_rows.h"
 
@@ -208,6 +209,16 @@ class RedisReader final : public RecordFile::Reader {
   FileRecord head_;  // of the last collection
 };
 
+/// Reads some of the rows below `first`.
+bool has_title(const Row& first, Rows& table) {
+  constexpr std::size_t rows_compared = 10;
+  std::vector<Row> below;
+  for (Row row; below.size() < rows_compared && table.next(row).value_or(false);) {
+    below.push_back(row);
+  }
+  return looks_like_title(first, below);
+}
+
 std::string first_lines(std::uint64_t count) {
   return count == 1 ? "the first line" : "the first " + std::to_string(count) + " lines";
 }
@@ -385,6 +396,7 @@ Result<void> RecordFile::check(Reading& reading) {
     if (!*got) return {};
     if (entry.problem.empty()) {
       ++reading.good;
+      reading.has_plain_keys = reading.has_plain_keys || entry.record.sort_key.empty();
     } else if (++reading.problems.count <= problems_shown) {
       reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
                                        ": " + entry.problem);
@@ -442,11 +454,16 @@ Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& re
   if (is_first_bad && columns->has_header()) {
     return fail(ErrorCode::invalid_argument, text_->name() + ": its header is not valid CSV");
   }
-  const std::string note = text_->name() + ": " + columns->note();
-  if (!columns->note().empty() && std::ranges::count(reading.notes, note) == 0) {
-    reading.notes.push_back(note);
-  }
+  const auto add_note = [&](const std::string& text) {
+    const std::string note = text_->name() + ": " + text;
+    if (std::ranges::count(reading.notes, note) == 0) reading.notes.push_back(note);
+  };
+  if (!columns->note().empty()) add_note(columns->note());
   reading.has_header = columns->has_header();
+  // Without chosen columns, the note of a CSV file is about its first line already.
+  const bool is_in_doubt = !reading.has_header && !choice_.has_header && choice_.skip == 0 &&
+                           (reading.format == Format::tsv || columns->note().empty());
+  if (is_in_doubt && has_title(first, *table)) add_note(title_warning);
   if (!reading.has_header) {
     text_->rewind(reading.title_lines);
     table = rows();

@@ -44,6 +44,8 @@ class RecordFile {
   /// Returns the number of good records at the beginning of the file that next() leaves out.
   [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
   [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
+  /// Returns true if a record has no sort key. All records of Redis data have one.
+  [[nodiscard]] bool has_plain_keys() const { return reading_.has_plain_keys; }
   /// Returns the Redis lists, sets, hashes, sorted sets and streams of the file.
   [[nodiscard]] const CollectionIds& collections() const { return *reading_.collections; }
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
@@ -74,6 +76,7 @@ class RecordFile {
     CsvShape shape{};
     bool has_escapes = true;
     bool has_header = false;
+    bool has_plain_keys = false;
     std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
     std::vector<std::string> notes{};
     std::optional<Error> refusal{};

@@ -552,3 +552,36 @@ TEST_CASE("a file is read piece by piece") {
   CHECK(read("a.json", json + "]").records == records);
   CHECK(read("a.csv", csv).records == records);
 }
+
+TEST_CASE("a first line of TSV that looks like a title gets a warning, whose options skip it") {
+  for (const char* content : {"Name\tCity\nAnna\tRome\n", "Frucht\tPreis\nApfel\t1.5\n",
+                              "who\twhen\twhat\nu1\t2026-01-01\tcame\n"}) {
+    CAPTURE(content);
+    CHECK(says(read("a.tsv", content).notes, "looks like a title"));
+    CHECK(says(read("a", content, {.format = Format::tsv}).notes, "--header"));
+    CHECK(says(read("a.tsv", content, {.key = "1", .value = "2"}).notes, "--header"));
+    CHECK(read("a.tsv", content).records.size() == 2);
+    CHECK(read("a.tsv", content, {.has_header = true}).records.size() == 1);
+    CHECK(read("a.tsv", content, {.title_lines = 1}).records.size() == 1);
+    CHECK(read("a.tsv", content, {.has_header = false}).notes == "");
+  }
+  for (const char* content : {"a\t1\nb\t2\n", "key1\tvalue1\nkey2\tvalue2\n", "name\tAnna\n"}) {
+    CHECK(read("a.tsv", content).notes == "");
+  }
+}
+
+TEST_CASE("a name with dots leads into nested JSON, unless a field has this name") {
+  const auto with_key = [](const char* key) {
+    return read("a.jsonl",
+                R"({"a":{"b":1,"c.d":{"e":"x"},"f":[7,{"g":8}],"h":[]},"a.b":2,"s":"{\"t\":1}"})",
+                {.key = key, .value = "a.f.1"});
+  };
+  CHECK(with_key("a.b").records == std::vector{pair("2", R"({"g":8})")});
+  CHECK(with_key("a.c.d.e").records.at(0).key == "x");
+  CHECK(with_key("a.f.0").records.at(0).key == "7");
+  CHECK(with_key("a.f.1.g").records.at(0).key == "8");
+  for (const char* key : {"a.", "a.x", "a.f.2", "a.h.0", "s.t", "a.b.c"}) {
+    CHECK(says(with_key(key).refusal, "has no field"));
+  }
+  CHECK(says(with_key("$.a.b").refusal, "like user.id"));
+}

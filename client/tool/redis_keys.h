@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+
+#include "client/client.h"
+#include "client/tool/arguments.h"
+
+/// A linearizable Redis database stores its keys in records of a special form. So a Redis key and a
+/// plain record with the same name are two things, which users easily take for one.
+namespace coterie::tool {
+
+/// Warns if the command works on plain records of such a database, and says what to run instead.
+void warn_of_redis_database(const Arguments& arguments, client::Client& client);
+
+/// Looks for the Redis key that `get` may mean, and returns it if it is a string. If it has another
+/// type, or if a plain record hides it, a message says how to read it.
+[[nodiscard]] Result<std::optional<client::Sibling>> read_redis_string(const Arguments& arguments,
+                                                                       client::Client& client,
+                                                                       bool has_plain_record);
+
+}  // namespace coterie::tool
