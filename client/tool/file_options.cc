@@ -20,10 +20,12 @@ std::optional<std::string> given(const std::string& text) {
 void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw) {
   command
       .add_option("file", choice.path,
-                  "TSV, CSV, JSON or RDB file, also compressed with gzip; - is standard input")
+                  "TSV, CSV, JSON or RDB file, also compressed with gzip; - is standard input. "
+                  "import --follow also takes a pattern in quotation marks")
       ->capture_default_str();
-  command.add_option("--key", raw.key,
-                     "column that has the key: its name or number, or the name of a JSON field");
+  command.add_option(
+      "--key", raw.key,
+      "column that has the key: its name or number, or a JSON field such as id or user.id");
   command.add_option(
       "--value", raw.value,
       "column that has the value; if only --key is given, the value is the whole row, as JSON");
@@ -53,9 +55,10 @@ void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw
 }
 
 void add_collect_options(CLI::App& command, Collecting& out) {
-  command.add_flag("--follow", out.follows,
-                   "write each line of a pipe or a growing file, or each message of a topic, when "
-                   "it arrives; wait for as long as the cluster is unavailable");
+  command.add_flag(
+      "--follow", out.follows,
+      "write each line of a pipe or of growing files, or each message of a topic, when "
+      "it arrives; wait for as long as the cluster is unavailable");
   command.add_option("--cursor", out.cursor,
                      "with --follow: file that keeps the position in the log for the next run");
   command.add_option("--rejects", out.rejects,

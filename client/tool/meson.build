@@ -35,6 +35,7 @@ tool_changes_lib = static_library('coterie_tool_changes',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
 tool_collect_lib = static_library('coterie_tool_collect',
+  'collect/followed_log.cc', 'collect/log_files.cc', 'collect/log_search.cc', 'collect/rotation_scheme.cc',
   'collect/item_writer.cc', 'collect/kafka_source.cc', 'collect/line_items.cc', 'collect/log_cursor.cc',
   'collect/log_source.cc', 'collect/pipe_source.cc', 'collect/rejects.cc', 'collect/run_collect.cc',
   'kafka/connection.cc', 'kafka/kafka_sink.cc', 'kafka/message.cc', 'kafka/topic_index.cc', 'kafka/topic_reader.cc',

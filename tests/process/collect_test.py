@@ -188,7 +188,8 @@ class Collecting(CollectingTest):
                 (["--follow", "x.csv"], "plain lines, JSON lines and TSV"),
                 (["--follow", "--format=tsv", "--key=id"], "numbers of TSV columns"),
                 (["--follow", "--dry-run"], "do not work with --follow"),
-                (["--follow", self.cluster.path("missing.log")], "cannot open")):
+                (["--follow", "a.log", "b.log"], "one pattern in quotation marks"),
+                (["--follow", self.cluster.path("")], "or a pattern such as")):
             self.assertIn(message, self.coterie("import", "pipe", *words, code=USAGE)[1])
         self.assertIn("nowhere", self.coterie("import", "nowhere", "--follow", code=USAGE)[1])
 

@@ -48,7 +48,7 @@ foreach name, suites : {
     'redis_port': ['process'],
     'redis_layout': ['process'],
     'collect': ['process'], 'kafka': ['process'], 'outages': ['process'],
-    'moving': ['process'],
+    'moving': ['process'], 'rotation': ['process'],
     'changes_command': ['process'], 'analyze': ['process'], 'live_analysis': ['process'],
     'redis_tools': ['process', 'tsan'],
     'redis_transactions': ['process'],

@@ -11,6 +11,7 @@
 #include "client/tool/files/columns.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/json_record.h"
+#include "client/tool/files/title_line.h"
 #include "client/tool/files/tsv.h"
 
 namespace coterie::tool {
@@ -18,7 +19,7 @@ namespace {
 
 constexpr std::size_t line_bytes_most = limits::value_bytes_most;
 
-Result<FileRecord> record_of_tsv_line(std::string_view line, const FileChoice& choice) {
+Result<Row> row_of_tsv_line(std::string_view line, const FileChoice& choice) {
   Row row;
   for (std::size_t begin = 0; begin <= line.size();) {
     const std::size_t end = std::min(line.find('\t', begin), line.size());
@@ -28,9 +29,15 @@ Result<FileRecord> record_of_tsv_line(std::string_view line, const FileChoice& c
     row.fields.push_back(*std::move(field));
     begin = end + 1;
   }
-  const auto columns = Columns::choose(choice, Format::tsv, row);
+  return row;
+}
+
+Result<FileRecord> record_of_tsv_line(std::string_view line, const FileChoice& choice) {
+  auto row = row_of_tsv_line(line, choice);
+  if (!row) return std::unexpected(row.error());
+  const auto columns = Columns::choose(choice, Format::tsv, *row);
   if (!columns) return std::unexpected(columns.error());
-  return columns->record(row);
+  return columns->record(*row);
 }
 
 }  // namespace
@@ -41,7 +48,12 @@ void extend_tail(Bytes& tail, std::string_view bytes) {
 }
 
 LineItems::LineItems(FileChoice choice, Origin origin, LinePosition start)
-    : choice_(std::move(choice)), origin_(std::move(origin)), position_(std::move(start)) {}
+    : choice_(std::move(choice)), origin_(std::move(origin)), position_(std::move(start)) {
+  if (choice_.has_header != true) return;
+  // Columns are chosen by their numbers, so a header is one more line to leave out.
+  choice_.title_lines = choice_.title_lines.value_or(0) + 1;
+  choice_.has_header = false;
+}
 
 void LineItems::add(std::string_view bytes, std::vector<Item>& out) {
   // Skip zeros at the start of the file. They appear if the file was truncated, and the program
@@ -83,7 +95,12 @@ void LineItems::end_line(std::vector<Item>& out) {
   const std::string_view line = bare_line(begun_);
   if (!item.problem.empty()) {
     out.push_back(std::move(item));
-  } else if (line.find_first_not_of(" \t") != std::string_view::npos) {
+  } else if (position_.lines >= choice_.title_lines.value_or(0) &&
+             line.find_first_not_of(" \t") != std::string_view::npos) {
+    if (position_.lines == 0 && choice_.format == Format::tsv && !choice_.has_header &&
+        looks_like_title(row_of_tsv_line(line, choice_).value_or(Row()), {})) {
+      tell(origin_.name + ": " + title_warning);
+    }
     if (auto record = parse(line); !record) {
       item.problem = record.error().message;
     } else if (!record->stored.empty()) {

@@ -13,6 +13,7 @@
 #include "client/tool/files/system_calls.h"
 #include "client/tool/interruption.h"
 #include "client/tool/kafka/kafka_options.h"
+#include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
@@ -59,10 +60,13 @@ const char* flaw_of(const Arguments& arguments, Input input) {
   if (!collecting.cursor.empty() && input != Input::log) {
     return "--cursor works only with a regular file; for Kafka, --group keeps the position";
   }
-  if (arguments.is_dry_run || arguments.database || file.skip != 0 || file.title_lines ||
-      file.has_header == true || file.separator != '\0' || !file.encoding.empty()) {
-    return "--dry-run, --database, --skip, --skip-lines, --header, --separator and --encoding do "
-           "not work with --follow or kafka://";
+  if (arguments.is_dry_run || arguments.database || file.skip != 0 || file.separator != '\0' ||
+      !file.encoding.empty()) {
+    return "--dry-run, --database, --skip, --separator and --encoding do not work with --follow or "
+           "kafka://";
+  }
+  if (input == Input::kafka && (file.title_lines || file.has_header == true)) {
+    return "--skip-lines and --header do not work with kafka://";
   }
   if (arguments.is_rdb || file.format == Format::csv ||
       (input == Input::kafka && file.format == Format::tsv)) {
@@ -175,7 +179,7 @@ Exit run_collect(Arguments arguments) {
   if (!rejects) return complain_of_file(arguments, rejects.error(), patience);
   const auto source = disk.outlast([&] {
     return input == Input::kafka ? open_kafka_source(arguments, patience)
-           : input == Input::log ? open_log_source(arguments)
+           : input == Input::log ? open_log_source(arguments, patience)
                                  : open_pipe_source(arguments);
   });
   if (!source) return complain_of_file(arguments, source.error(), patience);
@@ -189,6 +193,7 @@ Exit run_collect(Arguments arguments) {
     return complain(arguments, client.error());
   }
 
+  warn_of_redis_database(arguments, *client);
   const Instant begun = SystemClock().now();
   Collector collector{arguments, patience, *client, **source, *rejects};
   const auto outcome = collector.run();

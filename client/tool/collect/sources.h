@@ -16,8 +16,9 @@ inline constexpr std::chrono::milliseconds collect_read_wait{25};
 
 /// Reads standard input or a named pipe, until its writers have closed it.
 [[nodiscard]] Result<std::unique_ptr<Source>> open_pipe_source(const Arguments& arguments);
-/// Reads a regular file while it grows, and the files that take its name later.
-[[nodiscard]] Result<std::unique_ptr<Source>> open_log_source(const Arguments& arguments);
+/// Reads the files of a path or a pattern while they grow, and those that get such a name later.
+[[nodiscard]] Result<std::unique_ptr<Source>> open_log_source(const Arguments& arguments,
+                                                              const Patience& patience);
 [[nodiscard]] Result<std::unique_ptr<Source>> open_kafka_source(const Arguments& arguments,
                                                                 const Patience& patience);
 

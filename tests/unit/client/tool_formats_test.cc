@@ -3,7 +3,9 @@
 #include <string>
 
 #include "base/random.h"
+#include "base/sealed_file.h"
 #include "base/utf8.h"
+#include "client/tool/collect/log_cursor.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/tsv.h"
 
@@ -106,5 +108,23 @@ TEST_CASE("UTF-8 is told from other bytes") {
   for (const char* bad : {"\x80", "\xc0\x80", "\xc1\xbf", "\xc3", "\xe0\x80\x80", "\xed\xa0\x80",
                           "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\xe2\x82", "\xff"}) {
     CHECK_FALSE(is_utf8(bad));
+  }
+}
+
+TEST_CASE("the cursor of logs has these bytes, and a cut one is refused") {
+  const LogCursor cursor{
+      "b", "*", 1, {{"n", "t", "p", "l", {2, 3}, 4, 5, 6, 7, 8, 9, 10, 11, 12, true, false}}};
+  const auto number = [](char value) { return value + Bytes(7, '\0'); };
+  Bytes content = "\1b\1*" + number(1);
+  const std::size_t head_bytes = content.size();
+  content += "\1n\1t\1p\1l";
+  for (char value = 2; value <= 12; ++value) content += number(value);
+  content += Bytes{1, 0};
+  const SealedFile envelope{.name = "cursor", .format = 2};
+  CHECK(cursor.encode() == envelope.seal(content));
+  CHECK(LogCursor::decode(envelope.seal(content)).value().logs == cursor.logs);
+  for (std::size_t size = 0; size < content.size(); ++size) {
+    CHECK(LogCursor::decode(envelope.seal(content.substr(0, size))).has_value() ==
+          (size == head_bytes));
   }
 }
