@@ -100,52 +100,44 @@ test('sim buckets', executable('sim_buckets', 'programs/buckets_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '20', '--small', '2'], suite: 'sim', timeout: 300)
 
-# The file store.
-sim_files_lib = static_library('coterie_sim_files',
-  'files/journal.cc', 'files/run.cc', 'files/server.cc', 'files/user.cc', 'programs/files_main.cc',
+# The seed draws the features. A focus spends all runs on one subject.
+sim_mix_needs = [client, node, redis_commands, s3_store, sim_env]
+sim_mix_lib = static_library('coterie_sim_mix',
+  'feed/activity.cc', 'feed/mirror.cc', 'feed/writers.cc',
+  'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
+  'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
+  'ports/key_journal.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
+  'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [s3_store, sim_env])
-test('sim files', executable('sim_files', link_whole: sim_files_lib, link_with: sim_cluster_lib,
-  dependencies: [s3_store, sim_env]),
-  args: ['--seeds', '30', '--small', '2'], suite: 'sim', timeout: 300)
-test('sim files sees swept upload', executable('sim_files_swept_upload',
-  files('../../node/s3/index/uploads.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_SWEPT_UPLOAD',
-  implicit_include_directories: false, override_options: unhurried,
-  link_whole: sim_files_lib, link_with: sim_cluster_lib, dependencies: [s3_store, sim_env]),
-  args: ['--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
-
-# Change feeds.
-sim_feed_lib = static_library('coterie_sim_feed',
-  'feed/mirror.cc', 'feed/run.cc', 'feed/writers.cc', 'programs/feed_main.cc',
-  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [client, node, redis_commands, sim_env])
-sim_feed = executable('sim_feed', link_whole: sim_feed_lib, link_with: sim_cluster_lib,
-  dependencies: [client, node, redis_commands, sim_env])
-test('sim feed', sim_feed, args: ['--seeds', '20', '--small', '1'], suite: 'sim', timeout: 300)
-# In this seed, one node is gone for good, and another has dropped unread notes.
-test('sim feed without a node', sim_feed, args: ['--first', '45', '--seeds', '1', '--small', '1'],
-  suite: 'sim', timeout: 300)
-test('sim feed with two losses', sim_feed, args: ['--two-losses', '--first', '2', '--seeds', '1', '--small', '1'],
-  suite: 'sim', timeout: 300)
-test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
-  files('../../client/feed/note_polls.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
-  implicit_include_directories: false, override_options: unhurried,
-  link_whole: sim_feed_lib, link_with: sim_cluster_lib, dependencies: [client, node, redis_commands, sim_env]),
-  args: ['--first', '5', '--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
-
-# Several sites.
-sim_sites_lib = static_library('coterie_sim_sites', 'sites/at_risk.cc', 'sites/run.cc',
-  'programs/sites_main.cc',
-  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [client, node, sim_env])
-test('sim sites', executable('sim_sites', link_whole: sim_sites_lib, link_with: sim_cluster_lib,
-  dependencies: [client, node, sim_env]),
-  args: ['--seeds', '21', '--small', '1'], suite: 'sim', timeout: 300)
-test('sim sites sees sources of any site', executable('sim_sites_sources_of_any_site',
-  files('../../ring/transition/sources.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_SOURCES_OF_ANY_SITE',
-  implicit_include_directories: false, override_options: unhurried,
-  link_whole: sim_sites_lib, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),
-  args: ['--seeds', '100', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
+  dependencies: sim_mix_needs)
+sim_mix = executable('sim_mix', link_whole: sim_mix_lib, link_with: sim_cluster_lib,
+  dependencies: sim_mix_needs)
+# The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
+foreach run : [
+  ['mix', 'all', '12', '1'],
+  ['files', 'files', '30', '2'],
+  ['feed', 'feed', '20', '1'],
+  ['feed with lost notes', 'lost-notes', '4', '2'],
+  ['sites', 'sites', '27', '1'],
+  ['ports', 'ports', '6', '1'],
+]
+  test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
+    suite: 'sim', timeout: 300)
+endforeach
+# The focus, the bug, its file, the first seed, and the number of seeds.
+foreach plant : [
+  ['files', 'swept upload', '../../node/s3/index/uploads.cc', '1', '30'],
+  ['feed', 'unseen gap', '../../client/feed/note_polls.cc', '5', '30'],
+  ['sites', 'sources of any site', '../../ring/transition/sources.cc', '1', '100'],
+]
+  name = plant[1].underscorify()
+  test('sim ' + plant[0] + ' sees ' + plant[1], executable('sim_mix_' + name, files(plant[2]),
+    link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
+    implicit_include_directories: false, override_options: unhurried,
+    link_whole: sim_mix_lib, link_with: sim_cluster_lib, dependencies: sim_mix_needs),
+    args: ['--focus', plant[0], '--first', plant[3], '--seeds', plant[4], '--until-failure'],
+    suite: ['sim', 'planted'], should_fail: true, timeout: 300)
+endforeach
 
 test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),

@@ -457,6 +457,7 @@ void Workload::take_scan(const Try& attempt, BytesView body) {
   std::map<KeyIndex, const wire::ScanEntry*> shown;
   Bytes before;
   for (const auto& entry : reply->entries) {
+    if (settings_.shares_buckets && !entry.partition_key.starts_with("key-")) continue;
     const auto key = find_key(scan.bucket, entry.partition_key, entry.sort_key);
     if (!key || !is_in_range(*key, attempt.request)) {
       return strange(Bytes(entry.partition_key) + "/" + Bytes(entry.sort_key));

@@ -46,6 +46,8 @@ class Workload {
     std::size_t sort_keys = 1;
     bool uses_lww = true;
     bool uses_interval = true;
+    /// Other clients write to the same buckets. Their keys do not begin with "key-".
+    bool shares_buckets = false;
   };
 
   /// The records that a scan covers. These are all records with the key's partition key, or all

@@ -349,8 +349,10 @@ bool Nemesis::hit_links(FaultKind kind, SimNode& node, Duration time) {
     }
     default:
       tell("links are slow" + for_time);
-      return change_links([](LinkFaults& link) { link.delay_most = 300ms; },
-                          [](LinkFaults& link) { link.delay_most = 1ms; }, false, time);
+      return change_links(
+          [](LinkFaults& link) { link.delay_most = 300ms; },
+          [](LinkFaults& link) { link.delay_most = std::max<Duration>(1ms, link.delay_least); },
+          false, time);
   }
 }
 

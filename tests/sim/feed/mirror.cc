@@ -9,7 +9,7 @@ void Mirror::start(std::vector<RecordName> acknowledged) {
   acknowledged_ = std::move(acknowledged);
   is_caught_up_ = false;
   const Random of_host = random_.fork();
-  process_ = std::make_unique<Process>(cluster_, of_host);
+  process_ = std::make_unique<Process>(cluster_, of_host, site_);
   ++tally_["readers started"];
   open();
 }
@@ -65,20 +65,25 @@ void Mirror::take(const client::FeedPage& page) {
 void Mirror::take_record(const client::FeedEvent& event, std::uint64_t pass) {
   ++tally_[event.values.empty() ? "deletes delivered" : "values delivered"];
   const RecordName name{event.key, event.sort_key};
+  // Redis moves values to other keys and back, and other activities write a value more than once.
+  const bool is_unique = bucket() != redis_bucket_name &&
+                         (event.key.starts_with("key") || event.key.starts_with("lasting"));
   std::set<Bytes> values;
   std::string story = bucket() + " " + event.key + "/" + event.sort_key.substr(0, 20) + ":";
   for (const client::Sibling& value : event.values) {
+    // A feed does not tell when a value expires. Those of Redis outlast the run.
+    if (value.expires_ms != 0 && bucket() != redis_bucket_name) continue;
     Bytes text = value.value + " " + event.redis_type + " " + std::to_string(value.expires_ms);
     for (const auto& [field, content] : event.fields) text += field + content;
     story += " " + text.substr(0, text.find('.'));
-    // Redis moves values to other keys and back.
-    if (replaced_.contains(text) && bucket() != redis_bucket_name && !disorder_) {
+    if (replaced_.contains(text) && is_unique && !disorder_) {
       disorder_ = {"order", "a value came back: " + story};
     }
     values.insert(std::move(text));
   }
   cluster_.story().tell("reader", story);
-  if (const auto old = rows_.find(name); old != rows_.end() && old->second.pass == pass) {
+  if (const auto old = rows_.find(name);
+      is_unique && old != rows_.end() && old->second.pass == pass) {
     std::ranges::set_difference(old->second.values, values,
                                 std::inserter(replaced_, replaced_.end()));
   }

@@ -21,8 +21,12 @@ using Contents = std::map<RecordName, std::set<Bytes>>;
 /// now and then, so it gets events again after a kill.
 class Mirror {
  public:
-  Mirror(Cluster& cluster, client::FeedOptions options, Random random, Tally& tally)
-      : cluster_(cluster), options_(std::move(options)), random_(random), tally_(tally) {}
+  Mirror(Scene& scene, client::FeedOptions options, Tally& tally)
+      : cluster_(scene.cluster),
+        site_(scene.lasting_site()),
+        options_(std::move(options)),
+        random_(scene.random.fork()),
+        tally_(tally) {}
 
   /// When the reader has caught up, it must have the records in `acknowledged`.
   void start(std::vector<RecordName> acknowledged);
@@ -41,7 +45,8 @@ class Mirror {
 
  private:
   struct Process {
-    Process(Cluster& cluster, Random random) : host(cluster, 1, random) {}
+    Process(Cluster& cluster, Random random, const std::string& site)
+        : host(cluster, 1, random, site) {}
 
     SdkHost host;
     std::optional<client::feed::Reader> reader;
@@ -58,6 +63,7 @@ class Mirror {
   void check_acknowledged();
 
   Cluster& cluster_;
+  std::string site_;
   client::FeedOptions options_;
   Random random_;
   Tally& tally_;

@@ -5,12 +5,12 @@
 
 namespace coterie::sim {
 
-FeedWriters::FeedWriters(Cluster& cluster, std::vector<std::string> buckets, Random random,
-                         Tally& tally)
+FeedWriters::FeedWriters(Scene& scene, std::vector<std::string> buckets)
     : buckets_(std::move(buckets)),
-      random_(random),
-      tally_(tally),
-      host_(cluster, 0, random_.fork()) {}
+      random_(scene.random.fork()),
+      tally_(scene.tally),
+      think_most_(150ms * scene.recipe.leisure),
+      host_(scene.cluster, 0, random_.fork(), scene.lasting_site()) {}
 
 void FeedWriters::start() {
   for (int session = 0; session < 4; ++session) go_on();
@@ -18,7 +18,7 @@ void FeedWriters::start() {
 
 void FeedWriters::go_on() {
   if (is_stopped_) return;
-  host_.timers.start(draw(random_, 0ms, 150ms), [this] { write(); });
+  host_.timers.start(draw(random_, 0ms, think_most_), [this] { write(); });
 }
 
 template <class T>

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/sim/feed/sdk_host.h"
-#include "tests/sim/tally.h"
+#include "tests/sim/mix/scene.h"
+#include "tests/sim/nodes/sdk_host.h"
 
 namespace coterie::sim {
 
@@ -19,7 +19,7 @@ using RecordName = std::pair<Bytes, Bytes>;
 /// Changes records in several sessions. Each value is written only once.
 class FeedWriters {
  public:
-  FeedWriters(Cluster& cluster, std::vector<std::string> buckets, Random random, Tally& tally);
+  FeedWriters(Scene& scene, std::vector<std::string> buckets);
 
   void start();
   void stop() { is_stopped_ = true; }
@@ -46,6 +46,7 @@ class FeedWriters {
   std::vector<std::string> buckets_;
   Random random_;
   Tally& tally_;
+  Duration think_most_;
   std::map<std::string, std::vector<RecordName>> lasting_;
   std::uint64_t serial_ = 0;
   bool is_stopped_ = false;

@@ -5,11 +5,11 @@
 #include <optional>
 #include <vector>
 
-#include "node/common/port.h"
 #include "node/s3/store/collector.h"
 #include "node/s3/store/sweep.h"
 #include "node/shard/shard.h"
 #include "tests/sim/files/user.h"
+#include "tests/sim/mix/activity.h"
 
 namespace coterie::sim {
 
@@ -28,21 +28,14 @@ struct FileWorld {
 
 /// The file store on one shard, as node/s3/s3_port.cc puts it together. It has users instead of
 /// connections.
-class FileServer final : public PortServer {
+class FileServer final : public InnerServer {
  public:
   FileServer(FileWorld& world, Shard& shard, Timers& timers, Log& log);
   ~FileServer() override { std::erase(world_.servers, this); }
 
   [[nodiscard]] const s3::StoreParts& parts() const { return parts_; }
   [[nodiscard]] std::deque<FileUser>& users() { return users_; }
-
-  void drain() override {}
-  [[nodiscard]] bool is_drained() const override { return true; }
-  void on_open(ConnectionId /*id*/, const StreamEnds& /*ends*/) override {}
-  void on_bytes(ConnectionId /*id*/, BytesView /*bytes*/) override {}
-  void on_input_end(ConnectionId /*id*/) override {}
-  void on_sent(ConnectionId /*id*/) override {}
-  void on_closed(ConnectionId /*id*/) override {}
+  [[nodiscard]] NodeId node() const { return shard_.options().node; }
 
  private:
   void wake_users();

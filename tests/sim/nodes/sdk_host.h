@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "client/core/core.h"
@@ -9,10 +10,10 @@ namespace coterie::sim {
 
 /// A process with the SDK, on the host of the cluster's client `host`.
 struct SdkHost {
-  SdkHost(Cluster& cluster, std::size_t host, Random random)
+  SdkHost(Cluster& cluster, std::size_t host, Random random, const std::string& site = "")
       : clock(cluster.world(), cluster.clients()[host]->index()),
         timers(cluster.world(), cluster.clients()[host]->index()),
-        core({.clock = clock, .timers = timers}, {}, seeds_of(cluster), random),
+        core({.clock = clock, .timers = timers}, {.site = site}, seeds_of(cluster), random),
         transport(cluster.network(), cluster.clients()[host]->index(), core) {
     core.attach(transport);
   }

@@ -1,0 +1,196 @@
+#include "tests/sim/mix/recipe.h"
+
+#include <algorithm>
+#include <array>
+
+namespace coterie::sim {
+namespace {
+
+constexpr std::array feature_names = {"records",      "registers", "overwrites",
+                                      "transactions", "files",     "feeds"};
+
+SiteScenario site_scenario(std::uint64_t number) {
+  using Fate = SiteScenario::Fate;
+  using Names = std::vector<std::string>;
+  const Names two = {"east", "east", "east", "west", "west", "west", "witness"};
+  const Names uneven = {"east", "east", "east", "west", "west"};
+  const Names spare = {"east", "east", "east", "east", "west", "west"};
+  const std::vector<SiteScenario> all = {
+      {"second site", {"", "", ""}, {"west", "west", "west"}, {{"east", 3}, {"west", 3}}},
+      {"third site", two, {"north", "north", "north"}, {{"east", 3}, {"west", 3}, {"north", 3}}},
+      {"site taken away", two, {}, {{"west", 3}}},
+      {"other numbers", uneven, {"west"}, {{"east", 2}, {"west", 3}}},
+      {"nodes join", two, {"west", "east"}},
+      {"dead node replaced", two, {"east"}, {}, Fate::replaced_dead},
+      {"disk lost", two, {}, {}, Fate::loses_disk},
+      {"node replaced", two, {"east"}, {}, Fate::replaced, true},
+      {"node leaves its site", spare, {}, {}, Fate::leaves, true}};
+  return all[static_cast<std::size_t>(number % all.size())];
+}
+
+Recipe one_site(Random& random, std::uint64_t variant) {
+  Recipe recipe;
+  Cluster::Settings& cluster = recipe.cluster;
+  cluster.nodes = static_cast<std::size_t>(3 + random.below(3));
+  cluster.shards = {1, 2, 1};
+  cluster.has_registers = true;
+  cluster.has_cold_reads = random.chance(0.3);
+  cluster.anti_entropy.interval_s = 5;
+  cluster.vary_values(variant);
+  cluster.draw_checkpoints(random);
+  return recipe;
+}
+
+void add_sites(Recipe& recipe, const SiteScenario& scenario, Random& random) {
+  recipe.sites = scenario;
+  recipe.features.insert(Feature::records);
+  Cluster::Settings& cluster = recipe.cluster;
+  cluster.nodes = scenario.first.size();
+  cluster.sites = scenario.first;
+  cluster.sites.insert(cluster.sites.end(), scenario.later.begin(), scenario.later.end());
+  cluster.has_registers = true;
+  cluster.r_sites = cluster.w_sites = SiteQuorum::local;
+  if (random.chance(0.3)) {
+    (random.chance(0.5) ? cluster.r_sites : cluster.w_sites) = SiteQuorum::each;
+  }
+  cluster.anti_entropy.interval_s = 20;
+}
+
+/// Without repairs, a write that only one site has stays there, so a change must not lose it.
+void draw_repairs(Recipe& recipe, Random& random) {
+  if (recipe.sites->fate == SiteScenario::Fate::loses_disk || random.chance(0.4)) return;
+  recipe.cluster.anti_entropy.enabled = false;
+  recipe.cluster.hints.hints = 0;
+}
+
+void allow_damage(Recipe& recipe) {
+  recipe.storm.destroys_data = true;
+  recipe.cluster.scrub = {.interval_s = 10, .bytes_a_second = 1'000'000};
+}
+
+Recipe::Feeds feeds_of(std::uint64_t variant) {
+  return {.uses_lww = variant % 3 == 0,
+          .is_short = variant % 5 == 0,
+          .starts_in_peace = variant % 7 != 0};
+}
+
+void add_episodes(Recipe& recipe, Episode episode, std::uint64_t count) {
+  for (; count > 0; --count) recipe.episodes.push_back(episode);
+}
+
+void mix_sites(Recipe& recipe, Random& random) {
+  add_sites(recipe, site_scenario(random.next()), random);
+  recipe.sites->begins_in_cut = random.chance(0.6);
+  recipe.sites->troubles = static_cast<int>(random.below(2));
+  recipe.leisure *= 2;
+  add_episodes(recipe, Episode::site_trouble, random.below(2));
+  add_episodes(recipe, Episode::site_change, 1);
+  add_episodes(recipe, Episode::site_trouble, random.below(2));
+  if (random.chance(0.4)) {
+    add_episodes(recipe, Episode::storm, 1);
+  } else if (!recipe.has(Feature::files) && !recipe.has(Feature::feeds)) {
+    draw_repairs(recipe, random);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> Recipe::traits() const {
+  std::vector<std::string> out;
+  for (const Feature feature : features) {
+    out.emplace_back(feature_names.at(static_cast<std::size_t>(feature)));
+  }
+  if (sites) out.emplace_back("sites");
+  if (!sites && cluster.nodes > cluster.replicas) out.emplace_back("more nodes than copies");
+  if (cluster.sloppy) out.emplace_back("sloppy buckets");
+  if (cluster.changes_keys) out.emplace_back("encrypted disks");
+  if (cluster.encrypts_gossip) out.emplace_back("encrypted gossip");
+  if (std::ranges::count(episodes, Episode::storm) != 0) out.emplace_back("a storm");
+  return out;
+}
+
+Recipe mixed_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6d6978);
+  Recipe recipe = one_site(random, random.next());
+  while (recipe.features.size() < 2) {
+    for (std::size_t i = 0; i < feature_names.size(); ++i) {
+      if (random.chance(0.5)) recipe.features.insert(static_cast<Feature>(i));
+    }
+  }
+  recipe.leisure = 2;
+  recipe.cluster.encrypts_gossip = random.chance(0.4);
+  recipe.feeds = feeds_of(random.next());
+  recipe.storm.seconds = static_cast<int>(10 + random.below(16));
+  if (recipe.has(Feature::transactions)) add_episodes(recipe, Episode::slow_node, 1);
+  add_episodes(recipe, Episode::stall, random.below(4));
+  if (random.chance(0.3)) {
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  recipe.cluster.sloppy = recipe.cluster.nodes > 3 && random.chance(0.2);
+  if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+  // Destroyed data could make the index of the file store lose changes.
+  if (!recipe.has(Feature::files) && random.chance(0.5)) allow_damage(recipe);
+  add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+Recipe files_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x66696c65);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::files};
+  recipe.episodes = {Episode::storm};
+  recipe.storm = {.seconds = 30, .change_chance = 0.1, .keeps_members = true};
+  return recipe;
+}
+
+Recipe feed_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x66656564);
+  Recipe recipe = one_site(random, seed);
+  recipe.cluster.sloppy = recipe.cluster.nodes > 3 && random.chance(0.3);
+  recipe.features = {Feature::feeds};
+  recipe.feeds = feeds_of(seed);
+  recipe.episodes = {Episode::storm};
+  if (seed % 2 == 0) recipe.storm.change_chance = 0.25;
+  allow_damage(recipe);
+  return recipe;
+}
+
+Recipe sites_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x73697465);
+  Recipe recipe;
+  recipe.features = {Feature::registers};
+  add_sites(recipe, site_scenario(seed), random);
+  draw_repairs(recipe, random);
+  add_episodes(recipe, Episode::site_trouble, recipe.sites->begins_in_cut ? 0 : 3);
+  add_episodes(recipe, Episode::site_change, 1);
+  add_episodes(recipe, Episode::site_trouble, 2);
+  return recipe;
+}
+
+Recipe ports_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x706f7274);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::overwrites, Feature::transactions};
+  add_episodes(recipe, Episode::slow_node, 1);
+  add_episodes(recipe, Episode::stall, 4);
+  return recipe;
+}
+
+Recipe lost_notes_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6c6f7374);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::feeds};
+  recipe.feeds.is_short = seed % 2 == 1;
+  recipe.episodes = {Episode::calm, Episode::readers_leave, Episode::calm};
+  if (recipe.feeds.is_short) {
+    add_episodes(recipe, Episode::calm, 4);
+  } else {
+    recipe.cluster.nodes = std::max<std::size_t>(recipe.cluster.nodes, 4);
+    add_episodes(recipe, Episode::node_leaves, 1);
+  }
+  add_episodes(recipe, Episode::node_dies, 1);
+  return recipe;
+}
+
+}  // namespace coterie::sim

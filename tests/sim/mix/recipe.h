@@ -1,0 +1,91 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "ring/site.h"
+#include "tests/sim/nodes/cluster.h"
+
+namespace coterie::sim {
+
+/// What the clients of a run use. Each feature is an Activity. They are judged in this order.
+enum class Feature : std::uint8_t {
+  records,       // plain requests to eventual buckets
+  registers,     // the SDK's calls and transactions in a linearizable bucket
+  overwrites,    // the ports' client and the SDK, which repeat writes to eventual buckets
+  transactions,  // the ports' client, beside a slow node
+  files,
+  feeds,
+};
+
+/// What happens to the cluster while the clients work.
+enum class Episode : std::uint8_t {
+  calm,
+  slow_node,      // one node's packets are late, or it stutters, or both
+  stall,          // a node pauses, or links hold their frames back
+  site_trouble,   // a site is cut off, or a node crashes
+  site_change,    // the SiteScenario happens
+  readers_leave,  // the readers of feeds stop until the end
+  node_leaves,
+  node_dies,
+  storm,  // the Nemesis strikes while the ring changes; no episode may follow
+};
+
+/// The sites of a cluster, and what its operator does.
+struct SiteScenario {
+  enum class Fate : std::uint8_t { stays, leaves, replaced, replaced_dead, loses_disk };
+
+  const char* name;
+  std::vector<std::string> first;  // the site of each initial member
+  std::vector<std::string> later;  // the site of each node that joins
+  std::vector<Site> sites = {};    // the copies that the operator wants; empty for no resize
+  Fate fate = Fate::stays;         // of the first node
+  bool begins_in_cut = false;      // the change begins while no data passes between the sites
+  int troubles = 2;                // how many cuts and crashes happen during the change
+};
+
+/// Everything that a seed decides before its run begins.
+struct Recipe {
+  Cluster::Settings cluster;
+  std::set<Feature> features;
+  std::vector<Episode> episodes;
+  std::optional<SiteScenario> sites;
+  /// Clients pause this many times longer than usual, so that a run with many features stays short.
+  int leisure = 1;
+
+  struct Storm {
+    int seconds = 25;
+    double change_chance = 0;  // of a change of the ring, in each second
+    bool keeps_members = false;
+    bool destroys_data = false;
+  };
+  Storm storm;
+
+  struct Feeds {
+    bool uses_lww = false;
+    bool is_short = false;  // the nodes keep their notes for only three seconds
+    bool starts_in_peace = true;
+  };
+  Feeds feeds;
+
+  [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
+  /// Returns the names of the features and of the cluster's properties.
+  [[nodiscard]] std::vector<std::string> traits() const;
+};
+
+/// Draws any combination of features and episodes.
+[[nodiscard]] Recipe mixed_recipe(std::uint64_t seed);
+
+// These recipes spend a whole run on one subject, and so reach its rare cases sooner.
+[[nodiscard]] Recipe files_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe feed_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe sites_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
+/// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for
+/// good. The readers must not wait for it.
+[[nodiscard]] Recipe lost_notes_recipe(std::uint64_t seed);
+
+}  // namespace coterie::sim

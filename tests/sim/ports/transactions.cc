@@ -1,0 +1,120 @@
+#include "tests/sim/ports/transactions.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "base/wire/batch.h"
+#include "node/common/alarm.h"
+#include "node/shard/shard.h"
+
+namespace coterie::sim {
+namespace {
+
+constexpr std::size_t key_groups = 4;
+/// The slow node may cost a second. The rest is for the transaction itself and its rivals.
+constexpr Duration transaction_bound = 1500ms;
+/// Between sites, a transaction and each rival before it need several slow round trips.
+constexpr Duration far_transaction_bound = 5s;
+
+/// Adds 1 to all three counters of a group of keys, with one session for each group.
+class CounterServer final : public InnerServer {
+ public:
+  CounterServer(Scene& scene, std::vector<CounterServer*>& all, Shard& shard, Timers& timers)
+      : scene_(scene),
+        all_(all),
+        node_(*scene.cluster.find(shard.options().node)),
+        random_(scene.random.fork()),
+        requests_(shard.make_local_client("counters", random_.next())),
+        works_while_slow_(random_.chance(0.5)),
+        alarm_(shard.clock(), timers, [this] { wake(); }) {
+    all_.push_back(this);
+    if (shard.options().shard.value == 0 && !node_.config().node.is_witness) alarm_.set(Instant());
+  }
+  ~CounterServer() override { std::erase(all_, this); }
+
+  [[nodiscard]] bool is_idle() const { return std::ranges::count(is_busy_, true) == 0; }
+
+ private:
+  void wake() {
+    const bool works = scene_.slow != nullptr && (scene_.slow != &node_ || works_while_slow_);
+    const auto group = static_cast<std::size_t>(random_.below(key_groups));
+    if (works && !is_busy_.at(group)) send(group);
+    const Duration pause_most = scene_.recipe.sites ? 3s : works ? 150ms : 1s;
+    alarm_.set(scene_.now() + draw(random_, 1ms, pause_most));
+  }
+
+  void send(std::size_t group) {
+    const Bytes prefix = "counter-" + std::to_string(group);
+    const std::array keys = {prefix + "a", prefix + "b", prefix + "c"};
+    wire::Transact transact;
+    for (const Bytes& key : keys) {
+      transact.partition_keys.emplace_back(key);
+      transact.batch.steps.push_back({.action = wire::Action::add, .amount = 1});
+    }
+    is_busy_.at(group) = true;
+    requests_->apply({.bucket = register_bucket,
+                      .partition_key = std::ranges::min(keys, wire::is_better_home),
+                      .function = wire::transact_function,
+                      .arguments = wire::encode(transact),
+                      .transaction_keys = keys.size()},
+                     [this, group, begin = scene_.now(),
+                      slow = scene_.slow](const Result<wire::ApplyReply>& reply) {
+                       is_busy_.at(group) = false;
+                       if (reply) check_counters(reply->result);
+                       if (slow != &node_) check_time(begin, *slow, reply);
+                     });
+  }
+
+  void check_counters(BytesView result) {
+    const auto counters = wire::decode_batch_reply(result).value().results;
+    const auto equal = std::ranges::count(counters, counters.at(0).value, &wire::StepResult::value);
+    if (equal == std::ssize(counters)) return;
+    scene_.report(Violation{"serializable", node_.name() + " sees counters that differ"});
+  }
+
+  void check_time(Instant begin, const SimNode& slow, const Result<wire::ApplyReply>& reply) {
+    ++scene_.tally["transactions beside a slow node"];
+    const Duration took = scene_.now() - begin;
+    if (reply && took <= (scene_.recipe.sites ? far_transaction_bound : transaction_bound)) return;
+    scene_.report(Violation{"a slow node slows nobody else",
+                            "while " + slow.name() + " was slow, a transaction at " + node_.name() +
+                                " took " + seconds_text(Instant(took)) + " s from " +
+                                seconds_text(begin) +
+                                (reply ? "" : ", and failed: " + reply.error().message)});
+  }
+
+  Scene& scene_;
+  std::vector<CounterServer*>& all_;
+  const SimNode& node_;
+  Random random_;
+  std::unique_ptr<service::LocalClient> requests_;
+  bool works_while_slow_;
+  std::array<bool, key_groups> is_busy_{};
+  Alarm alarm_;
+};
+
+class PortTransactions final : public Activity {
+ public:
+  explicit PortTransactions(Scene& scene) : scene_(scene) {}
+
+  void serve(Shard& shard, Timers& timers, Log& /*log*/) override {
+    shard.add(std::make_unique<CounterServer>(scene_, servers_, shard, timers));
+  }
+  [[nodiscard]] bool is_idle() const override {
+    return std::ranges::all_of(servers_, &CounterServer::is_idle);
+  }
+
+ private:
+  Scene& scene_;
+  std::vector<CounterServer*> servers_;
+};
+
+}  // namespace
+
+std::unique_ptr<Activity> make_port_transactions(Scene& scene) {
+  return std::make_unique<PortTransactions>(scene);
+}
+
+}  // namespace coterie::sim
