@@ -272,7 +272,7 @@ Result<void> SimFileSystem::claim(Inode& inode, std::uint64_t size) {
 void SimFileSystem::apply(Bytes& content, const Change& change) {
   const std::uint64_t size = std::max(change.offset + change.bytes.size(), change.grow_to);
   if (content.size() < size) content.resize(size, '\0');
-  std::ranges::copy(change.bytes, content.begin() + static_cast<std::ptrdiff_t>(change.offset));
+  change.bytes.copy(content.data() + change.offset, change.bytes.size());
 }
 
 void SimFileSystem::apply(Names& names, const NameChange& change) {
