@@ -42,11 +42,15 @@ void FeedActivity::prepare() {
   writers_->start();
   scene_.run_for(2s);
   scene_.amend([this](EpochContents& next) {
-    (void)create_bucket(next, {.name = redis_bucket_name,
-                               .kind = BucketKind::linearizable,
-                               .redis_layout = RedisLayout::atomic});
+    Bucket database{.name = redis_bucket_name,
+                    .kind = BucketKind::linearizable,
+                    .redis_layout = RedisLayout::atomic};
+    database.r = database.w = scene_.epoch().replicas() / 2 + 1;
+    const auto created = create_bucket(next, database);
+    if (!created) scene_.give_up(created.error().message);
     for (const std::string& name : buckets_) {
-      (void)set_bucket(next, name, {.feed_keep = feeds_.is_short ? 3s : 1h});
+      const auto changed = set_bucket(next, name, {.feed_keep = feeds_.is_short ? 3s : 1h});
+      if (!changed) scene_.give_up(changed.error().message);
     }
   });
   if (!feeds_.starts_in_peace) return;

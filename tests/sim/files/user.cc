@@ -200,7 +200,11 @@ void FileUser::get(std::optional<s3::Range> range) {
          if (!found && !is_absence(found.error().fault)) return finish("reads failed");
          version_ = last_seen_[path()] = found ? version_of(found->object) : FileJournal::absent;
          journal_.saw(path(), version_, begin_);
-         found ? download(*std::move(found)) : finish("reads");
+         if (!found) return finish("reads");
+         if (!random_.chance(0.03)) return download(*std::move(found));
+         // A slow client gives the collector time to overtake it.
+         parts_.timers.start(draw(random_, 0s, 4s),
+                             lifeline_.guard([this, kept = *found] { download(kept); }));
        });
 }
 

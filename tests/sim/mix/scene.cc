@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "ring/feeds.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::sim {
@@ -78,12 +79,15 @@ void Scene::become_alike() {
 }
 
 bool Scene::propose(EpochContents contents) {
-  const auto next = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+  const auto next = std::make_shared<const Epoch>(Epoch::make(contents).value());
+  // The node completes the epoch in the same way.
+  if (has_feeds(next->buckets())) carry_feeds(epoch().contents(), contents);
+  const auto wanted = Epoch::make(std::move(contents)).value().hash();
   for (int tries = 0; tries <= 20 && !is_over_; ++tries) {
     SimNode& node = some_member();
     if (node.is_ready()) node.propose(next, [](const Result<void>&) {});
     if (run_until([&] { return epoch().number() >= next->number(); }, 5s)) {
-      return epoch().hash() == next->hash();
+      return epoch().hash() == wanted;
     }
   }
   give_up("no epoch is decided");

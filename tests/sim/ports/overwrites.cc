@@ -20,12 +20,22 @@ constexpr std::size_t keys_of_writer = 24;
 /// Timestamps have whole milliseconds. Two writes that are this far apart have a certain order.
 constexpr Duration write_gap = 5ms;
 
+bool are_most_clocks_right(Scene& scene) {
+  const auto members = scene.members();
+  const auto is_right = [&scene](const SimNode* node) {
+    return scene.cluster.world().faults(node->index()).wall_skew == 0s;
+  };
+  return 2 * std::ranges::count_if(members, is_right) > std::ssize(members);
+}
+
 class Overwriter;
 
 /// What the writers share. The journals outlive the runs of a node.
 struct OverwriteWorld {
   Scene& scene;
   bool is_writing = false;
+  /// Most clocks have disagreed. In a bucket with siblings, a late attempt is then not recognized.
+  bool has_lost_time = false;
   std::map<std::string, KeyJournal> journals = {};
   std::vector<Overwriter*> writers = {};
 };
@@ -67,6 +77,8 @@ class Overwriter {
     std::optional<Bytes> context = {};  // set if the last call was a read that succeeded
     bool is_busy = false;
     Instant next_write = {};
+    Instant sent = {};      // of the last write
+    bool was_slow = false;  // the last write may have been repeated
   };
 
   /// These functions must end in on_read() and on_written().
@@ -83,7 +95,7 @@ class Overwriter {
     for (const auto& sibling : reply->siblings) values.emplace_back(sibling.value);
     tell(slot, "has " + std::to_string(values.size()) + " values");
     const auto bad = slot.journal->read(values, !context.empty(), scene.now());
-    if (scene.has_silent_loss()) return;
+    if (scene.has_silent_loss() || (world_.has_lost_time && !slot.is_lww)) return;
     ++scene.tally["overwritten keys read"];
     scene.report(bad);
   }
@@ -92,6 +104,7 @@ class Overwriter {
   void on_written(Slot& slot, const Result<Reply>& reply) {
     Scene& scene = world_.scene;
     slot.is_busy = false;
+    slot.was_slow = scene.now() - slot.sent > 200ms;
     slot.next_write = std::max(slot.next_write, scene.now() + write_gap);
     tell(slot, reply ? "is written" : reply.error().message);
     if (!reply || reply->stand_ins != 0) return;
@@ -104,13 +117,18 @@ class Overwriter {
     Slot& slot = slots_[static_cast<std::size_t>(random_.below(slots_.size()))];
     const Duration pause_most = world_.is_writing ? 30ms * scene.recipe.leisure : 1s;
     alarm_.set(scene.now() + draw(random_, 1ms, pause_most));
+    if (scene.history.has_wrong_clocks && !are_most_clocks_right(scene))
+      world_.has_lost_time = true;
     if (!world_.is_writing || slot.is_busy) return;
     slot.is_busy = true;
     if (!slot.context || scene.now() < slot.next_write) return get(slot);
     const Bytes context = *std::exchange(slot.context, std::nullopt);
-    const bool is_delete = random_.chance(0.35);
+    const bool is_delete = random_.chance(slot.was_slow ? 0.7 : 0.3);
     const bool has_context = !slot.is_lww || random_.chance(0.4);
-    if (is_delete && random_.chance(0.2)) slot.next_write = scene.now() + 10s;
+    if (is_delete && random_.chance(slot.was_slow ? 0.8 : 0.1)) {
+      slot.next_write = scene.now() + 10s;
+    }
+    slot.sent = scene.now();
     const Bytes value = slot.journal->begin_write(is_delete, has_context);
     tell(slot, (is_delete ? "delete " : "put ") + value + (has_context ? "" : " without context"));
     put(slot, is_delete ? std::nullopt : std::optional(value), has_context ? context : Bytes());

@@ -137,6 +137,7 @@ void SiteEpisodes::play_scenario() {
   }
   if (scenario_.fate == Fate::replaced_dead) scene_.dead = &first;
   scenario_.fate == Fate::loses_disk ? refill(first) : change();
+  watch_risk(5);
 }
 
 void SiteEpisodes::refill(SimNode& node) {
