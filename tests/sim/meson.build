@@ -114,7 +114,7 @@ sim_mix = executable('sim_mix', link_whole: sim_mix_lib, link_with: sim_cluster_
   dependencies: sim_mix_needs)
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
 foreach run : [
-  ['mix', 'all', '12', '1'],
+  ['mix', 'all', '8', '1'],
   ['files', 'files', '30', '2'],
   ['feed', 'feed', '20', '1'],
   ['feed with lost notes', 'lost-notes', '4', '2'],

@@ -9,6 +9,9 @@ namespace {
 constexpr std::array feature_names = {"records",      "registers", "overwrites",
                                       "transactions", "files",     "feeds"};
 
+/// Simulated disks are in memory, and a log fills each new segment with zeros.
+constexpr std::size_t small_segment_bytes = 1U << 20;
+
 SiteScenario site_scenario(std::uint64_t number) {
   using Fate = SiteScenario::Fate;
   using Names = std::vector<std::string>;
@@ -36,6 +39,7 @@ Recipe one_site(Random& random, std::uint64_t variant) {
   cluster.has_registers = true;
   cluster.has_cold_reads = random.chance(0.3);
   cluster.anti_entropy.interval_s = 5;
+  cluster.store.segment_bytes = small_segment_bytes;
   cluster.vary_values(variant);
   cluster.draw_checkpoints(random);
   return recipe;
@@ -160,6 +164,7 @@ Recipe sites_recipe(std::uint64_t seed) {
   Random random(seed ^ 0x73697465);
   Recipe recipe;
   recipe.features = {Feature::registers};
+  recipe.cluster.store.segment_bytes = small_segment_bytes;
   add_sites(recipe, site_scenario(seed), random);
   draw_repairs(recipe, random);
   add_episodes(recipe, Episode::site_trouble, recipe.sites->begins_in_cut ? 0 : 3);

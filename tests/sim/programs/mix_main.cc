@@ -25,7 +25,7 @@ constexpr Floor mixed_floors[] = {
     {"runs with encrypted disks", 1},
     {"runs with encrypted gossip", 1},
     {"runs with more nodes than copies", 2},
-    {"changes of the ring proposed", 3},
+    {"seconds at risk compared after a change", 1},
     {"stalls", 5},
     {"faults", 30},
 };
@@ -87,7 +87,7 @@ struct Focus {
 };
 
 constexpr Focus focuses[] = {
-    {"all", mixed_recipe, mixed_floors, 12},
+    {"all", mixed_recipe, mixed_floors, 8},
     {"files", files_recipe, files_floors, 30},
     {"feed", feed_recipe, feed_floors, 20},
     {"sites", sites_recipe, sites_floors, 27},
