@@ -168,6 +168,8 @@ Recipe sites_recipe(std::uint64_t seed) {
   add_sites(recipe, site_scenario(seed), random);
   draw_repairs(recipe, random);
   add_episodes(recipe, Episode::site_trouble, recipe.sites->begins_in_cut ? 0 : 3);
+  // A site that is taken away after a cut has many writes that no other site has.
+  if (recipe.sites->sites.size() == 1 && seed % 2 == 0) recipe.sites->begins_in_cut = true;
   add_episodes(recipe, Episode::site_change, 1);
   add_episodes(recipe, Episode::site_trouble, 2);
   return recipe;

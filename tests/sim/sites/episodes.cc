@@ -199,6 +199,10 @@ void SiteEpisodes::change() {
     if (!has_site(epoch.sites(), site.name)) scene_.history.spread_at[site.name] = scene_.now();
   }
   scene_.become_alike();
+  // Later writes would hide a write that the change has lost.
+  for (KeyIndex key = 0; key < scene_.history.keys.size() && !scene_.is_over(); ++key) {
+    (void)records_.ask(OperationKind::get, key, scene_.some_member());
+  }
 }
 
 void SiteEpisodes::converge() {
