@@ -17,7 +17,8 @@ void SiteEpisodes::trouble() {
   SimNode& node = scene_.some_member();
   if (random_.chance(0.6)) {
     cut_off(scene_.site_of(node), false);
-    const Duration length = random_.chance(0.2 / scene_.recipe.leisure) ? 60s : draw(random_, 1s, 15s);
+    const Duration length =
+        random_.chance(0.2 / scene_.recipe.leisure) ? 60s : draw(random_, 1s, 15s);
     scene_.run_for(length);
     check_at_risk(is_first ? std::optional(length + 3s) : std::nullopt);
     check_local_speed();
