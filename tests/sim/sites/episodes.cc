@@ -102,19 +102,26 @@ void SiteEpisodes::check_at_risk(std::optional<Duration> at_most) {
   if (epoch.sites().size() < 2 || has_dead_member()) return;
   if (!std::ranges::all_of(members, &SimNode::is_ready)) return;
   for (const Site& site : epoch.sites()) {
-    const Duration truth = truly_at_risk(scene_.cluster, epoch, site.name, scene_.history,
-                                         records_.workload(), crashes_);
+    const auto truth_without = [&](const std::vector<Instant>& crashes) {
+      return truly_at_risk(scene_.cluster, epoch, site.name, scene_.history, records_.workload(),
+                           crashes);
+    };
+    const Duration whole_truth = truth_without({});
     for (const SimNode* node : members) {
       // A node shows no figure before it knows that its site has copies.
       const auto known = node->view()->epoch;
       if (scene_.site_of(*node) != site.name || known->member(node->id()) == nullptr) continue;
       if (known->sites().size() < 2 || !has_site(known->sites(), site.name)) continue;
+      // An incomplete figure may lack the writes that a crashed node or a former owner knew of.
+      const bool is_complete = is_at_risk_complete(*node);
+      const Duration truth =
+          is_complete || !has_first_owners_ ? whole_truth : truth_without(crashes_);
       const Duration shown = shown_at_risk(*node);
       if (truth > late_most) {
         ++scene_.tally[has_first_owners_ ? "seconds at risk compared"
                                          : "seconds at risk compared after a change"];
       }
-      const bool is_low = shown < truth - late_most;
+      const bool is_low = (is_complete || has_first_owners_) && shown < truth - late_most;
       if (!is_low && shown <= at_most.value_or(shown)) continue;
       scene_.report(Violation{is_low ? "too few seconds at risk" : "too many seconds at risk",
                               node->name() + " shows " + seconds_text(Instant(shown)) +
@@ -212,6 +219,10 @@ void SiteEpisodes::converge() {
   scene_.run_for(limits::far_comparison_delay + 60s);
   for (const auto& node : scene_.cluster.nodes()) {
     scene_.history.spread_at.try_emplace(scene_.site_of(*node), scene_.now());
+  }
+  for (const SimNode* node : scene_.members()) {
+    if (!node->is_ready() || is_at_risk_complete(*node)) continue;
+    scene_.report(Violation{"the seconds at risk become known", "not at " + node->name()});
   }
   ++scene_.tally["converged"];
 }
