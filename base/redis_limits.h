@@ -72,8 +72,6 @@ inline constexpr std::size_t redis_moved_bytes = std::size_t{4} << 30;
 inline constexpr std::size_t redis_moved_part_bytes = 1U << 20;
 /// How long those commands wait for a server that is silent.
 inline constexpr auto redis_moving_patience = std::chrono::seconds(30);
-/// A shard that has not run for this long closes its Redis connections, and drops their commands.
-inline constexpr auto redis_frozen_time = redis_moving_patience / 2;
 /// The LCS command fails if the product of the lengths of its two strings exceeds this.
 inline constexpr std::size_t redis_lcs_cells = 16U << 20;
 /// Matching a text against a pattern may take this many steps, plus redis_pattern_steps_a_byte for

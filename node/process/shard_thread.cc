@@ -125,7 +125,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
 }
 
 Transport& ShardThread::connect(Shard& shard) {
-  running_->streams = std::make_unique<UvByteStreams>(loop_);
+  running_->streams = std::make_unique<UvByteStreams>(loop_, log_);
   const auto parts = [&] {
     return Port::Parts{.shard = shard,
                        .timers = loop_.timers(),

@@ -1,12 +1,16 @@
 """A frozen node holds the first attempts of writes. When it goes on, they must undo nothing."""
 
+import collections
+import pathlib
 import signal
+import socket
 import subprocess
+import time
 import unittest
 
 import redis
 
-from cluster import COTERIE, run, wait_until
+from cluster import COTERIE, PATIENCE, run, wait_until
 from redis_cluster import EVENTUAL, RedisCluster, wait_for_databases
 
 KEYS = [f"key{number}" for number in range(100)]
@@ -40,31 +44,42 @@ class LateWrites(unittest.TestCase):
         self.contents("redis-eventual")
         self.assertEqual(port.mget(KEYS), [b"new"] * 50 + [None] * 50)
 
-    def test_import_repeats_a_put(self):
-        def send(tool, keys, value):
-            tool.stdin.write("".join(f"{key}\t{value}\n" for key in keys))
-            tool.stdin.flush()
+    def test_a_redis_client_repeats_a_set_at_another_node(self):
+        def connect():
+            address = ("127.0.0.1", self.frozen.ports["redis"])
+            return self.enterContext(socket.create_connection(address, timeout=PATIENCE))
 
-        def begin(*options):
-            return self.enterContext(subprocess.Popen(
-                [COTERIE, "import", self.seed, "--format=tsv", "--deadline=1s", *options],
-                text=True, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL))
-
-        def end(tool):
-            tool.stdin.close()
-            self.assertEqual(tool.wait(), 0)
-
-        tool = begin()
-        send(tool, (f"filler{number}" for number in range(1000)), "x" * 2000)
-        wait_until(lambda: self.contents("default"), "the first records")
+        port = self.enterContext(redis.Redis(port=self.cluster.redis_ports[0]))
+        early, patient = connect(), connect()
+        early.sendall(b"SET early first\r\n")
+        self.assertEqual(early.recv(5), b"+OK\r\n")
         self.frozen.signal(signal.SIGSTOP)
-        send(tool, KEYS, "old")
-        end(tool)
-        tool = begin("--overwrite")
-        send(tool, KEYS + [f"filler{number}" for number in range(1000)], "new")
-        end(tool)
+        time.sleep(1)
+        for key, connection in (("early", early), ("late", connect())):
+            connection.sendall(f"SET {key} old\r\n".encode())
+            connection.close()
+            port.set(key, "new")
+        patient.sendall(b"SET patient new\r\n")
         self.frozen.signal(signal.SIGCONT)
-        self.assertEqual({line.split("\t")[-1][:3] for line in self.contents("default")}, {"new"})
+        self.assertEqual(patient.recv(5), b"+OK\r\n")
+        self.contents("default")
+        self.assertEqual(port.mget("early", "late", "patient"), [b"new"] * 3)
+
+    def test_import_repeats_a_put(self):
+        def command(value):
+            path = pathlib.Path(self.cluster.directory, value + ".tsv")
+            path.write_text("".join(f"key{number}\t{value}\n" for number in range(10_000)))
+            return [COTERIE, "import", self.seed, str(path), "--deadline=500ms"]
+
+        with subprocess.Popen([*command("old"), "--in-flight=8"],
+                              stdout=subprocess.DEVNULL) as tool:
+            wait_until(lambda: run([COTERIE, "get", self.seed, "key100"])[0] == 0, "some records")
+            self.frozen.signal(signal.SIGSTOP)
+        self.assertEqual(tool.returncode, 0)
+        self.assertEqual(run([*command("new"), "--overwrite"])[0], 0)
+        self.frozen.signal(signal.SIGCONT)
+        values = collections.Counter(line.split("\t")[-1] for line in self.contents("default"))
+        self.assertEqual(values, {"new": 10_000})
 
 
 if __name__ == "__main__":

@@ -1,9 +1,11 @@
 #include "base/env/uv/uv_byte_streams.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "base/env/uv/uv_address.h"
@@ -15,6 +17,13 @@ namespace {
 constexpr std::size_t bytes_a_read = 64U << 10;
 /// How long close() waits for the other side to read the remaining data and close its end.
 constexpr auto close_patience = std::chrono::seconds(10);
+constexpr auto pulse_pause = std::chrono::milliseconds(200);
+constexpr auto shortest_freeze = std::chrono::seconds(1);
+/// After such a freeze, a client may have hung up unnoticed: its last packet can be lost, or wait
+/// behind its requests. This is half of limits::redis_moving_patience.
+constexpr auto long_freeze = std::chrono::seconds(15);
+/// The time for accepting and reading what has piled up during a freeze.
+constexpr auto wary_time = std::chrono::seconds(1);
 
 Address end_of(int socket, int (*name)(int, sockaddr*, socklen_t*)) {
   sockaddr_storage address{};
@@ -37,6 +46,11 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   }
   [[nodiscard]] bool is_open() const { return stream_ != nullptr; }
   [[nodiscard]] std::size_t queued_bytes() const { return queue_bytes_ + writing_bytes_; }
+  /// Returns true if the other side has hung up, and the handler does not know that yet.
+  [[nodiscard]] bool is_deserted() const {
+    pollfd state{.fd = descriptor_, .events = POLLRDHUP, .revents = 0};
+    return is_open() && !has_input_ended_ && !is_closing_ && ::poll(&state, 1, 0) > 0;
+  }
 
   void send(Bytes bytes) {
     if (is_closing_ || bytes.empty()) return;
@@ -87,6 +101,8 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
 
   void on_read(std::ptrdiff_t size) override {
     owner_.loop_.note_event();
+    if (owner_.look_for_freeze() && size > 0 && is_deserted()) owner_.drop_after_freeze(*this);
+    if (!is_open()) return;
     if (size < 0 && size != UV_EOF) return abort();
     has_input_ended_ = size == UV_EOF;
     if (is_closing_) return write();
@@ -130,10 +146,40 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   bool is_closing_ = false;
 };
 
-UvByteStreams::UvByteStreams(UvLoop& loop) : loop_(loop), read_space_(bytes_a_read) {}
+UvByteStreams::UvByteStreams(UvLoop& loop, Log& log)
+    : loop_(loop), log_(log), awake_at_(loop.clock().now()), read_space_(bytes_a_read) {
+  pulse();
+}
 
 UvByteStreams::~UvByteStreams() {
+  loop_.timers().cancel(pulse_);
   for (const auto& [id, socket] : sockets_) socket->release();
+}
+
+void UvByteStreams::pulse() {
+  look_for_freeze();
+  pulse_ = loop_.timers().start(pulse_pause, [this] { pulse(); });
+}
+
+bool UvByteStreams::look_for_freeze() {
+  const Instant now = loop_.clock().now();
+  const Duration gap = now - std::exchange(awake_at_, now);
+  if (gap < shortest_freeze) return now < wary_until_;
+  wary_until_ = now + wary_time;
+  untold_freeze_ = gap;
+  for (const auto& [id, socket] : sockets_) {
+    if (gap >= long_freeze ? socket->is_open() : socket->is_deserted()) drop_after_freeze(*socket);
+  }
+  return true;
+}
+
+void UvByteStreams::drop_after_freeze(Socket& socket) {
+  socket.abort();
+  const auto freeze = std::chrono::round<std::chrono::seconds>(std::exchange(untold_freeze_, {}));
+  if (freeze.count() == 0) return;
+  log_.warn("shard", "this shard has not run for " + std::to_string(freeze.count()) +
+                         " s; it drops the requests of Redis and S3 clients that may have "
+                         "repeated them at another node");
 }
 
 void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
@@ -142,6 +188,7 @@ void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
                         .ours = end_of(socket.socket.get(), ::getsockname),
                         .is_encrypted = remote.is_encrypted,
                         .certificate_user = remote.certificate_user};
+  const bool is_wary = look_for_freeze();
   const ConnectionId id{++last_id_};
   const auto made = std::make_shared<Socket>(*this, id, handler);
   uv::Stream* stream = uv::Stream::make(loop_.raw(), made);
@@ -149,6 +196,7 @@ void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
   if (!made->open(stream, std::move(socket.socket))) return made->release();
   sockets_.emplace(id, made);
   handler.on_open(id, ends);
+  if (is_wary && made->is_deserted()) drop_after_freeze(*made);
   made->hand_out(socket.leftover);
 }
 

@@ -9,13 +9,18 @@
 #include "base/env/posix/file_descriptor.h"
 #include "base/env/uv/uv_listener.h"
 #include "base/env/uv/uv_loop.h"
+#include "base/log.h"
 
 namespace coterie {
 
 /// ByteStreams over TCP sockets. All methods are called on the loop's thread.
+///
+/// While the loop is frozen, clients may give up and repeat their requests at another node. If the
+/// first copies ran afterwards, they would undo later writes. So after a freeze, this class aborts
+/// the connections whose clients have hung up, and after a long freeze all connections.
 class UvByteStreams final : public ByteStreams {
  public:
-  explicit UvByteStreams(UvLoop& loop);
+  UvByteStreams(UvLoop& loop, Log& log);
   UvByteStreams(const UvByteStreams&) = delete;
   UvByteStreams& operator=(const UvByteStreams&) = delete;
   /// Closes all connections without notifying their handlers.
@@ -36,8 +41,17 @@ class UvByteStreams final : public ByteStreams {
   class Socket;
   /// Returns the socket of the connection, or null if the connection has ended.
   [[nodiscard]] Socket* find(ConnectionId connection) const;
+  void pulse();
+  /// Notices a freeze. Returns true if one has just ended.
+  bool look_for_freeze();
+  void drop_after_freeze(Socket& socket);
 
   UvLoop& loop_;
+  Log& log_;
+  TimerId pulse_;
+  Instant awake_at_;          // a recent time at which the loop ran
+  Instant wary_until_;        // requests from the last freeze may arrive until this time
+  Duration untold_freeze_{};  // the length of that freeze, until the log has told of it
   std::unordered_map<ConnectionId, std::shared_ptr<Socket>> sockets_;
   std::uint64_t last_id_ = 0;
   std::vector<char> read_space_;

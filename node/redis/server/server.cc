@@ -10,7 +10,6 @@ namespace coterie::redis {
 namespace {
 
 constexpr auto silence_look = std::chrono::seconds(1);
-constexpr auto pulse_pause = std::chrono::seconds(1);
 /// While a command is in progress, replies to earlier commands are buffered until they exceed this
 /// size or time. Without the time, a client that keeps sending would get its replies very late.
 constexpr std::size_t gathered_bytes = 16U << 10;
@@ -38,10 +37,7 @@ Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
                    }
                  }),
       silence_alarm_(context_.clock, context_.timers, [this] { close_silent(); }),
-      review_alarm_(context_.clock, context_.timers, [this] { review_users(); }),
-      pulse_alarm_(context_.clock, context_.timers, [this] {
-        if (!connections_.empty()) close_all_after_freeze();
-      }) {
+      review_alarm_(context_.clock, context_.timers, [this] { review_users(); }) {
   context_.push = [this](ConnectionId id, BytesView bytes) { push(id, bytes); };
   context_.observer = observer_.get();
   observer_->join();
@@ -70,7 +66,6 @@ Server::Connection* Server::find(ConnectionId id) {
 
 void Server::on_open(ConnectionId id, const StreamEnds& ends) {
   if (is_draining_) return streams_.abort(id);
-  close_all_after_freeze();
   ++context_.own_counters().accepted;
   ++context_.own_counters().connected;
   connections_[id].session = std::make_shared<Session>(
@@ -134,17 +129,7 @@ void Server::end_session(Connection& connection) {
   std::exchange(connection.session, nullptr)->close();
 }
 
-/// The clients of a frozen node may have repeated their commands at another node. If the commands
-/// that wait here ran now, they would undo later writes.
-void Server::close_all_after_freeze() {
-  const Instant now = context_.clock.now();
-  pulse_alarm_.set(now + pulse_pause);
-  if (now - std::exchange(last_pulse_, now) < limits::redis_frozen_time) return;
-  while (!connections_.empty()) cut_off(connections_.begin()->first);
-}
-
 void Server::serve(ConnectionId id) {
-  close_all_after_freeze();
   Connection* connection = find(id);
   if (connection == nullptr) return;
   if (connection->has_lost_message) return cut_off(id);

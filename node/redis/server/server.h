@@ -66,7 +66,6 @@ class Server final : public PortServer {
   void count_memory(ConnectionId id, Connection& connection);
   void cut_off(ConnectionId id);
   void close_silent();
-  void close_all_after_freeze();
   void review_users();
   /// Counts the bytes that a client sends before logging in. Returns false if they exceed the
   /// limit.
@@ -93,8 +92,6 @@ class Server final : public PortServer {
   Alarm due_alarm_;
   Alarm silence_alarm_;
   Alarm review_alarm_;
-  Alarm pulse_alarm_;
-  Instant last_pulse_;  // a recent time at which this shard ran
   std::size_t held_bytes_ = 0;
   bool is_draining_ = false;
 };

@@ -109,14 +109,3 @@ TEST_CASE("a shard without memory closes the connection that holds most") {
   }
   for (const unsigned client : {1U, 2U, 3U}) CHECK(rig.clients[client].is_closed == (client == 2));
 }
-
-TEST_CASE("a shard that was frozen drops the commands of its old connections") {
-  Rig rig;
-  rig.write("");
-  rig.timers.advance(2 * limits::redis_frozen_time);
-  CHECK(rig("INCR a\n") == ":1 ");
-  rig.clock.time += limits::redis_frozen_time;
-  CHECK(rig("INCR a\n").empty());
-  CHECK(rig.clients[1].is_closed);
-  CHECK(rig("INCR a\n", 2) == ":2 ");
-}
