@@ -431,6 +431,10 @@ std::uint32_t Client::partitions() const {
   return impl_->look([](const ClientCore& core) { return core.epoch()->partitions(); });
 }
 
+bool Client::can_replace_in_doubt() const {
+  return impl_->look([](const ClientCore& core) { return core.known_ring().clock != WallTime(); });
+}
+
 std::vector<std::string> Client::buckets() const {
   return impl_->look([](const ClientCore& core) {
     std::vector<std::string> names;

@@ -115,6 +115,8 @@ class Client final {
   [[nodiscard]] Counters counters() const;
   /// Returns the number of partitions in the client's current view of the ring.
   [[nodiscard]] std::uint32_t partitions() const;
+  /// Returns false while a node of an older release ignores PutOptions::replaces_in_doubt.
+  [[nodiscard]] bool can_replace_in_doubt() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;
   /// A node that serves Redis clients, with the addresses that it advertises.

@@ -116,7 +116,8 @@ struct PutOptions {
   std::chrono::milliseconds time_to_live{0};
   /// Set this on all writes that you repeat yourself after `unknown_outcome`. If such a write ends
   /// in doubt, this client's next such write of the key takes its place, so that the first can
-  /// never come back. That next write waits about two seconds before it is sent.
+  /// never come back. That next write waits about two seconds before its deadline begins.
+  /// See also Client::can_replace_in_doubt().
   bool replaces_in_doubt = false;
 };
 

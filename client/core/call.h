@@ -118,8 +118,6 @@ struct Call {
   /// The last attempt of such a change that was not marked as a retry (ChangeName::age_ms).
   TryId first_try;
   WriteWindow window;
-  /// A write that replaces one in doubt is not sent before this time.
-  Instant not_before;
 
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;

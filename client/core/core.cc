@@ -219,9 +219,9 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   call.bytes = bytes_of(request);
   call.request = std::move(request);
   call.began = now;
-  call.deadline = now + time;
-  bytes_ += call.bytes;
   in_doubt_.on_start(call);
+  call.deadline = call.began + time;
+  bytes_ += call.bytes;
   if (!accepted) {
     call.is_refused = true;
     call.last_error = accepted.error();
@@ -271,7 +271,7 @@ void ClientCore::start_queued() {
     if (call == nullptr) continue;
     call->is_started = true;
     ++started_;
-    try_after(*call, std::max(Duration::zero(), call->not_before - call->began));
+    try_after(*call, std::max(Duration::zero(), call->began - env_.clock.now()));
   }
 }
 

@@ -45,7 +45,7 @@ struct Ring {
   std::vector<Node> nodes;  // sorted by node id
   std::string told_by;      // address of the node that sent this ring
   std::vector<wire::RedisDatabase> redis_databases = {};
-  WallTime clock = {};  ///< the node's time when it answered; zero if it runs an older release
+  WallTime clock = {};  ///< the node's time when it answered; zero if a node runs an older release
   Instant received = {};
 
   [[nodiscard]] const Node* node(NodeId id) const;

@@ -46,7 +46,7 @@ void WritesInDoubt::on_start(Call& call) {
   if (found == entries_.end()) return;
   write.id = {.high = found->second.id.high, .low = found->second.id.low + 1};
   call.window = found->second.window;
-  call.not_before = found->second.over;
+  call.began = std::max(call.began, found->second.over);
   entries_.erase(found);
 }
 
@@ -55,7 +55,7 @@ void WritesInDoubt::on_failed(const Call& call) {
   const auto& write = std::get<WriteCall>(call.request);
   const bool is_first = write.id.low == 1;
   if (is_first && !call.is_in_doubt) return;
-  Entry entry{.id = write.id, .window = call.window, .over = call.not_before};
+  Entry entry{.id = write.id, .window = call.window, .over = call.began};
   if (call.is_in_doubt) {
     // The clock of one node may be ahead, and that of another behind.
     entry.over = std::max<Instant>(entry.window.abandon(), call.sent) + 2 * limits::max_clock_skew;

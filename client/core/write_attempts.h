@@ -19,7 +19,8 @@ namespace coterie::client {
 /// such write of the same key takes their place. It holds at most limits::client_calls writes.
 class WritesInDoubt {
  public:
-  /// Makes the call the next attempt of its key's write in doubt, if there is one.
+  /// Makes the call the next attempt of its key's write in doubt, if there is one. Call::began may
+  /// then move into the future.
   void on_start(Call& call);
   void on_failed(const Call& call);
 

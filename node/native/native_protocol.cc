@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/wire/batch.h"
 #include "base/wire/codec.h"
+#include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
 #include "ring/file_store.h"
 
@@ -143,7 +144,14 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   if (parts_.connections.peer(connection) != nullptr) {
     return wire::encode(reply, {.request_id = request_id});
   }
-  reply.clock_ms = static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
+  const auto ignores_windows = [&epoch](const PeerView& peer) {
+    return peer.meta.shards > 0 && epoch.member(peer.node) != nullptr &&
+           (peer.meta.features & wire::write_windows_feature) == 0;
+  };
+  if (std::ranges::none_of(view_->peers, ignores_windows)) {
+    reply.clock_ms =
+        static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
+  }
   if (request.have != epoch.number()) {
     const auto* client = parts_.connections.find(connection);
     reply.epoch = epochs_.encoded_for(client == nullptr ? 0 : client->features);

@@ -20,11 +20,6 @@ RecordFlow::Options flow_options(const Import::Options& options) {
   return flow;
 }
 
-bool has_only(const client::GetResult& result, const Bytes& value) {
-  return std::ranges::all_of(result.siblings,
-                             [&value](const auto& sibling) { return sibling.value == value; });
-}
-
 }  // namespace
 
 Import::Import(const Options& options, RecordCalls& calls,
@@ -74,7 +69,12 @@ void Import::on_read(RecordFlow::Job& job, Result<client::GetResult> result) {
   if (!result) return flow_.failed(job, result.error());
   // A write in doubt is repeated even if the read shows its value. The value may come from another
   // write, and only a repetition keeps a hidden attempt from coming back.
-  if (options_.overwrite || has_only(*result, job.record.value)) {
+  const auto equal =
+      std::ranges::count(result->siblings, job.record.value, &client::Sibling::value);
+  if (job.is_in_doubt && equal > 0 && !calls_.replaces_in_doubt()) {
+    return flow_.good(job, result->siblings.size());  // older nodes would store the value twice
+  }
+  if (options_.overwrite || equal == std::ssize(result->siblings)) {
     job.context = std::move(result->context);
     job.step = write_again;
   } else {

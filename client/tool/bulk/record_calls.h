@@ -19,6 +19,8 @@ class RecordCalls {
   /// default.
   virtual void write(client::Write write, std::chrono::milliseconds time_to_live,
                      client::Callback<client::PutResult> done) = 0;
+  /// Returns true if a write replaces the key's last write whose outcome is unknown.
+  [[nodiscard]] virtual bool replaces_in_doubt() const = 0;
 };
 
 class ClientCalls final : public RecordCalls {
@@ -35,6 +37,7 @@ class ClientCalls final : public RecordCalls {
     put.replaces_in_doubt = true;
     client_.write(std::move(write), put, std::move(done));
   }
+  [[nodiscard]] bool replaces_in_doubt() const override { return client_.can_replace_in_doubt(); }
 
  private:
   client::Client& client_;

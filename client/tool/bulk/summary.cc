@@ -22,7 +22,7 @@ Summary Summary::of_import() {
                   {"failed", "failed", &Tally::failed},
                   {"unknown", "with unknown outcome", &Tally::unknown, true},
                   {"siblings", "with several values now", &Tally::siblings, true},
-                  {"settled", "written again after an unknown outcome", &Tally::settled, true},
+                  {"settled", "stored after an unknown outcome", &Tally::settled, true},
                   {"expired", "skipped because expired", &Tally::expired, true},
                   {"bad_lines", "bad lines", &Tally::bad_lines, true}});
 }

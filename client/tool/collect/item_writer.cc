@@ -83,8 +83,12 @@ client::Key ItemWriter::key_of(const Job& job) const {
 }
 
 void ItemWriter::read(Job& job) {
-  client_.get(key_of(job), {}, [this, &job](Result<client::GetResult> found) {
-    if (!found) return on_error(job, found.error());
+  // A write in doubt may be on one owner only. If the read missed it, older nodes would keep it.
+  client::GetOptions options;
+  const bool asks_all = std::exchange(job.is_in_doubt, false) && !client_.can_replace_in_doubt();
+  if (asks_all) options.r = {client::Quorum::all};
+  client_.get(key_of(job), options, [this, &job, asks_all](Result<client::GetResult> found) {
+    if (!found) return asks_all ? read(job) : on_error(job, found.error());
     if (!check_guesses(job.items, found->is_found())) return;
     std::erase_if(job.items.back()->values, [](const client::Sibling& value) {
       return value.expires_ms != 0 && time_left(value).count() <= 0;
@@ -109,7 +113,10 @@ void ItemWriter::write(Job& job, const client::Context& context, std::size_t ind
   client_.write(values.empty() ? client::Write::remove(key_of(job), context)
                                : client::Write::put(key_of(job), values[index].value, context),
                 options, [this, &job, index, succeed](Result<client::PutResult> written) {
-                  if (!written) return on_error(job, written.error());
+                  if (!written) {
+                    job.is_in_doubt = client::in_doubt(written.error());
+                    return on_error(job, written.error());
+                  }
                   if (index == 0) return succeed();
                   const bool is_linearizable = written->revision != 0;
                   write(job, is_linearizable ? written->context : client::Context(), index - 1);

@@ -24,6 +24,7 @@ class ItemWriter {
   /// The items for one record. Only the last one is written, unless the bucket refuses it.
   struct Job {
     std::vector<Item*> items{};
+    bool is_in_doubt = false;  // true if the last write may have been executed
   };
 
   void run_round(std::vector<Job>& jobs);

@@ -35,7 +35,9 @@ class FakeStore final : public RecordCalls {
   std::size_t writes = 0;
   std::size_t blind_writes = 0;
   std::map<Bytes, std::chrono::milliseconds> times_to_live;
+  bool has_old_nodes = false;
 
+  [[nodiscard]] bool replaces_in_doubt() const override { return !has_old_nodes; }
   void get(client::Key key, client::Callback<client::GetResult> done) override {
     ++gets;
     calls_.push_back([this, key, done = std::move(done), fate = next()]() mutable {
@@ -131,6 +133,12 @@ TEST_CASE("a write of unknown outcome is repeated, and leaves one value") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
     fixture.run(import.flow());
     CHECK(fixture.store.writes == 2);
+  }
+  SUBCASE("it had been done, and older nodes cannot replace it") {
+    fixture.store.has_old_nodes = true;
+    fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
+    fixture.run(import.flow());
+    CHECK(fixture.store.writes == 1);
   }
   SUBCASE("it was done after the read, in a linearizable bucket") {
     fixture.store.fates = {{ErrorCode::unknown_outcome}, {}, {ErrorCode::condition_failed}};
