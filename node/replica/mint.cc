@@ -142,9 +142,11 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                                   ? clock.make_above(request.now, floor)
                                   : clock.make(request.now);
 #endif
+#ifndef COTERIE_PLANT_LATE_ATTEMPT  // defining this macro plants a bug that a test must find
   if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms()); !in_time) {
     return std::unexpected(in_time.error());
   }
+#endif
   const Dot dot = copy.next_dot();
   const Result<Record> after = apply(before, *context, request, dot, timestamp);
   if (!after) return std::unexpected(after.error());

@@ -127,6 +127,7 @@ endforeach
 # The focus, the bug, its file, the seed at which the search begins, and the number of seeds.
 foreach plant : [
   ['files', 'swept upload', '../../node/s3/index/uploads.cc', '1', '30'],
+  ['ports', 'late attempt', '../../node/replica/mint.cc', '1', '6'],
   ['feed', 'unseen gap', '../../client/feed/note_polls.cc', '5', '30'],
   ['sites', 'sources of any site', '../../ring/transition/sources.cc', '56', '100'],
 ]

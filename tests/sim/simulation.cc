@@ -224,7 +224,7 @@ class Simulation {
     pause_purges(false);
     cluster_.world().run_for(purged_bound);
     if (auto bad = check_copies(cluster_, history_)) return bad;
-    return check_purged(cluster_, history_);
+    return check_purged(cluster_, history_, purged_bound);
   }
 
   /// After a power loss, nodes must compare their copies by themselves. If an owner is gone for

@@ -89,6 +89,7 @@ void mix_sites(Recipe& recipe, Random& random) {
   recipe.leisure *= 2;
   add_episodes(recipe, Episode::site_trouble, random.below(2));
   add_episodes(recipe, Episode::site_change, 1);
+  add_episodes(recipe, Episode::stall, recipe.has(Feature::overwrites) ? 1 : 0);
   add_episodes(recipe, Episode::site_trouble, random.below(2));
   if (random.chance(0.4)) {
     add_episodes(recipe, Episode::storm, 1);

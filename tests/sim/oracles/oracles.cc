@@ -379,7 +379,7 @@ std::optional<Violation> check_disks(Cluster& cluster) {
   return std::nullopt;
 }
 
-std::optional<Violation> check_purged(Cluster& cluster, const History& history) {
+std::optional<Violation> check_purged(Cluster& cluster, const History& history, Duration waited) {
   // A sloppy bucket is purged only after all members have answered. If a member was wiped, that
   // never happens.
   const bool waits_for_gone = cluster.is_sloppy() && history.wiped_at;
@@ -392,8 +392,9 @@ std::optional<Violation> check_purged(Cluster& cluster, const History& history) 
       if (!stored || !*stored) continue;
       const auto record = decode_record(bytes, **stored);
       // Nothing expires here, so only deleted records can be purged.
-      if (!record ||
-          replica::purgeable(*record, key.resolver, WallTime{}) != wire::Purging::erase) {
+      const WallTime since =
+          owner->status(ShardIndex{0}).wall - std::chrono::floor<std::chrono::milliseconds>(waited);
+      if (!record || replica::purgeable(*record, key.resolver, since) != wire::Purging::erase) {
         continue;
       }
       return Violation{"what was deleted is purged",

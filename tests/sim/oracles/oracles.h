@@ -50,6 +50,7 @@ struct Violation {
 /// Checks the result of a few purges. The copies must be equal before that. If all owners of a key
 /// count towards quorums, none of them may still have a deleted record. No copy may have missed a
 /// purge, unless a fault has given a node old data.
-[[nodiscard]] std::optional<Violation> check_purged(Cluster& cluster, const History& history);
+[[nodiscard]] std::optional<Violation> check_purged(Cluster& cluster, const History& history,
+                                                    Duration waited);
 
 }  // namespace coterie::sim

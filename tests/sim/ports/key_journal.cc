@@ -4,24 +4,31 @@
 #include <charconv>
 
 namespace coterie::sim {
+namespace {
 
-Bytes KeyJournal::begin_write(bool is_delete, bool has_context) {
-  Write write{.is_delete = is_delete};
+/// No window of a write stays open for longer after its client has given it up.
+constexpr Duration longest_window = std::chrono::seconds(6);
+
+}  // namespace
+
+Bytes KeyJournal::begin_write(bool is_delete, bool has_context, Instant now) {
+  Write write{.is_delete = is_delete, .began = now};
   if (has_context) write.seen = shown_;
   for (const std::size_t put : write.seen) writes_[put].may_be_replaced = true;
   writes_.push_back(std::move(write));
   return std::to_string(writes_.size() - 1);
 }
 
-void KeyJournal::acknowledge(Instant now, bool are_clocks_right) {
+void KeyJournal::acknowledge(Instant now, Duration skew) {
   const std::size_t last = writes_.size() - 1;
   writes_[last].answered = now;
-  const bool replaces_all = resolver_ == Resolver::lww && are_clocks_right;
   for (std::size_t i = 0; i < last; ++i) {
-    if (!writes_[i].answered || writes_[i].replaced_by) continue;
-    if (replaces_all || std::ranges::count(writes_[last].seen, i) != 0) {
-      writes_[i].replaced_by = last;
-    }
+    Write& write = writes_[i];
+    if (write.replaced_by) continue;
+    const auto over = write.given_up ? *write.given_up + longest_window : write.answered;
+    const bool is_older = resolver_ == Resolver::lww && over && writes_[last].began - *over >= skew;
+    const bool was_seen = write.answered && std::ranges::count(writes_[last].seen, i) != 0;
+    if (is_older || was_seen) write.replaced_by = last;
   }
 }
 
@@ -61,8 +68,8 @@ bool KeyJournal::may_lack(std::size_t put) const {
 }
 
 std::string KeyJournal::text(std::size_t write) const {
-  return (writes_[write].is_delete ? "delete " : "put ") + std::to_string(write) +
-         " (answered at " + seconds_text(*writes_[write].answered) + ")";
+  return (writes_[write].is_delete ? "delete " : "put ") + std::to_string(write) + " (sent at " +
+         seconds_text(writes_[write].began) + ")";
 }
 
 }  // namespace coterie::sim

@@ -14,16 +14,18 @@ namespace coterie::sim {
 /// Judges a key of an eventual bucket that has a single client, which makes one call at a time. A
 /// write that was answered must stay until a later one replaces it, and must never take effect
 /// again after that. A write without an answer may take effect at any time, and any number of
-/// times.
+/// times, until a much later write of an lww bucket has replaced it.
 class KeyJournal {
  public:
   KeyJournal(std::string name, Resolver resolver) : name_(std::move(name)), resolver_(resolver) {}
 
   /// Returns the value for a put. If `has_context` is set, the write has that of the last read.
-  Bytes begin_write(bool is_delete, bool has_context);
+  Bytes begin_write(bool is_delete, bool has_context, Instant now);
   /// Records that the last write was acknowledged by W owners. In an lww bucket, it has replaced
-  /// all earlier writes if the clocks are right.
-  void acknowledge(Instant now, bool are_clocks_right);
+  /// all writes that were answered at least `skew` before it began.
+  void acknowledge(Instant now, Duration skew);
+  /// Records that the client has given the last write up.
+  void give_up(Instant now) { writes_.back().given_up = now; }
   /// Checks what R owners have returned. `has_record` is false if not even a tombstone is left.
   [[nodiscard]] std::optional<Violation> read(const std::vector<Bytes>& values, bool has_record,
                                               Instant now);
@@ -31,9 +33,11 @@ class KeyJournal {
  private:
   struct Write {
     bool is_delete = false;
+    Instant began = {};
+    std::optional<Instant> given_up = {};
     std::vector<std::size_t> seen = {};  // the puts that its context covers for certain
     std::optional<Instant> answered = {};
-    std::optional<std::size_t> replaced_by = {};  // only if both writes were answered
+    std::optional<std::size_t> replaced_by = {};  // an answered write
     bool may_be_replaced = false;
     bool was_purged = false;
   };

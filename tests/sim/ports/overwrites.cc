@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/limits.h"
 #include "node/common/alarm.h"
 #include "node/shard/shard.h"
 #include "tests/sim/nodes/sdk_host.h"
@@ -34,6 +35,7 @@ class Overwriter;
 struct OverwriteWorld {
   Scene& scene;
   bool is_writing = false;
+  bool is_healed = false;
   /// Most clocks have disagreed. In a bucket with siblings, a late attempt is then not recognized.
   bool has_lost_time = false;
   std::map<std::string, KeyJournal> journals = {};
@@ -89,7 +91,11 @@ class Overwriter {
   void on_read(Slot& slot, const Result<Reply>& reply, BytesView context) {
     Scene& scene = world_.scene;
     slot.is_busy = false;
+    if (!reply && world_.is_healed && scene.history.damages.empty()) {
+      scene.report(Violation{"progress", "a last read fails: " + reply.error().message});
+    }
     if (!reply || reply->stand_ins != 0) return;
+    if (slot.was_slow && context.empty()) ++scene.tally["keys purged after a slow write"];
     slot.context = Bytes(context);
     std::vector<Bytes> values;
     for (const auto& sibling : reply->siblings) values.emplace_back(sibling.value);
@@ -107,8 +113,11 @@ class Overwriter {
     slot.was_slow = scene.now() - slot.sent > 200ms;
     slot.next_write = std::max(slot.next_write, scene.now() + write_gap);
     tell(slot, reply ? "is written" : reply.error().message);
-    if (!reply || reply->stand_ins != 0) return;
-    slot.journal->acknowledge(scene.now(), !scene.history.has_wrong_clocks);
+    if (!reply) return slot.journal->give_up(scene.now());
+    if (reply->stand_ins != 0) return;
+    if (slot.was_slow) ++scene.tally["slow writes answered"];
+    const Duration skew = scene.history.has_wrong_clocks ? 2 * limits::max_clock_skew : 0ms;
+    slot.journal->acknowledge(scene.now(), world_.has_lost_time ? Duration::max() : skew);
   }
 
  private:
@@ -129,7 +138,7 @@ class Overwriter {
       slot.next_write = scene.now() + 10s;
     }
     slot.sent = scene.now();
-    const Bytes value = slot.journal->begin_write(is_delete, has_context);
+    const Bytes value = slot.journal->begin_write(is_delete, has_context, scene.now());
     tell(slot, (is_delete ? "delete " : "put ") + value + (has_context ? "" : " without context"));
     put(slot, is_delete ? std::nullopt : std::optional(value), has_context ? context : Bytes());
   }
@@ -173,7 +182,9 @@ class PortOverwriter final : public Overwriter {
 class SdkOverwriter final : public Overwriter {
  public:
   SdkOverwriter(OverwriteWorld& world, SdkHost& host)
-      : Overwriter(world, "sdk", host.clock, host.timers), core_(host.core) {}
+      : Overwriter(world, "sdk", host.clock, host.timers),
+        core_(host.core),
+        tally_(world.scene.tally) {}
   ~SdkOverwriter() override { core_.close(); }
 
  private:
@@ -187,13 +198,26 @@ class SdkOverwriter final : public Overwriter {
   }
   void put(Slot& slot, const std::optional<Bytes>& value, const Bytes& context) override {
     const auto seen = client::Context::from_bytes(context);
-    core_.write(value ? client::Write::put(key_of(slot), *value, seen)
-                      : client::Write::remove(key_of(slot), seen),
-                {},
-                [this, &slot](const Result<client::PutResult>& reply) { on_written(slot, reply); });
+    write(slot,
+          value ? client::Write::put(key_of(slot), *value, seen)
+                : client::Write::remove(key_of(slot), seen),
+          slot.key.back() < '5' ? 3 : 0);
+  }
+  /// Repeats a write in doubt, as `import` does.
+  void write(Slot& slot, const client::Write& what, int attempts) {
+    client::PutOptions options{.replaces_in_doubt = attempts > 0};
+    if (attempts > 0) options.deadline = 500ms;
+    core_.write(what, options,
+                [this, &slot, what, attempts](const Result<client::PutResult>& reply) {
+                  if (reply || attempts <= 1 || reply.error().code != ErrorCode::unknown_outcome)
+                    return on_written(slot, reply);
+                  ++tally_["writes repeated with the SDK"];
+                  write(slot, what, attempts - 1);
+                });
   }
 
   client::ClientCore& core_;
+  Tally& tally_;
 };
 
 /// Each shard needs the same clients, but only the last shard of a node has a writer.
@@ -225,6 +249,7 @@ class Overwrites final : public Activity {
   }
   void judge() override {
     world_.scene.run_for(3s);  // the last late frames arrive
+    world_.is_healed = true;
     for (Overwriter* writer : world_.writers) writer->read_all();
     world_.scene.wait_for([this] { return is_idle(); }, 60s, "a read hangs");
   }

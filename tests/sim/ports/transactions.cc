@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,30 +19,46 @@ constexpr Duration transaction_bound = 1500ms;
 /// Between sites, a transaction and each rival before it need several slow round trips.
 constexpr Duration far_transaction_bound = 5s;
 
+/// What all clients know about the counters of one group.
+struct CounterGroup {
+  std::int64_t sent = 0;
+  std::set<std::int64_t> results = {0};
+};
+
+class CounterServer;
+
+struct CounterWorld {
+  bool is_working = false;
+  std::array<CounterGroup, key_groups> groups{};
+  std::vector<CounterServer*> servers;
+};
+
 /// Adds 1 to all three counters of a group of keys, with one session for each group.
 class CounterServer final : public InnerServer {
  public:
-  CounterServer(Scene& scene, std::vector<CounterServer*>& all, Shard& shard, Timers& timers)
+  CounterServer(Scene& scene, CounterWorld& world, Shard& shard, Timers& timers)
       : scene_(scene),
-        all_(all),
+        world_(world),
         node_(*scene.cluster.find(shard.options().node)),
         random_(scene.random.fork()),
         requests_(shard.make_local_client("counters", random_.next())),
         works_while_slow_(random_.chance(0.5)),
         alarm_(shard.clock(), timers, [this] { wake(); }) {
-    all_.push_back(this);
+    world_.servers.push_back(this);
     if (shard.options().shard.value == 0 && !node_.config().node.is_witness) alarm_.set(Instant());
   }
-  ~CounterServer() override { std::erase(all_, this); }
+  ~CounterServer() override { std::erase(world_.servers, this); }
 
   [[nodiscard]] bool is_idle() const { return std::ranges::count(is_busy_, true) == 0; }
 
  private:
   void wake() {
-    const bool works = scene_.slow != nullptr && (scene_.slow != &node_ || works_while_slow_);
+    const bool works = world_.is_working && (scene_.slow != &node_ || works_while_slow_);
     const auto group = static_cast<std::size_t>(random_.below(key_groups));
     if (works && !is_busy_.at(group)) send(group);
-    const Duration pause_most = scene_.recipe.sites ? 3s : works ? 150ms : 1s;
+    const Duration pause_most = scene_.recipe.sites               ? 3s
+                                : works && scene_.slow != nullptr ? 150ms
+                                                                  : 1s;
     alarm_.set(scene_.now() + draw(random_, 1ms, pause_most));
   }
 
@@ -54,24 +71,35 @@ class CounterServer final : public InnerServer {
       transact.batch.steps.push_back({.action = wire::Action::add, .amount = 1});
     }
     is_busy_.at(group) = true;
-    requests_->apply({.bucket = register_bucket,
-                      .partition_key = std::ranges::min(keys, wire::is_better_home),
-                      .function = wire::transact_function,
-                      .arguments = wire::encode(transact),
-                      .transaction_keys = keys.size()},
-                     [this, group, begin = scene_.now(),
-                      slow = scene_.slow](const Result<wire::ApplyReply>& reply) {
-                       is_busy_.at(group) = false;
-                       if (reply) check_counters(reply->result);
-                       if (slow != &node_) check_time(begin, *slow, reply);
-                     });
+    ++world_.groups.at(group).sent;
+    requests_->apply(
+        {.bucket = register_bucket,
+         .partition_key = std::ranges::min(keys, wire::is_better_home),
+         .function = wire::transact_function,
+         .arguments = wire::encode(transact),
+         .transaction_keys = keys.size()},
+        [this, group, begin = scene_.now(), known = *world_.groups.at(group).results.rbegin(),
+         slow = scene_.slow](const Result<wire::ApplyReply>& reply) {
+          is_busy_.at(group) = false;
+          if (reply) check_counters(reply->result, world_.groups.at(group), known);
+          if (slow != nullptr && slow != &node_) check_time(begin, *slow, reply);
+        });
   }
 
-  void check_counters(BytesView result) {
+  /// `known` is the greatest result that a client had got before the transaction was sent.
+  void check_counters(BytesView result, CounterGroup& group, std::int64_t known) {
+    if (scene_.has_silent_loss()) return;
     const auto counters = wire::decode_batch_reply(result).value().results;
     const auto equal = std::ranges::count(counters, counters.at(0).value, &wire::StepResult::value);
-    if (equal == std::ssize(counters)) return;
-    scene_.report(Violation{"serializable", node_.name() + " sees counters that differ"});
+    if (equal != std::ssize(counters)) {
+      scene_.report(Violation{"serializable", node_.name() + " sees counters that differ"});
+    }
+    const std::int64_t value = std::stoll(Bytes(counters[0].value));
+    if (value > known && value <= group.sent && group.results.insert(value).second) return;
+    scene_.report(Violation{"a transaction happens once",
+                            "at " + seconds_text(scene_.now()) + ", " + node_.name() + " counts " +
+                                std::to_string(value) + " after " + std::to_string(known) +
+                                ", of " + std::to_string(group.sent) + " that were sent"});
   }
 
   void check_time(Instant begin, const SimNode& slow, const Result<wire::ApplyReply>& reply) {
@@ -86,7 +114,7 @@ class CounterServer final : public InnerServer {
   }
 
   Scene& scene_;
-  std::vector<CounterServer*>& all_;
+  CounterWorld& world_;
   const SimNode& node_;
   Random random_;
   std::unique_ptr<service::LocalClient> requests_;
@@ -100,15 +128,17 @@ class PortTransactions final : public Activity {
   explicit PortTransactions(Scene& scene) : scene_(scene) {}
 
   void serve(Shard& shard, Timers& timers, Log& /*log*/) override {
-    shard.add(std::make_unique<CounterServer>(scene_, servers_, shard, timers));
+    shard.add(std::make_unique<CounterServer>(scene_, world_, shard, timers));
   }
+  void start() override { world_.is_working = true; }
+  void stop() override { world_.is_working = false; }
   [[nodiscard]] bool is_idle() const override {
-    return std::ranges::all_of(servers_, &CounterServer::is_idle);
+    return std::ranges::all_of(world_.servers, &CounterServer::is_idle);
   }
 
  private:
   Scene& scene_;
-  std::vector<CounterServer*> servers_;
+  CounterWorld world_;
 };
 
 }  // namespace

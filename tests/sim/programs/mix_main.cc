@@ -73,9 +73,9 @@ constexpr Floor sites_floors[] = {
     {"register calls judged", 2000},
 };
 constexpr Floor ports_floors[] = {
-    {"overwritten keys read", 20'000},
-    {"transactions beside a slow node", 500},
-    {"runs with more nodes than copies", 2},
+    {"overwritten keys read", 20'000},        {"slow writes answered", 50},
+    {"writes repeated with the SDK", 5},      {"keys purged after a slow write", 20},
+    {"transactions beside a slow node", 500}, {"runs with more nodes than copies", 2},
 };
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 

@@ -117,11 +117,14 @@ void SiteEpisodes::check_at_risk(std::optional<Duration> at_most) {
       const Duration truth =
           is_complete || !has_first_owners_ ? whole_truth : truth_without(crashes_);
       const Duration shown = shown_at_risk(*node);
-      if (truth > late_most) {
+      const bool has_bound = is_complete || has_first_owners_;
+      if (truth > late_most && !has_bound) {
+        ++scene_.tally["seconds at risk called unknown"];
+      } else if (truth > late_most) {
         ++scene_.tally[has_first_owners_ ? "seconds at risk compared"
                                          : "seconds at risk compared after a change"];
       }
-      const bool is_low = (is_complete || has_first_owners_) && shown < truth - late_most;
+      const bool is_low = has_bound && shown < truth - late_most;
       if (!is_low && shown <= at_most.value_or(shown)) continue;
       scene_.report(Violation{is_low ? "too few seconds at risk" : "too many seconds at risk",
                               node->name() + " shows " + seconds_text(Instant(shown)) +
