@@ -81,6 +81,9 @@ void add_client(std::vector<SampleFrame>& out) {
                                             .repeats_after_ms = 1000},
                                         envelope)});
   out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
+  const RingMember slow{
+      .node = {.high = 1, .low = 2}, .client_address = {}, .peer_address = {}, .is_slow = true};
+  out.push_back({"ring_reply_slow", encode(RingReply{.members = {slow}}, envelope)});
   out.push_back({"put_reply_hinted",
                  encode(PutReply{.context = "seen", .siblings = 1, .stand_ins = 2}, envelope)});
   out.push_back(
