@@ -8,6 +8,12 @@
 #include "storage/records/key.h"
 
 namespace coterie::coordinator {
+namespace {
+
+/// A register is sure to remember the answer to a call of this age.
+constexpr std::chrono::milliseconds oldest_retry = limits::register_outcome_kept / 2;
+
+}  // namespace
 
 std::uint64_t milliseconds_of(WallTime time) {
   return static_cast<std::uint64_t>(time.time_since_epoch().count());
@@ -38,8 +44,7 @@ Result<const registers::Function*> function_of(const Applies::Start& start,
   if (!only_reads && apply.id.is_zero()) {
     return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
   }
-  constexpr std::chrono::milliseconds oldest = limits::register_outcome_kept / 2;
-  if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest) {
+  if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest_retry) {
     return fail(ErrorCode::unknown_outcome,
                 "the first try is too long ago to say whether it was executed");
   }
@@ -70,6 +75,8 @@ wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now)
   if (!call.only_reads) {
     const auto age = static_cast<std::int64_t>(milliseconds_of(now.wall) - call.priority);
     out.age_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(age, 1, UINT32_MAX));
+    // The age does not grow while the request waits in the socket of a frozen node.
+    out.not_after_ms = call.priority + static_cast<std::uint64_t>(oldest_retry.count());
   }
   return out;
 }

@@ -6,6 +6,8 @@
 #include "base/limits.h"
 #include "base/random.h"
 #include "base/wire/batch.h"
+#include "base/write_window.h"
+#include "node/coordinator/linearizable/apply_calls.h"
 #include "node/replica/register_votes.h"
 #include "tests/unit/coordinator/cluster.h"
 
@@ -404,4 +406,16 @@ TEST_CASE("changes of all nodes at once are executed once each, in one order") {
     std::ranges::sort(sums, {}, [](const std::string& sum) { return std::stoi(sum); });
     for (std::size_t i = 0; i < sums.size(); ++i) CHECK(sums[i] == std::to_string(i + 1));
   }
+}
+
+TEST_CASE("a change that is passed on cannot arrive after its answer is forgotten") {
+  const WallTime began(1000s);
+  const registers::Call call{.function = registers::find_function("batch", {}),
+                             .priority = coordinator::milliseconds_of(began)};
+  const wire::Apply retry = coordinator::retry_of(call, {}, {.time = {}, .wall = began + 1s});
+  const auto may_run_at = [&](WallTime time) {
+    return check_window(retry.not_after_ms, coordinator::milliseconds_of(time)).has_value();
+  };
+  CHECK(may_run_at(began + limits::request_deadline_most));
+  CHECK_FALSE(may_run_at(began + limits::register_outcome_kept));
 }
