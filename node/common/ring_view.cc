@@ -160,12 +160,20 @@ std::vector<SlowNode> RingView::slow_nodes() const {
     return (seen.liveness == wire::Liveness::alive || seen.liveness == wire::Liveness::suspect) &&
            epoch->member(seen.node) != nullptr;
   };
-  std::map<NodeId, std::ptrdiff_t> lasting_reports;
+  std::map<NodeId, std::size_t> reports;
   for (const PeerView& from : peers) {
     if (!is_running(from)) continue;
     if ((from.meta.features & wire::slow_nodes_feature) == 0) return {};
-    for (const SlowNode& each : from.meta.slow)
+    for (const SlowNode& each : from.meta.slow) ++reports[each.node];
+  }
+  std::map<NodeId, std::ptrdiff_t> lasting_reports;
+  for (const PeerView& from : peers) {
+    for (const SlowNode& each : from.meta.slow) {
+      // A node that loses packets finds each of the others late in turn. If those reports counted,
+      // all nodes would be slow, and it would coordinate again.
+      if (!is_running(from) || reports[from.node] > reports[each.node]) continue;
       lasting_reports[each.node] += each.is_lasting ? 1 : 0;
+    }
   }
   std::vector<SlowNode> out;
   for (const auto& entry : lasting_reports) {
@@ -174,7 +182,7 @@ std::vector<SlowNode> RingView::slow_nodes() const {
     const auto neighbours = std::ranges::count_if(peers, [&](const PeerView& other) {
       return other.node != node && is_running(other) && !are_apart(*epoch, node, other.node);
     });
-    out.push_back({node, entry.second >= std::clamp<std::ptrdiff_t>(neighbours, 1, 2)});
+    out.push_back({node, entry.second >= (neighbours == 1 ? 1 : 2)});
   }
   return out;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <set>
+#include <string_view>
 
 #include "ring/sites.h"
 
@@ -26,6 +28,21 @@ constexpr Duration pace_probe_pause = std::chrono::milliseconds(200);
 /// A probe that may be late is judged this often.
 constexpr Duration pace_look_pause = std::chrono::milliseconds(20);
 
+/// Returns the nodes that are alone in their sites, if `self` is one of at least three. They have
+/// no neighbours, so they judge each other as the nodes of one site do.
+std::set<NodeId> lone_nodes_beside(const Epoch& epoch, NodeId self) {
+  std::map<std::string_view, std::vector<NodeId>> sites;
+  for (const Member& member : epoch.members()) {
+    if (!member.is_witness) sites[member.site].push_back(member.id);
+  }
+  std::set<NodeId> out;
+  for (const auto& [site, nodes] : sites) {
+    if (nodes.size() == 1) out.insert(nodes.front());
+  }
+  if (out.size() < 3 || !out.contains(self)) out.clear();
+  return out;
+}
+
 }  // namespace
 
 void Paces::Longest::note(Duration time, Instant now) {
@@ -45,6 +62,7 @@ void Paces::set_view(NodeId self, const RingView& view) {
   self_ = self;
   const auto before = findings();
   const auto slow = view.slow_nodes();
+  const auto lone = lone_nodes_beside(*view.epoch, self);
   std::erase_if(paces_,
                 [&](const auto& each) { return view.epoch->member(each.first) == nullptr; });
   for (const PeerView& peer : view.peers) {
@@ -52,7 +70,7 @@ void Paces::set_view(NodeId self, const RingView& view) {
     Pace& pace = paces_[peer.node];
     if (pace.run != peer.meta.run) pace = Pace();
     pace.run = peer.meta.run;
-    pace.is_near = !are_apart(*view.epoch, self, peer.node);
+    pace.is_near = !are_apart(*view.epoch, self, peer.node) || lone.contains(peer.node);
     const bool was_alive = pace.is_alive;
     // A slow node suspects the healthy ones, so a suspicion says little here.
     pace.is_alive =

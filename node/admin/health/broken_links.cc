@@ -28,8 +28,13 @@ void judge_slow_nodes(const RingView& view, std::vector<Problem>& out) {
   for (const SlowNode& slow : view.slow_nodes()) {
     const PeerView* peer = view.peer(slow.node);
     if (!slow.is_lasting || peer == nullptr || peer->liveness == wire::Liveness::left) continue;
+    // A node that is alone in its site may just be far away.
+    const bool has_neighbour = std::ranges::any_of(view.epoch->members(), [&](const Member& other) {
+      return other.id != slow.node && !other.is_witness &&
+             !are_apart(*view.epoch, slow.node, other.id);
+    });
     out.push_back(
-        {Level::degraded, "node_slow",
+        {has_neighbour ? Level::degraded : Level::ok, "node_slow",
          "node " + short_name(slow.node) + " is slow: its peer port " + peer->meta.peer.text() +
              " keeps answering much later than those of the other nodes; requests use other "
              "owners, but its own clients wait; check its network, CPU limits and swap",

@@ -2,8 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -119,6 +121,28 @@ TEST_CASE("one report makes all nodes avoid a node, and two name it, unless a no
   CHECK(view.slow_nodes() == Slow{{node_id(2), true}});
   view.peers[1].meta.features &= ~wire::slow_nodes_feature;
   CHECK(view.slow_nodes().empty());
+}
+
+TEST_CASE("a node that most others find slow cannot make them slow") {
+  RingView view = view_of(sample_epoch());
+  view.peers[0].meta.slow = {{node_id(2), true}, {node_id(3), true}};
+  view.peers[1].meta.slow = view.peers[2].meta.slow = {{node_id(1), true}};
+  CHECK(view.slow_nodes() == Slow{{node_id(1), true}});
+}
+
+TEST_CASE("three sites of one node judge each other") {
+  BirthInput input{.cluster = {.high = 1, .low = 2}, .hash_seed = 3, .partitions = 16};
+  input.replicas = 3;
+  input.buckets = {{.id = BucketId{1}, .name = "commit"}};
+  input.sites = {{"a", 1}, {"b", 1}, {"c", 1}};
+  for (std::uint64_t i = 1; i <= 3; ++i) {
+    input.members.push_back({.id = node_id(i),
+                             .address = "127.0.0.1:" + std::to_string(7400 + i),
+                             .site = input.sites[i - 1].name});
+  }
+  World world(std::make_shared<const Epoch>(first_epoch(std::move(input)).value()));
+  world.round_trips = {{node_id(2), 500ms}, {node_id(3), 80ms}};
+  CHECK(world.pass(9s) == Slow{{node_id(2), true}});
 }
 
 }  // namespace coterie::paces_test
