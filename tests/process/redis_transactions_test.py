@@ -354,7 +354,7 @@ class UnreachableKey(unittest.TestCase):
             first, _, *lost = cluster.peers
             lost_ids = [node["id"] for peer in lost for node in peer.get("/v1/status")["nodes"]
                         if node["self"]]
-            keys = [f"key{number}" for number in range(40)]
+            keys = [f"key{number}" for number in range(80)]
             with connect(first) as client:
                 client.mset(dict.fromkeys(keys, 0))
                 for key in keys:
@@ -365,9 +365,10 @@ class UnreachableKey(unittest.TestCase):
                 peer.signal(signal.SIGSTOP)
             # These pipelines leave before the node knows of the failure.
             early = [send(("GET", key), ("GET", bad)) for key, bad in pairs[:4]]
+            writes = [send(("INCR", key), ("INCR", bad)) for key, bad in pairs[4::2]]
             wait_until(lambda: cluster.states().count("dead") == 2, "two dead peers")
-            late = [send(("INCR", key), ("INCR", bad)) for key, bad in pairs[4:]]
-            self.assertEqual({each.read_response() for each in late}, {2})
+            writes += [send(("INCR", key), ("INCR", bad)) for key, bad in pairs[5::2]]
+            self.assertEqual({each.read_response() for each in writes}, {2})
             self.assertEqual({each.read_response() for each in early}, {b"1"})
             for peer in lost:
                 peer.kill()

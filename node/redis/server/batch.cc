@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/redis_limits.h"
+#include "base/wire/batch.h"
 #include "node/redis/server/eventual.h"
 
 namespace coterie::redis {
@@ -161,6 +163,18 @@ void Batch::give_up(const Lane& lane) {
   given_up_at_ = std::min(given_up_at_, lane.first);
 }
 
+/// Lets a transaction of several commands fall back to its first one, if the other keys fail.
+void Batch::isolate_first(Lane& lane, service::LocalClient::Call& call) {
+  const Part& first = parts_[lane.first];
+  call.essential_bytes = call.arguments.size() + first.size;
+  const auto keys = std::span(keys_).subspan(first.key_at, first.key_count);
+  const Bytes& home = *std::ranges::min_element(keys, wire::is_better_home);
+  const std::uint64_t best = hash64(call.partition_key);
+  if (home == call.partition_key || context_.shared_homes.use(best, context_.clock.now())) return;
+  lane.spared_home = best;
+  call.partition_key = home;
+}
+
 void Batch::send(Lane& lane) {
   ++in_flight_;
   const auto text_of = [this](std::size_t part) {
@@ -196,9 +210,7 @@ void Batch::send(Lane& lane) {
   }
   lane.width = is_simple ? reach.size() : 0;
   auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
-  if (lane.sent > 1 && call.transaction_keys != 0) {
-    call.essential_bytes = call.arguments.size() + parts_[lane.first].size;
-  }
+  if (lane.sent > 1 && call.transaction_keys != 0) isolate_first(lane, call);
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);
   }
@@ -211,7 +223,13 @@ void Batch::send(Lane& lane) {
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
-  if (lane.width > 0 && (answer || answer.error().code != ErrorCode::too_large)) {
+  const std::uint64_t spared_home = std::exchange(lane.spared_home, 0);
+  if (spared_home != 0 && answer) {
+    context_.shared_homes.note(spared_home, answer->was_contested, context_.clock.now());
+  }
+  // A shared home may end the conflicts, so it is tried before narrower requests.
+  const bool tries_sharing = spared_home != 0 && answer && answer->was_contested;
+  if (lane.width > 0 && !tries_sharing && (answer || answer.error().code != ErrorCode::too_large)) {
     context_.pipeline_width.note(lane.width, !answer || answer->was_contested);
   }
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);

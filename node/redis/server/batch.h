@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -59,6 +60,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
     // The number of tags in that request, if each of its commands has only one. Otherwise 0.
     std::size_t width = 0;
     std::size_t most = none;  // how many commands one request may carry at most
+    // The hash of the best home of the request in flight, if it runs at another home. Otherwise 0.
+    std::uint64_t spared_home = 0;
   };
 
   [[nodiscard]] Part make_part(Words words, Part part);
@@ -69,6 +72,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   [[nodiscard]] bool is_in_reach(const Part& part) const;
   [[nodiscard]] bool was_held_up(const Lane& lane) const;
   void give_up(const Lane& lane);
+  void isolate_first(Lane& lane, service::LocalClient::Call& call);
   void send(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);

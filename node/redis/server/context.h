@@ -19,6 +19,7 @@
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/server/pipeline_width.h"
+#include "node/redis/server/shared_homes.h"
 #include "node/service/local_client.h"
 #include "ring/redis/databases.h"
 
@@ -131,6 +132,7 @@ struct Context {
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   PipelineWidth pipeline_width = {};
+  SharedHomes shared_homes = {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
