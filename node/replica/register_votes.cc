@@ -125,7 +125,8 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
     merged.replaced_damaged = true;
     return merged;
   }
-  const bool votes = !is_mute(copy, *ours);
+  // An unsure copy casts no further vote in this configuration, so no promise holds up its refill.
+  const bool votes = !is_mute(copy, *ours) && copy.state() != CopyState::unsure;
   if (!votes && source == Source::proposal) return mute();
   const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
   merged.old_leaf_hash = leaf_hash(key, our_digest);

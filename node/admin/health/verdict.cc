@@ -203,7 +203,8 @@ void judge_votes(const Facts& facts, const Availability& now, const Impact& impa
                  "repaired copies of " + number(now.without_votes, "partition") + " at " + names +
                      " do not vote in linearizable buckets yet; " + impact.text +
                      "; do not stop or remove another node until the cluster has fenced them "
-                     "and compared them with the other owners, which it does by itself" +
+                     "and compared them with the other owners, which it does by itself if these "
+                     "are alive" +
                      (now.changing > 0 ? ", at the latest when the running changes have ended "
                                          "(`cluster-admin transfers`)"
                                        : ""),

@@ -85,6 +85,16 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
     if (!stored) return std::unexpected(stored.error());
     merged = replica::merge(copy, key, stored->value, record, options);
   }
+  if (!merged && merged.error().code == ErrorCode::outbid && copy.must_catch_up() &&
+      !held_.find_voter({.partition = copy.partition(),
+                         .configuration = copy.configuration(),
+                         .generation = copy.generation()},
+                        replica::Use::write)) {
+    // A copy that awaits its votes has no promise to keep, so it takes registers as in a refill.
+    replica::PartitionCopy refilling = copy;
+    refilling.set_state(replica::CopyState::unsure);
+    merged = replica::merge(refilling, key, stored->value, record, options);
+  }
   if (!merged) {
     if (merged.error().code == ErrorCode::unsure) return held_.damaged(copy, key, merged.error());
     ++counters_.refused_records;

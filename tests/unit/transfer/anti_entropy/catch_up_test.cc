@@ -22,10 +22,17 @@ struct LostVote : RepairWorld {
     tell_views();
   }
   /// With this second vote, the change is chosen.
-  void let_last_side_accept() {
+  void let_last_side_accept(std::uint64_t configuration = 1) {
     Register chosen;
-    chosen.accepted = {.configuration = ConfigurationNumber{1}, .counter = 1};
-    REQUIRE(side(2).local.keep(partition, {}, lock, encode_register(lock, chosen), false));
+    chosen.accepted = {.configuration = ConfigurationNumber{configuration}, .counter = 1};
+    REQUIRE(side(2).local.keep(partition, side(2).held.copy(partition)->generation(), lock,
+                               encode_register(lock, chosen), false));
+  }
+  /// After a purge of other keys, a copy refuses earlier ballots for the registers that it lacks.
+  void purge() {
+    for (std::size_t i = 0; i < 3; ++i) {
+      REQUIRE(side(i).held.adopt_purges(partition, Generation{1}, Generation{1}));
+    }
   }
   void fence() {
     EpochContents next = transition::following(*epoch);
@@ -34,7 +41,8 @@ struct LostVote : RepairWorld {
   }
   bool votes() {
     const wire::ReplicaScope scope{.partition = partition,
-                                   .configuration = epoch->configuration(partition)};
+                                   .configuration = epoch->configuration(partition),
+                                   .generation = side(0).held.copy(partition)->generation()};
     return side(0).held.find_voter(scope, replica::Use::write).has_value();
   }
 
@@ -70,6 +78,28 @@ TEST_CASE("a refill does not count the comparisons of an earlier configuration")
   world.fence();
   world.run(5s);
   CHECK(world.side(0).held.unsure_copies() == 0);
+  CHECK(world.side(0).record(world.lock) == world.side(2).record(world.lock));
+}
+
+TEST_CASE("a refill brings the registers that are older than the last purge") {
+  LostVote world;
+  world.let_last_side_accept();
+  world.purge();
+  world.run(5s);
+  CHECK(world.side(0).held.unsure_copies() == 0);
+  CHECK(world.side(0).record(world.lock) == world.side(2).record(world.lock));
+  CHECK_FALSE(world.votes());
+}
+
+TEST_CASE("a catch-up brings the registers that are older than the last purge") {
+  LostVote world;
+  world.run(5s);
+  world.let_last_side_accept();
+  world.fence();
+  world.let_last_side_accept(2);
+  world.purge();
+  world.run(5s);
+  CHECK(world.votes());
   CHECK(world.side(0).record(world.lock) == world.side(2).record(world.lock));
 }
 

@@ -52,7 +52,7 @@ Side::Side(RepairWorld& world, std::shared_ptr<const Epoch> epoch_, NodeId self_
           store, [](ConnectionId, const Bytes&) {}, [](coordinator::Tag) {}),
       held(store, gate, Random(self.low), doubt),
       local(held, store, gate),
-      copies(held, local, store),
+      copies(held, local, store, [](PartitionId, BytesView) {}),
       answers(store, copies),
       others(world),
       anti_entropy(
