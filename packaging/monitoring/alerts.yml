@@ -73,6 +73,16 @@ groups:
           description: >-
             No other site has confirmed them. Check the link, and run `cluster-admin handoff`.
 
+      - alert: CoterieWritesAtRiskUnknown
+        expr: min by (job, site) (coterie_site_at_risk_complete and coterie_site_nodes_alive > 0) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: It is unknown how many writes the site {{ $labels.site }} would lose if it failed now.
+          description: >-
+            Start the nodes that are away, check the link, and finish a running upgrade. If
+            anti-entropy is off or paused, run `cluster-admin repair`.
+
       - alert: CoterieSiteMayNotFail
         expr: >-
           min by (job, site) (coterie_site_may_fail) == 0

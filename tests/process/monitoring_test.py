@@ -33,6 +33,7 @@ CAUSES = {
     "QuorumLost": ('coterie_partitions{state="without_quorum"}', "0+0", "1+0"),
     "SiteAway": ('coterie_site_nodes_alive{site="s"}', "1+0", "0+0"),
     "WritesAtRisk": ('coterie_site_at_risk_seconds{site="s"}', "60+0", "61+0"),
+    "WritesAtRiskUnknown": ('coterie_site_at_risk_complete{site="s"}', "1+0", "0+0"),
     "SiteMayNotFail": ('coterie_site_may_fail{site="s"}', "0+0", "1 0+0"),
     "NotHealthy": ('coterie_verdict{level="ok"}', "1+0", "0+0"),
     "ShardStuck": ("coterie_shards_answering{}", "100+0", "99+0"),

@@ -8,7 +8,7 @@ import sys
 import time
 import unittest
 
-from cluster import COTERIE, DOORS, Cluster, Peer, run, wait_until
+from cluster import ADMIN, COTERIE, DOORS, Cluster, Peer, run, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 import wide_area  # noqa: E402
@@ -129,6 +129,31 @@ class SiteLinks(unittest.TestCase):
             self.link.heal()
             wait_until(lambda: cluster.values("west", "ann") == ["jam"] and not problems(),
                        "all is well again")
+
+    def test_the_writes_at_risk_stay_unknown_after_another_site_accepts_a_loss(self):
+        def is_known():
+            return cluster.peers[-1].get("/v1/status")["cluster"]["sites"][0]["at_risk_is_complete"]
+
+        def is_refilling():
+            return "copies_refilling" in str(cluster.peers[-1].get("/v1/status")["problems"])
+
+        with TwoSites(witnesses=1) as cluster:
+            cluster.start()
+            wait_until(is_known, "the writes at risk are known")
+            far = cluster.sites["west"][0]
+            lost = next(node["id"] for node in far.get("/v1/status")["nodes"] if node["self"])
+            self.link.cut()
+            far.kill()
+            far.start(arguments=["--recover-as", lost, "--discard-data"])
+            wait_until(lambda: far.metric("coterie_copies_unsure") and is_refilling()
+                       and not is_known(), "the witness hears of the loss")
+            code, out, errors = run([ADMIN, "repair", "--accept-loss", "--member", lost, "--yes",
+                                     "--node", far.address("admin")])
+            self.assertEqual(code, 0, out + errors)
+            wait_until(lambda: not is_refilling(), "the witness hears that the copies count again")
+            self.assertFalse(is_known())
+            self.link.heal()
+            wait_until(is_known, "the copies are compared")
 
     def test_a_cluster_forms_over_a_slow_link_with_loss_and_no_peer_is_declared_dead(self):
         def deaths():

@@ -70,6 +70,15 @@ ExaminedNode read_member(const Json& member) {
   return node;
 }
 
+void read_sites(const Json& cluster, Examination& out) {
+  if (!cluster.contains("sites")) return;
+  for (const auto& site : cluster.at("sites")) {
+    if (site.value("at_risk_is_complete", true)) continue;
+    out.unchecked.push_back("the writes at risk of site " + text_at(site, "name") +
+                            ", because some may be unknown; `cluster-admin status` says why");
+  }
+}
+
 Examination read_status(const Json& status) {
   Examination out;
   for (const auto& problem : status.at("problems")) {
@@ -81,6 +90,7 @@ Examination read_status(const Json& status) {
          .text = text_at(problem, "text")});
   }
   if (status.at("partitions").is_null()) return out;
+  read_sites(status.at("cluster"), out);
   out.replicas = number(status.at("cluster"), "replicas");
   out.partitions = number(status.at("partitions"), "total");
   out.is_settled = number(status.at("partitions"), "changing") == 0;

@@ -364,7 +364,8 @@ std::string site_table(const Json& status, bool use_color) {
   });
   const char* why =
       "After a restart or a change of owners, the writes at risk are known again when\n"
-      "anti-entropy or `cluster-admin repair` has compared the copies between the sites.\n";
+      "anti-entropy or `cluster-admin repair` has compared the copies between the sites.\n"
+      "All nodes must run version 0.3 or later for that.\n";
   return table.text(use_color) + (is_unchecked ? why : "") + "\n";
 }
 

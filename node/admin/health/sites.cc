@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/wire/feature_bits.h"
 #include "node/admin/health/verdict.h"
 #include "ring/bucket_kinds.h"
 #include "ring/partition_marks.h"
@@ -17,6 +18,16 @@ using transition::Places;
 
 /// The alert CoterieWritesAtRisk has the same bound.
 constexpr auto at_risk_tolerated = std::chrono::seconds(60);
+
+/// Returns true if an owner runs version 0.2. Its gossip has no RiskGaps, and it forgets its
+/// unconfirmed writes when owners change.
+bool hides_risk_gaps(const RingView& view) {
+  return std::ranges::any_of(view.peers, [&view](const PeerView& peer) {
+    const Member* member = view.epoch->member(peer.node);
+    const auto known = peer.meta.features & (wire::sites_feature | wire::slow_nodes_feature);
+    return member != nullptr && !member->is_witness && known == wire::sites_feature;
+  });
+}
 
 SiteHealth members_in_site(const Facts& facts, const Site& site) {
   SiteHealth out{.name = site.name, .copies = site.copies};
@@ -40,7 +51,9 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
       if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);
     }
   }
-  out.is_unchecked = facts.are_owners_new || (facts.view && facts.view->has_risk_gaps(site.name));
+  out.is_unchecked =
+      facts.are_owners_new ||
+      (facts.view && (facts.view->has_risk_gaps(site.name) || hides_risk_gaps(*facts.view)));
   if (out.is_unchecked) out.is_at_risk_complete = false;
   out.voters_survive = 2 * voters_left > voters.size();
   // The last report of a dead node is soon outdated, because its neighbours deliver its writes.

@@ -186,8 +186,10 @@ void ShardRepair::set_view(const std::shared_ptr<const RingView>& view) {
   for (const auto& peer : view->peers) {
     if (peer.liveness == wire::Liveness::alive) alive.push_back(peer.node);
   }
-  anti_entropy_.note_backlog(std::ranges::any_of(view->peers, [](const PeerView& peer) {
-    return peer.liveness == wire::Liveness::alive && peer.meta.unconfirmed_since.has_value();
+  // A node that has left keeps its last announcement, but delivers no more hints.
+  anti_entropy_.note_backlog(std::ranges::any_of(view->peers, [&view](const PeerView& peer) {
+    return peer.liveness == wire::Liveness::alive && peer.meta.unconfirmed_since.has_value() &&
+           view->epoch->member(peer.node) != nullptr;
   }));
   anti_entropy_.on_view(view->epoch, alive);
   scrub_.on_view();

@@ -7,6 +7,7 @@
 
 #include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands/removal.h"
+#include "client/admin_tool/doctor/examination.h"
 #include "client/admin_tool/views/views.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/api/documents.h"
@@ -191,7 +192,18 @@ TEST_CASE("sites: the seconds at risk are unknown while copies are unchecked or 
     meta = decode_meta(encode_meta(meta)).value();
     CHECK_FALSE(meta.unconfirmed_since);
   };
+  const auto does_doctor_say_so = [&status] {
+    const auto cluster = admin_tool::doctor::examine({.status = status_text(status)}).value();
+    return std::ranges::any_of(cluster.unchecked, [](const std::string& line) {
+      return line.contains("writes at risk of site west");
+    });
+  };
+  view->peers.at(3).meta.features = 2 * wire::sites_feature - 1;  // version 0.2
+  CHECK(unknown() == Codes{"east", "west"});
+  CHECK(does_doctor_say_so());
+  gossip({});
   CHECK(unknown().empty());
+  CHECK_FALSE(does_doctor_say_so());
   status.shards[1].are_owners_new = true;
   CHECK(unknown() == Codes{"east", "west"});
   status.shards[1].are_owners_new = false;
