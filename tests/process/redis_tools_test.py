@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 import unittest
 
 import redis
@@ -114,11 +115,27 @@ class Tools(unittest.TestCase):
             code, out, errors = run(command)
             self.assertEqual(code, 0, out + errors)
 
-    def test_a_library_that_names_its_connection_sees_one_master(self):
-        with redis.Redis("127.0.0.1", self.cluster.redis_ports[0], client_name="map") as client:
-            wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
-            rows = client.execute_command("CLUSTER NODES").values()
-        self.assertEqual(sum("master" in row["flags"] for row in rows), 1)
+    @unittest.skipUnless(shutil.which("redis-cli"), "redis-tools is not installed")
+    def test_each_way_to_ask_for_the_nodes_shows_one_master(self):
+        def flags(commands):
+            out = subprocess.check_output(["redis-cli", "-p", str(self.cluster.redis_ports[0])],
+                                          input=commands, text=True, timeout=PATIENCE)
+            return [line.split()[2] for line in out.splitlines() if "@" in line]
+
+        usual = ["myself,master", "slave", "slave"]
+        wait_until(lambda: sorted(flags("cluster nodes")) == usual, "all nodes")
+        self.assertCountEqual(flags("CLIENT SETNAME map\nCLUSTER NODES"), usual)
+        self.assertEqual(flags("CLUSTER NODES"), ["noaddr"] * 2 + flags("cluster nodes"))
+
+    @unittest.skipUnless(shutil.which("sidekiq"), "ruby-sidekiq is not installed")
+    def test_a_cluster_client_without_a_greeting_gets_each_key_once(self):
+        client = self.client()
+        wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
+        client.set("key", 1)
+        script = "client = Redis.new(cluster: ARGV); p client.scan_each.to_a + client.keys"
+        _, out, errors = run(["ruby", "-rredis", "-e", script,
+                              f"redis://127.0.0.1:{self.cluster.redis_ports[0]}"])
+        self.assertEqual(out, '["key", "key"]\n', errors)
 
 
 class ManyShards(unittest.TestCase):

@@ -3,10 +3,6 @@
 // These clients send SCAN, KEYS and DBSIZE to every master, and a node cannot tell them from the
 // clients that ask only one node. So the node that is asked appears as the only master, and the
 // others as its replicas. With redis.route_to_owners, every node is a master without replicas.
-//
-// `redis-cli --cluster check` needs the same map from all nodes, and `redis-benchmark --cluster`
-// needs several masters. Both ask for CLUSTER NODES without a greeting, and neither scans. So such
-// a request gets the map of the owners. Libraries ask for SLOTS or SHARDS, or they greet first.
 
 #include <algorithm>
 #include <map>
@@ -58,7 +54,7 @@ Bytes cluster_name_of(NodeId node) {
 /// Assigns a master to each Redis Cluster hash slot. With redis.route_to_owners, it is the slot's
 /// first live owner, because that node coordinates its writes. If no owner accepts Redis clients,
 /// another node is chosen and forwards the commands.
-SlotMap map_slots(const Context& context, const Caller& caller, bool is_for_tool) {
+SlotMap map_slots(const Context& context, const Caller& caller) {
   const Epoch& epoch = *context.view().epoch;
   SlotMap out;
   out.nodes[context.self] = caller.to;
@@ -66,15 +62,13 @@ SlotMap map_slots(const Context& context, const Caller& caller, bool is_for_tool
     if (peer.liveness != wire::Liveness::alive || peer.meta.redis.port == 0) continue;
     if (epoch.member(peer.node) != nullptr) out.nodes[peer.node] = peer.meta.redis;
   }
-  const bool routes_to_owners = context.config.redis.route_to_owners;
-  if (!routes_to_owners && !is_for_tool) {
+  if (!context.config.redis.route_to_owners) {
     out.only_master = context.self;
     out.ranges.push_back({.first = 0, .last = cluster_slots - 1, .master = context.self});
     return out;
   }
   const std::uint32_t width = cluster_slots / epoch.partitions();
-  // The map for tools ignores sites, so that all nodes agree on it.
-  const Member* self = routes_to_owners ? epoch.member(context.self) : nullptr;
+  const Member* self = epoch.member(context.self);
   for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
     const auto owners = epoch.readers(PartitionId{partition});
     const auto is_live = [&](NodeId node) { return out.nodes.contains(node); };
@@ -140,6 +134,22 @@ void write_shards(const SlotMap& slots, Reply& reply) {
   }
 }
 
+/// Returns further rows of CLUSTER NODES, in which each replica serves all slots, too.
+///
+/// `redis-cli --cluster check` needs the same slots from all nodes, and `redis-benchmark --cluster`
+/// needs several nodes with slots. Some libraries send the same bytes as these tools, and scan each
+/// master. So these rows name no master, and have the flag `noaddr`, which makes libraries skip
+/// them. They come first, for libraries that keep the last row of each address.
+Bytes rows_for_tools(const SlotMap& slots, const Bytes& epoch) {
+  Bytes text;
+  for (const auto& [node, address] : slots.nodes) {
+    if (slots.is_master(node)) continue;
+    text += cluster_name_of(node) + " " + address.host + ":" + std::to_string(address.port);
+    text += "@0 noaddr - 0 0 " + epoch + " connected 0-" + std::to_string(cluster_slots - 1) + "\n";
+  }
+  return text;
+}
+
 Bytes nodes_text(const SlotMap& slots, NodeId self, const Bytes& epoch) {
   Bytes text;
   for (const auto& [node, address] : slots.nodes) {
@@ -165,11 +175,15 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   if (!chosen) return reply.append(chosen.error());
   if (*chosen == "keyslot") return reply.integer(slot_of(words[2]));
   if (*chosen == "myid") return reply.bulk(cluster_name_of(context.self));
-  const SlotMap slots = map_slots(context, caller, *chosen == "nodes" && !caller.has_greeted);
+  const SlotMap slots = map_slots(context, caller);
   if (*chosen == "slots") return write_slots(slots, reply);
   if (*chosen == "shards") return write_shards(slots, reply);
   const Bytes epoch = std::to_string(context.view().epoch->number().number);
-  if (*chosen == "nodes") return reply.bulk(nodes_text(slots, context.self, epoch));
+  if (*chosen == "nodes") {
+    const bool may_be_tool = !caller.has_greeted && words[1] == "NODES";
+    return reply.bulk((may_be_tool ? rows_for_tools(slots, epoch) : Bytes()) +
+                      nodes_text(slots, context.self, epoch));
+  }
   const auto line = [](BytesView name, const Bytes& value) {
     return "cluster_" + Bytes(name) + ":" + value + "\r\n";
   };
