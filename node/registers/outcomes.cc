@@ -105,8 +105,13 @@ bool Outcomes::is_answered(RequestId id) const {
 }
 
 bool Outcomes::has_room(RequestId id) const {
-  if (bytes_ > limits::register_outcome_bytes) return false;
   const RegisterClient* known = find_client(id.high);
+  // Later changes may overtake a client's oldest change. Their answers stay until that change has
+  // ended, so it would wait for their room in vain.
+  const bool is_overtaken = known != nullptr && id.low - 1 == known->answered_through &&
+                            !known->outcomes.empty() &&
+                            known->outcomes.front().number != pin_number;
+  if (bytes_ > limits::register_outcome_bytes * (is_overtaken ? 2U : 1U)) return false;
   return known == nullptr ? clients_.size() < limits::register_clients
                           : known->outcomes.size() < limits::register_outcomes;
 }

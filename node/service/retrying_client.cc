@@ -68,7 +68,8 @@ RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::u
       name_(name),
       protocol_(parts.service.add(*this)),
       put_names_(id),
-      numbers_(numbers != nullptr ? std::move(numbers) : std::make_shared<ChangeNumbers>(id)),
+      id_(id),
+      shared_numbers_(std::move(numbers)),
       guest_pauses_(limits::register_guest_groups, Instant::min()),
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
 
@@ -115,11 +116,24 @@ void RetryingClient::scan(const wire::Scan& scan, Then<wire::ScanReply> then) {
   start({.only_reads = true}, OwnedRequest(scan), std::move(then));
 }
 
+/// The shared numbers let a register count all shards as one client. But one client may have only
+/// some hundred open changes of a key, so further changes get this shard's own numbers.
+void RetryingClient::take_number(Pending& pending) {
+  const auto takes_from = [&pending](ChangeNumbers& numbers) {
+    pending.numbers = &numbers;
+    pending.number = numbers.take(pending.call.partition_key).value_or(0);
+    return pending.number != 0;
+  };
+  if (shared_numbers_ != nullptr && takes_from(*shared_numbers_)) return;
+  if (own_numbers_ == nullptr) own_numbers_ = std::make_unique<ChangeNumbers>(id_);
+  takes_from(*own_numbers_);
+}
+
 void RetryingClient::try_once(std::uint64_t id) {
   Pending& pending = *pending_.find(id);
   ++pending.tries;
   if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
-    pending.number = numbers_->take(pending.call.partition_key).value_or(0);
+    take_number(pending);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
   pending.may_be_guest = pending.call.is_plain_read && pending.call.until_revision == 0 &&
@@ -166,8 +180,8 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
                         .arguments = call.arguments,
                         .until_revision = call.until_revision};
     if (!call.only_reads) {
-      request.id = {.high = numbers_->client(), .low = pending.number};
-      request.answered_through = numbers_->answered_through(pending.number);
+      request.id = {.high = pending.numbers->client(), .low = pending.number};
+      request.answered_through = pending.numbers->answered_through(pending.number);
       request.age_ms = pending.may_have_run ? std::max(whole_ms(age), 1U) : 0;
       request.not_after_ms =
           pending.window.open(now, parts_.service.wall_now(), patience + extra_time_of(call));
@@ -251,7 +265,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
 void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   Pending ended = std::move(*pending_.find(id));
   pending_.release(id);
-  if (ended.number != 0) numbers_->finish(ended.number);
+  if (ended.number != 0) ended.numbers->finish(ended.number);
   give_back(std::move(ended.call.arguments));
   ended.then(std::move(reply));
 }

@@ -63,8 +63,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     std::move_only_function<void(Result<AnyReply>)> then;
     Instant began;
     // The sequence number of a request that changes a register. Owners use it to recognise retries.
-    // It is 0 until numbers_ assigns it, and stays 0 for other requests.
+    // It is 0 until `numbers` assigns it, and stays 0 for other requests.
     std::uint64_t number = 0;
+    ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
     bool may_be_guest = false;  // as in Service::Call, for the current attempt
@@ -80,6 +81,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
 
   template <class Reply>
   void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
+  void take_number(Pending& pending);
   void try_once(std::uint64_t id);
   void try_after_pause(std::uint64_t id);
   void serve(std::uint64_t id, Pending& pending);
@@ -93,7 +95,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   std::string_view name_;
   ProtocolId protocol_;
   Random put_names_;  // draws RequestId::high for each put; `low` counts its attempts
-  std::shared_ptr<ChangeNumbers> numbers_;
+  std::uint64_t id_;
+  std::shared_ptr<ChangeNumbers> shared_numbers_;
+  std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
   // For each group of keys, the time until which its reads go to the first owner. Reads of a key
   // that changes all the time would otherwise be tried twice.
   std::vector<Instant> guest_pauses_;

@@ -3,9 +3,11 @@
 #include <doctest/doctest.h>
 
 #include <cstdint>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "node/registers/outcomes.h"
 
 namespace coterie::registers::calls_test {
 namespace {
@@ -130,6 +132,19 @@ TEST_CASE("a call that exceeded a limit runs again only if the register has chan
   run_on({.revision = 6});
   CHECK(runs == 3);
   CHECK(calls.end_round().at(0).result.error().message == "too long");
+}
+
+TEST_CASE("the answers of later changes leave room for a client's oldest change") {
+  std::vector<RegisterClient> clients;
+  Outcomes outcomes(clients, 0);
+  const Bytes large(limits::register_outcome_bytes, 'x');
+  outcomes.remember({.high = 1, .low = 7}, 1, large);
+  outcomes.forget(1, 4);
+  CHECK(outcomes.has_room({.high = 1, .low = 5}));
+  CHECK(!outcomes.has_room({.high = 1, .low = 6}));
+  CHECK(!outcomes.has_room({.high = 2, .low = 1}));
+  outcomes.remember({.high = 1, .low = 8}, 2, large);
+  CHECK(!outcomes.has_room({.high = 1, .low = 5}));
 }
 
 }  // namespace coterie::registers::calls_test

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -87,6 +88,18 @@ TEST_CASE("a local client writes, reads and scans, and is answered by a later ev
                       world.outcome = Bytes(entry.partition_key) + Bytes(entry.siblings[0].value);
                     });
   CHECK(world.finish() == "avalue");
+}
+
+TEST_CASE("a shard changes a key although other shards have used up the shared numbers") {
+  LocalWorld world;
+  world.make_linearizable();
+  const auto shared = std::make_shared<service::ChangeNumbers>(1);
+  for (std::size_t i = 0; i < limits::register_outcomes; ++i) (void)shared->take("hot");
+  const auto first = std::exchange(world.local, world.shard.make_local_client("test", 78, shared));
+  world.apply("hot", {.steps = {{.action = wire::Action::add, .amount = 1}}});
+  std::string outcome;
+  for (int step = 0; step < 10; ++step) outcome += world.finish();
+  CHECK(outcome == "=1");
 }
 
 TEST_CASE("a request that waits for a change ends at once when its bucket is deleted") {
