@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
+#include "base/env/posix/local_proof.h"
 #include "base/limits.h"
 #include "base/local_user.h"
 #include "node/accounts/visitor.h"
@@ -123,10 +124,12 @@ HttpAnswer who_am_i(const User* user, AccountsMode mode) {
 
 class Guard {
  public:
-  Guard(HttpServer::Handler routes, accounts::Accounts& accounts, std::string local_password)
+  Guard(HttpServer::Handler routes, accounts::Accounts& accounts, std::string local_password,
+        std::string proof_directory)
       : routes_(std::move(routes)),
         accounts_(accounts),
-        local_password_(std::move(local_password)) {}
+        local_password_(std::move(local_password)),
+        proof_directory_(std::move(proof_directory)) {}
 
   HttpAnswer answer(const HttpRequest& request) {
     if (is_public(request)) return routes_(request);
@@ -202,6 +205,7 @@ class Guard {
   }
 
   [[nodiscard]] bool is_local_password(BytesView given) const {
+    if (!proof_directory_.empty() && LocalProof::exists(proof_directory_, given)) return true;
     return !local_password_.empty() &&
            accounts::fingerprint(given, secret_) == accounts::fingerprint(local_password_, secret_);
   }
@@ -239,6 +243,7 @@ class Guard {
   const HttpServer::Handler routes_;
   accounts::Accounts& accounts_;
   const std::string local_password_;
+  const std::string proof_directory_;
   const std::string secret_ = accounts::random_secret();
   const User local_{.name = local_user, .grants = {{.role = Role::admin}}};
   std::mutex mutex_;
@@ -249,8 +254,9 @@ class Guard {
 }  // namespace guard
 
 HttpServer::Handler guarded(HttpServer::Handler routes, accounts::Accounts& accounts,
-                            const std::string& local_password) {
-  const auto shared = std::make_shared<guard::Guard>(std::move(routes), accounts, local_password);
+                            const std::string& local_password, const std::string& proof_directory) {
+  const auto shared =
+      std::make_shared<guard::Guard>(std::move(routes), accounts, local_password, proof_directory);
   return [shared](const HttpRequest& request) {
     HttpAnswer answer = shared->answer(request);
     // WWW-Authenticate makes a browser show its password dialog. The console has its own log-in

@@ -12,10 +12,10 @@ Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& u
                                            std::size_t reading_port) {
   std::unique_ptr<Admin> admin(new Admin(node, reading_port));
   node.report_activity_with(activity_report);
-  auto door = HttpServer::open(
-      node.config().doors.admin,
-      guarded(routes(admin->asker_.source()), users.accounts(), users.local_password()),
-      host_rules(node.config(), machine_name()), node.tls());
+  auto door = HttpServer::open(node.config().doors.admin,
+                               guarded(routes(admin->asker_.source()), users.accounts(),
+                                       users.local_password(), users.proof_directory()),
+                               host_rules(node.config(), machine_name()), node.tls());
   if (!door) return std::unexpected(door.error());
   admin->door_ = *std::move(door);
   return admin;

@@ -2,8 +2,10 @@
 
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "base/codec.h"
+#include "base/env/posix/local_proof.h"
 #include "base/local_user.h"
 #include "node/common/secret_files.h"
 #include "node/config/settings.h"
@@ -73,6 +75,10 @@ Result<void> NodeAccounts::open(Node& node) {
   files_ = *std::move(files);
   audit_settings(config);
   remove_private_file(*files_, local_password_file);
+  // A tool that was killed has left its proof.
+  for (const std::string& name : files_->list("").value_or(std::vector<std::string>())) {
+    if (name.starts_with(LocalProof::file_prefix)) (void)files_->remove(name);
+  }
   if (config.accounts.mode == AccountsMode::off) {
     if (files_->open(users_file, FileSystem::Mode::read)) {
       log_.warn("accounts",

@@ -27,6 +27,10 @@ class NodeAccounts {
   /// Returns the random password of the user `@local`, which the node writes to the file
   /// "local-password" at each start. Empty if the file was not written.
   [[nodiscard]] const std::string& local_password() const { return local_password_; }
+  /// Returns the directory in which a tool may create a LocalProof. Empty if no tool needs one.
+  [[nodiscard]] std::string proof_directory() const {
+    return is_password_in_memory_ ? files_->root() : "";
+  }
 
  private:
   void read_copy(const Config& config);

@@ -1,5 +1,6 @@
 """With storage.key_file, no secret is readable in the data directory."""
 
+import hashlib
 import os
 import pathlib
 import shutil
@@ -67,6 +68,29 @@ class Secrets(unittest.TestCase):
             self.assertEqual(run([NODE, "--config", self.peer.config])[0], 1)
             self.assertEqual(self.stored(), before)
         self.assertEqual([link for link in links if link.exists()], [])
+
+    def test_a_tool_in_another_container_needs_only_the_data_directory(self):
+        def code_of(*words):
+            return self.cluster.try_admin("user", "list", *words)[0]
+
+        password = pathlib.Path(self.cluster.path("password"))
+        password.touch(0o600)
+        password.write_text("chosen")
+        proof = self.data / ("local-proof-" + hashlib.sha256(b"chosen").hexdigest())
+        proof.touch(0o400)
+        self.start(OLD)
+        (self.data / "local-password").resolve().unlink()  # the tool has another /dev/shm
+        self.cluster.environment["COTERIE_PASSWORD_FILE"] = str(password)
+        self.assertEqual(code_of("--data-directory", self.data), 0)
+        self.assertEqual(list(self.data.glob("local-proof-*")), [])
+
+        copy = shutil.copytree(self.data, self.cluster.path("copy"), symlinks=True,
+                               ignore=lambda _, names: set(names) - {"local-password"})
+        self.assertNotEqual(code_of("--data-directory", copy), 0)
+        proof.touch(0o600)
+        self.assertNotEqual(code_of(), 0)
+        proof.chmod(0o400)
+        self.assertEqual(code_of(), 0)
 
     def test_files_that_the_node_does_not_use_are_hidden(self):
         for name in (*FILES, "local-password"):

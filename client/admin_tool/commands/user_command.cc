@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <iostream>
+#include <memory>
+#include <system_error>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "base/account_limits.h"
+#include "base/env/posix/local_proof.h"
 #include "base/env/posix/paths.h"
 #include "base/local_user.h"
 #include "base/utf8.h"
@@ -170,19 +174,38 @@ int run_user_key(const Options& options, UserOptions own) {
   return answer ? show(options, *answer, access_keys_view) : answer.error();
 }
 
+/// Returns a password of `@local`. If this sets `proof`, the password is valid while that exists.
+Result<std::string> local_password_in(const std::string& directory,
+                                      std::unique_ptr<LocalProof>& proof) {
+  if (auto fit = check_directory_argument(directory); !fit) return std::unexpected(fit.error());
+  const std::string path = directory + "/" + local_password_file;
+  std::error_code unknown;
+  if (std::filesystem::is_symlink(path, unknown) && !std::filesystem::exists(path, unknown)) {
+    auto created = LocalProof::create(directory);
+    if (!created) {
+      return fail(ErrorCode::io,
+                  created.error().message + "\n" + path +
+                      " is a link into the memory of the node. Run this command in the node's "
+                      "container, or with the right to write into the data directory.");
+    }
+    proof = *std::move(created);
+    return proof->password();
+  }
+  auto password = tool::read_password_file(path);
+  if (!password) {
+    password.error().message +=
+        "\nA node writes this file at its start, unless accounts.mode is \"off\". "
+        "Only the node's system user and root can read it.";
+  }
+  return password;
+}
+
 int run_user(const Options& typed, const UserOptions& own) {
   Options options = typed;
+  std::unique_ptr<LocalProof> proof;
   if (!own.data_directory.empty()) {
-    if (auto fit = check_directory_argument(own.data_directory); !fit) {
-      return usage_error(options, fit.error().message);
-    }
-    const auto password = tool::read_password_file(own.data_directory + "/" + local_password_file);
-    if (!password) {
-      return usage_error(
-          options, password.error().message +
-                       "\nA node writes this file at its start, unless accounts.mode is \"off\". "
-                       "Only the node's system user and root can read it.");
-    }
+    const auto password = local_password_in(own.data_directory, proof);
+    if (!password) return usage_error(options, password.error().message);
     options.access.account = {.user = local_user, .password = *password};
   }
   if (own.action == "key") return run_user_key(options, own);
