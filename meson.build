@@ -94,8 +94,11 @@ endif
 version = declare_dependency(link_with: static_library('coterie_version', 'base/env/version.cc',
   cpp_args: '-DCOTERIE_VERSION="' + meson.project_version() + '"', include_directories: root,
   implicit_include_directories: false))
+# `git archive` writes the commit into the next line; see .gitattributes.
+archived_commit = '$Format:%H$'
 # Only the four programs link the commit. --git-dir keeps git from finding a repository that lies around unpacked sources.
-commit_source = vcs_tag(input: 'base/env/built_commit.cc.in', output: 'built_commit.cc', fallback: 'unknown',
+commit_source = vcs_tag(input: 'base/env/built_commit.cc.in', output: 'built_commit.cc',
+  fallback: archived_commit.startswith('$') ? 'unknown' : archived_commit.substring(0, 10),
   command: ['git', '--git-dir=.git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
 commit = declare_dependency(dependencies: version, link_whole: static_library('coterie_commit', commit_source,
   implicit_include_directories: false, override_options: ['unity=off']))

@@ -115,7 +115,9 @@ class Upgrade(unittest.TestCase):
             return [int(part) for part in version.split(".")]
 
         self.assertGreater(numbers(own_version()[0]), max(map(numbers, RELEASES.values())))
-        self.assertEqual(own_version()[1] is not None, (HERE.parents[1] / ".git").exists())
+        source = HERE.parents[1]
+        is_archive = "$Format:" not in (source / "meson.build").read_text()
+        self.assertEqual(own_version()[1] is not None, is_archive or (source / ".git").exists())
 
     def test_no_request_fails_and_nothing_is_lost(self):
         cluster = self.cluster = self.enterContext(FullCluster())
