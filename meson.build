@@ -99,7 +99,7 @@ archived_commit = '$Format:%H$'
 # Only the four programs link the commit. --git-dir keeps git from finding a repository that lies around unpacked sources.
 commit_source = vcs_tag(input: 'base/env/built_commit.cc.in', output: 'built_commit.cc',
   fallback: archived_commit.startswith('$') ? 'unknown' : archived_commit.substring(0, 10),
-  command: ['git', '--git-dir=.git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
+  command: ['sh', '-c', 'git --git-dir=.git describe --always --dirty --abbrev=10 "--exclude=*" 2> /dev/null'])
 commit = declare_dependency(dependencies: version, link_whole: static_library('coterie_commit', commit_source,
   implicit_include_directories: false, override_options: ['unity=off']))
 
