@@ -33,6 +33,21 @@ def file_of(number):
     return noise((100, 20_000, 100, MIB + 1)[number % 4], number)
 
 
+def fields_after(events):
+    """Applies events as a mirror does. A feed may delete a collection and then send it again."""
+    fields = set()
+    for each in events:
+        if each["key"] != "{b}hash":
+            continue
+        if each.get("all"):
+            fields.clear()
+        elif each["deleted"]:
+            fields.discard(each["sort_key"])
+        else:
+            fields.add(each["sort_key"])
+    return fields
+
+
 class FullCluster(S3Cluster):
     """Four encrypted nodes of the last release, with three copies of each record."""
 
@@ -148,8 +163,8 @@ class Upgrade(unittest.TestCase):
         for number in range(work.rounds):
             work.check(number, number % len(cluster.peers))
         fields = set(map(str, range(work.rounds)))
-        wait_until(lambda: {each["sort_key"] for each in events() if each["key"] == "{b}hash"}
-                   == fields, "all changes in the feed, without a gap")
+        wait_until(lambda: fields_after(events()) == fields,
+                   "all changes in the feed, without a gap")
         for key in keys:
             cluster.wait_for_outcome(key, 200)
         with self.assertRaises(redis.AuthenticationError):
