@@ -3,6 +3,7 @@
 COTERIE_REDIS_SERVER names another program than Debian's redis-server, such as valkey-server.
 """
 
+import contextlib
 import gzip
 import json
 import os
@@ -15,6 +16,7 @@ import tempfile
 import threading
 import time
 import unittest
+from unittest import mock
 
 import redis
 from cluster import COTERIE, PATIENCE, wait_until
@@ -379,7 +381,8 @@ class Relay(socketserver.BaseRequestHandler):
     request, the client gets them instead, and the connection ends."""
 
     def handle(self):
-        with socket.create_connection(("127.0.0.1", self.server.target)) as target:
+        with (socket.create_connection(("127.0.0.1", self.server.target)) as target,
+              contextlib.suppress(ConnectionResetError)):
             while True:
                 ready = select.select([self.request, target], [], [])[0][0]
                 data = ready.recv(MIB)
@@ -425,9 +428,37 @@ class Detours(WithRedis):
         self.theirs().set("key", "theirs")
         self.ours().set("key", "ours")
         self.relay.target = self.cluster.redis_ports[0]
-        for trouble in ([b"-CLUSTERDOWN wait\r\n"], [b""]):
+        for trouble, pause in (([b"-CLUSTERDOWN wait\r\n"], 0), ([b""], 16)):
             self.relay.hook = lambda sent: trouble.pop() if trouble and b"RESTORE" in sent else None
-            self.assertEqual((self.imports(self.url)[0], trouble), ({"existed": 1}, []))
+            began = time.monotonic()
+            counts, errors = self.imports(self.url)
+            self.assertEqual((counts, trouble), ({"existed": 1}, []))
+            self.assertEqual("can no longer run" in errors, pause > 0)
+            self.assertGreater(time.monotonic() - began, pause)
+
+    def test_a_command_in_doubt_resets_its_link_and_is_not_repeated_at_once(self):
+        self.theirs().set("doubt", "old")
+        endings = []
+
+        class Doubting(Relay):
+            def finish(self):
+                try:
+                    endings.append(self.request.recv(MIB))
+                except ConnectionResetError:
+                    endings.append("reset")
+
+        self.enterContext(mock.patch.object(self.relay, "RequestHandlerClass", Doubting))
+        doubt = b"-ERR the command may or may not have been executed\r\n"
+        self.relay.target = self.cluster.redis_ports[0]
+        self.relay.hook = lambda sent: doubt if b"RESTORE" in sent else None
+        running = self.enterContext(subprocess.Popen(
+            self.command("import", self.url), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+        self.addCleanup(running.kill)
+        wait_until(lambda: endings, "the end of the link")
+        self.assertEqual(endings, ["reset"])
+        self.assertIn(b"can no longer run", running.stderr.readline())
+        running.terminate()
+        self.assertEqual((running.wait(PATIENCE), endings), (-signal.SIGTERM, ["reset"]))
 
     def test_an_export_fails_if_it_cannot_read_the_libraries(self):
         self.relay.target = self.cluster.redis_ports[0]

@@ -337,6 +337,7 @@ Exit import_keys(const Arguments& arguments, Origin& origin, const client::Clien
   if (!options) return complain(arguments, options.error());
   const Interruption interruption;
   options->is_stopped = [&interruption] { return interruption.signal() != 0; };
+  options->waits_out_doubt = arguments.retry_for_s > 0;
   Server cluster(*std::move(options));
   if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
   const auto target = check_databases(arguments, origin, cluster, client);

@@ -1,11 +1,13 @@
 #include "client/tool/moving/server.h"
 
 #include <hiredis/hiredis.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdio>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -23,6 +25,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr BytesView unknown_outcome_text = "ERR the command may or may not";
+/// A node repeats a command for 10 s, and its last attempt has a window of up to 5 s
+/// (node/service/local_client_limits.h). Clocks may differ by another second.
+constexpr std::chrono::seconds command_in_doubt_time{16};
 
 const Answer& no_answer() {
   static const Answer none;
@@ -95,11 +100,19 @@ class Server::Link {
     }
     if (context_ == nullptr) return broken("out of memory");
     if (context_->err != 0) return broken(context_->errstr);
+    set_reset_on_close(true);
     socket_.emplace(context_->fd, limits::redis_moving_patience);
     if (tls == nullptr) return {};
     const auto session = tls->dial(address_);
     if (!socket_->start_tls(session)) return broken("TLS failed: " + session->failure());
     return {};
+  }
+
+  /// After a normal close, the kernel goes on sending for minutes. A reset drops the unsent
+  /// commands, also if this process is killed.
+  void set_reset_on_close(bool resets) const {
+    const linger choice{.l_onoff = resets ? 1 : 0, .l_linger = 0};
+    (void)::setsockopt(context_->fd, SOL_SOCKET, SO_LINGER, &choice, sizeof choice);
   }
 
   void add(const Words& command) {
@@ -141,7 +154,10 @@ class Server::Link {
 };
 
 Server::Server(Options options) : options_(std::move(options)) {}
-Server::~Server() = default;
+
+Server::~Server() {
+  if (link_ != nullptr) link_->set_reset_on_close(false);
+}
 
 Result<void> Server::connect() {
   Result<void> outcome;
@@ -215,11 +231,13 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
     link_->add(commands[i]);
   }
   Result<void> outcome;
+  bool is_in_doubt = false;
   for (Answer& place : answers) {
     if (place.kind != Answer::Kind::missing) continue;
     auto answer = link_->receive();
     if (!answer) {
       outcome = std::unexpected(answer.error());
+      is_in_doubt = true;
       for (Answer& rest : std::span(&place, answers.data() + answers.size())) {
         if (rest.kind == Answer::Kind::missing) rest.is_repeat = true;
       }
@@ -227,7 +245,7 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
     }
     answer->is_repeat = place.is_repeat;
     if (const auto code = trouble_in(*answer)) {
-      if (answer->text.starts_with(unknown_outcome_text)) place.is_repeat = true;
+      if (answer->text.starts_with(unknown_outcome_text)) is_in_doubt = place.is_repeat = true;
       outcome = link_->broken(answer->text, *code);
     } else {
       place = *std::move(answer);
@@ -235,7 +253,16 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
   }
   // This node may be the one that is cut off, so the next try goes to another one.
   if (!outcome) link_.reset();
+  if (is_in_doubt && options_.waits_out_doubt && !is_stopped()) wait_out_doubt(outcome.error());
   return outcome;
+}
+
+/// If the first attempt ran after its repetition, it could undo later writes.
+void Server::wait_out_doubt(const Error& cause) const {
+  std::fprintf(stderr, "coterie: waiting %d s, until the last commands can no longer run: %s\n",
+               static_cast<int>(command_in_doubt_time.count()), cause.message.c_str());
+  const Instant end = SystemClock().now() + command_in_doubt_time;
+  while (SystemClock().now() < end && !is_stopped()) std::this_thread::sleep_for(100ms);
 }
 
 Result<std::vector<Answer>> Server::ask_once(std::span<const Words> commands) {

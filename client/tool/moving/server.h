@@ -54,6 +54,8 @@ class Server {
     std::shared_ptr<Tls> tls = {};
     client::Account account = {};
     Duration retry_for = {};
+    /// If true, a command whose outcome is unknown fails only when it can no longer run.
+    bool waits_out_doubt = false;
     /// If this returns true, nothing is tried again.
     std::function<bool()> is_stopped = [] { return false; };
   };
@@ -87,6 +89,7 @@ class Server {
   Result<void> log_in();
   /// Sends the commands whose answers are missing.
   Result<void> exchange(std::span<const Words> commands, std::span<Answer> answers);
+  void wait_out_doubt(const Error& cause) const;
 
   Options options_;
   std::size_t next_address_ = 0;
