@@ -55,7 +55,8 @@ class CollectingTest(unittest.TestCase):
         return done[1:]
 
     def start(self, *words):
-        running = Running(self.command(*words), self.cluster.path("errors-" + words[1]))
+        running = Running(self.command(*words),
+                          self.cluster.path(f"errors-{self._testMethodName}-{words[1]}"))
         self.addCleanup(running.end, signal.SIGKILL)
         return running
 

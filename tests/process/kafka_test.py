@@ -5,12 +5,15 @@ import ctypes
 import json
 import os
 import shutil
+import signal
 import socketserver
 import subprocess
 import threading
+import time
 import unittest
 
 import redis
+import side_by_side
 from cluster import ADMIN, PATIENCE, run, wait_until
 from collecting import DONE, FAILED, UNAVAILABLE, USAGE, CollectingTest, buckets
 from mock_kafka import FETCH, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE, MockKafka, RefusingBroker, call
@@ -24,16 +27,20 @@ SERVER_ERROR, UNKNOWN_TOPIC, MESSAGE_TOO_LARGE, OUT_OF_ORDER = -1, 3, 10, 45
 class Kafka(CollectingTest):
     @classmethod
     def setUpClass(cls):
-        cls.kafka = cls.enterClassContext(MockKafka())
         cls.cluster = cls.enterClassContext(RedisCluster(
             peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
             extra=buckets("in", "in-lin", "fields", "group", "copy", "copy-lin", "followed",
-                          "redis-lin", "rows", "rows-lin", "quiet", "steady")))
+                          "redis-lin", "rows", "rows-lin", "quiet", "steady", "anew", "anew-lin",
+                          "paused", "half")))
         cls.cluster.start()
         node = "--node=" + cls.cluster.peers[0].address("admin")
         for words in [("set", "redis-lin")] + [
-                ("create", name) for name in ("out", "parts", "expiring", "outage", "shaky")]:
+                ("create", name)
+                for name in ("out", "parts", "expiring", "outage", "shaky", "lost", "idle")]:
             wait_until(lambda: run([ADMIN, "bucket", *words, "--feed=1h", node])[0] == DONE, words)
+
+    def setUp(self):
+        self.kafka = self.enterContext(MockKafka())
 
     def kcat(self, topic, *words, text=""):
         return subprocess.run(["kcat", "-b", self.kafka.brokers, "-t", topic, *words], input=text,
@@ -153,17 +160,59 @@ class Kafka(CollectingTest):
         put()
         both_say("partition 0 of shaky has no leader")
         self.assertEqual([each.end() for each in both], [UNAVAILABLE, DONE])
+        self.assertNotIn("anew", both[0].errors() + both[1].errors())
+
+    def test_a_topic_that_is_created_anew_is_noticed(self):
+        # The mock cannot delete a topic, so a second mock takes the place of the first.
+        old, new = self.kafka, self.enterContext(MockKafka())
+        for self.kafka, text in ((new, "c=3\nd=4\ne=5\n"), (old, "a=1\nb=2\n")):
+            self.kafka.create("anew", partitions=1)
+            self.kafka.create("lost", partitions=1)
+            self.produce("anew", text)
+        new.set_up(False)
+        url = f"kafka://{old.brokers},{new.brokers}/"
+        readers = {bucket: self.start("import", bucket, "--follow", *words, url + "anew")
+                   for bucket, *words in (("anew",), ("paused",), ("anew-lin", "--group=g"))}
+        self.coterie("put", "lost", "a", "1")
+        writer = self.start("changes", "lost", "--follow", "--to", url + "lost")
+        writer.wait_for("reading the topic lost back")
+        for bucket in readers:
+            self.wait_for_values(bucket, ["1", "2"])
+        readers["paused"].process.send_signal(signal.SIGSTOP)
+        pause_end = time.monotonic() + 5
+        old.set_up(False)
+        for bucket in ("anew", "anew-lin"):
+            readers[bucket].wait_for("waiting for Kafka")
+        wait_until(lambda: time.monotonic() > pause_end, "the end of the pause")
+        new.set_up(True)
+        readers["paused"].process.send_signal(signal.SIGCONT)
+        self.coterie("put", "lost", "b", "2")
+        for bucket, reader in readers.items():
+            self.wait_for_values(bucket, list("12345"))
+            self.assertEqual(reader.errors().count("all of it is read again"), 1)
+        writer.wait_for("the topic lost was created anew")
+
+    def test_a_leader_that_cannot_be_reached_is_named(self):
+        url = self.kafka.create("half", partitions=2)
+        for partition in (0, 1):
+            self.kafka.set_leader("half", partition, partition + 1)
+            self.kcat("half", "-P", "-p", str(partition), text=f"{partition}\n")
+        self.kafka.set_up(False, [2])
+        follower = self.start("import", "half", "--follow", url)
+        self.wait_for_values("half", ["0"])
+        follower.wait_for(self.kafka.brokers.split(",")[1] + " failed")
+        self.kafka.set_up(True)
+        self.wait_for_values("half", ["0", "1"])
 
     def test_a_silent_broker_does_not_hold_the_start(self):
-        kafka = self.enterContext(MockKafka())
-        kafka.delay_next(LIST_OFFSETS, PATIENCE)
-        hasty = self.start("import", "in", "--retry-for=0", kafka.create("silent"))
+        self.kafka.delay_next(LIST_OFFSETS, PATIENCE)
+        hasty = self.start("import", "in", "--retry-for=0", self.kafka.create("silent"))
         self.assertEqual(hasty.process.wait(PATIENCE / 2), UNAVAILABLE)
 
     def test_a_topic_is_created_only_if_the_user_asks(self):
         # The mock creates any topic, so the test looks at the producer's settings.
         for line, shown in (("", "false"), ("allow.auto.create.topics=true", "true")):
-            errors = self.coterie("changes", "out", "--from-now", "--to", self.kafka.create("new"),
+            errors = self.coterie("changes", "idle", "--from-now", "--to", self.kafka.create("new"),
                                   self.config("debug=conf\n" + line))[1]
             self.assertIn("allow.auto.create.topics = " + shown, errors)
 
@@ -251,7 +300,7 @@ class Kafka(CollectingTest):
         self.assertIn('has not taken the record "a"',
                       self.coterie(*self.changes("outage"), code=FAILED)[1])
         writer = self.start(*self.changes("outage", "--follow"))
-        reader = self.start("import", "followed", "--follow", "--group=followed", url)
+        reader = self.start("import", "followed", "--follow", "--group=followed", "--json", url)
         self.wait_for_values("followed", ["1"])
         self.kafka.set_up(False)
         try:
@@ -266,7 +315,10 @@ class Kafka(CollectingTest):
         finally:
             self.kafka.set_up(True)
         self.wait_for_values("followed", ["1", "2"])
-        self.assertEqual([writer.end(), reader.end()], [DONE, DONE])
+        reader.process.terminate()
+        self.assertEqual(json.load(reader.process.stdout)["acknowledged"],
+                         len(self.messages("outage")))
+        self.assertEqual([writer.end(), reader.process.wait(PATIENCE)], [DONE, DONE])
 
     def test_wrong_topics_and_properties(self):
         url = self.kafka.create("unknown")
@@ -282,4 +334,4 @@ class Kafka(CollectingTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    side_by_side.main()

@@ -40,8 +40,8 @@ class MockKafka:
         call("mock_topic_create", c_int, self.cluster, topic.encode(), partitions, 1)
         return f"kafka://{self.brokers}/{topic}"
 
-    def set_up(self, is_up):
-        for broker in range(1, BROKERS + 1):
+    def set_up(self, is_up, brokers=range(1, BROKERS + 1)):
+        for broker in brokers:
             call("mock_broker_set_" + ("up" if is_up else "down"), c_int, self.cluster, broker)
 
     def fail_next(self, request, error):

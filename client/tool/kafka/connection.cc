@@ -231,9 +231,17 @@ Error KafkaConnection::error(rd_kafka_resp_err_t code) {
                                                   : text};
 }
 
+void KafkaConnection::note_success() {
+  outage_.end();
+  const std::lock_guard lock(log_->mutex);
+  log_->last_failure.clear();
+}
+
 Result<int> KafkaConnection::partitions() {
   const rd_kafka_metadata_t* metadata = nullptr;
   auto code = rd_kafka_metadata(handle_, 0, topic_handle_, &metadata, kafka_answer_time.count());
+  has_lost_topic_ =
+      code != RD_KAFKA_RESP_ERR__TIMED_OUT && code != RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE;
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error(code));
   int count = 0;
   missing_leader_.reset();
@@ -250,6 +258,7 @@ Result<int> KafkaConnection::partitions() {
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error(code));
   if (count == 0) return std::unexpected(error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE));
   options_.has_seen_topic = true;
+  has_lost_topic_ = false;
   return count;
 }
 

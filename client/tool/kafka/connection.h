@@ -51,10 +51,15 @@ class KafkaConnection {
   [[nodiscard]] Result<int> partitions();
   /// Says which partition had no leader in the last answer to partitions(), if any.
   [[nodiscard]] const std::optional<std::string>& missing_leader() const { return missing_leader_; }
+  /// Returns true if the last call of partitions() found no broker or no topic. A broker that is
+  /// only slow does not count.
+  [[nodiscard]] bool has_lost_topic() const { return has_lost_topic_; }
   /// Returns `forbidden` for a missing right, and `invalid_argument` for a topic that was never
   /// seen, unless the command follows. Otherwise it returns `unavailable` with the cause.
   [[nodiscard]] Error error(rd_kafka_resp_err_t code);
   [[nodiscard]] Outage& outage() { return outage_; }
+  /// Ends the outage, and forgets its cause.
+  void note_success();
 
  private:
   struct Log;
@@ -73,6 +78,7 @@ class KafkaConnection {
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_topic_t* topic_handle_ = nullptr;
   std::optional<std::string> missing_leader_;
+  bool has_lost_topic_ = false;
 };
 
 }  // namespace coterie::tool

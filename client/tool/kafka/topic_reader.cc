@@ -1,10 +1,13 @@
 #include "client/tool/kafka/topic_reader.h"
 
 #include <algorithm>
+#include <cstdio>
+#include <optional>
 #include <span>
 #include <thread>
 
 #include "base/env/posix/system.h"
+#include "base/hash.h"
 
 namespace coterie::tool {
 namespace {
@@ -14,6 +17,8 @@ constexpr std::size_t read_message_bytes_most = 4U << 20;
 constexpr int read_wait_ms = 50;
 /// Offsets are stored at least this often. A broker keeps them for a minute or more.
 constexpr std::chrono::seconds offset_renewal_pause{5};
+/// A follower that has not looked at its topic for this long may have missed a fault.
+constexpr std::chrono::seconds unwatched_topic_time{5};
 
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
                                       decltype(&rd_kafka_topic_partition_list_destroy)>;
@@ -56,6 +61,12 @@ KafkaMessage copy_of(const rd_kafka_message_t& message) {
   return out;
 }
 
+std::uint64_t hash_of_message(const rd_kafka_message_t& message) {
+  return static_cast<std::uint64_t>(rd_kafka_message_timestamp(&message, nullptr)) +
+         hash64(BytesView(static_cast<const char*>(message.key), message.key_len)) * 3 +
+         hash64(BytesView(static_cast<const char*>(message.payload), message.len));
+}
+
 }  // namespace
 
 Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& options) {
@@ -81,55 +92,83 @@ Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& 
   return out;
 }
 
+/// `which` is RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END.
+Result<TopicReader::Offsets> TopicReader::ask_offsets(int count, std::int64_t which) {
+  Offsets out;
+  for (int i = 0; i < count; ++i) out[i] = which;
+  const PartitionList list = partition_list(topic(), out);
+  // rd_kafka_query_watermark_offsets() would be simpler, but it ignores its time limit.
+  auto code =
+      rd_kafka_offsets_for_times(connection_->handle(), list.get(), kafka_answer_time.count());
+  if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = first_error_in(list.get());
+  for (int i = 0; i < count && code == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
+    if (list->elems[i].offset < 0) code = RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE;
+    out[list->elems[i].partition] = list->elems[i].offset;
+  }
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
+  return out;
+}
+
 Result<void> TopicReader::find_ends(int count) {
   if (options_.follows || has_ends_) return {};
-  // rd_kafka_query_watermark_offsets() would be simpler, but it ignores its time limit.
-  const PartitionList begins = partition_list(topic(), {});
-  const PartitionList ends = partition_list(topic(), {});
-  for (auto* list : {begins.get(), ends.get()}) {
-    rd_kafka_topic_partition_list_add_range(list, topic().c_str(), 0, count - 1);
-    for (int i = 0; i < count; ++i) {
-      list->elems[i].offset = list == ends.get() ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
-    }
-    auto code = rd_kafka_offsets_for_times(connection_->handle(), list, kafka_answer_time.count());
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = first_error_in(list);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
+  if (const auto& missing = connection_->missing_leader()) {
+    return fail(ErrorCode::unavailable, *missing);
   }
-  for (int i = 0; i < count; ++i) {
-    const std::int64_t end = ends->elems[i].offset;
-    if (end < 0) return std::unexpected(connection_->error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE));
-    if (end != begins->elems[i].offset) ends_[i] = end;
-  }
+  const auto begins = ask_offsets(count, RD_KAFKA_OFFSET_BEGINNING);
+  const auto ends = begins ? ask_offsets(count, RD_KAFKA_OFFSET_END) : begins;
+  if (!ends) return std::unexpected(ends.error());
+  ends_ = *ends;
+  std::erase_if(ends_, [&begins](const auto& end) { return end.second == begins->at(end.first); });
   has_ends_ = true;
   return {};
+}
+
+Result<TopicReader::Offsets> TopicReader::starts_of_new_partitions(int count) {
+  // librdkafka would report a loss if it were asked for a message that has expired.
+  Result<Offsets> begins;
+  if (partitions_ == 0 && !last_messages_.empty() && !connection_->missing_leader()) {
+    begins = ask_offsets(count, RD_KAFKA_OFFSET_BEGINNING);
+    if (!begins) return begins;
+  }
+  Offsets out;
+  for (int i = partitions_; i < count; ++i) {
+    if (!options_.follows && !ends_.contains(i)) continue;
+    const auto last = last_messages_.find(i);
+    if (last != last_messages_.end()) {
+      out[i] = last->second.offset >= (*begins)[i] ? last->second.offset : positions_[i];
+    } else {
+      const bool is_known = !options_.group.empty() && positions_.contains(i);
+      out[i] = is_known ? positions_[i] : RD_KAFKA_OFFSET_BEGINNING;
+    }
+  }
+  return out;
 }
 
 /// Begins to read the partitions that are new to the consumer. After a breakdown, a new consumer
 /// goes on with all partitions.
 Result<void> TopicReader::add_partitions() {
   auto count = connection_->partitions();
-  if (count && breakdown_) {
+  if (count && *count < partitions_) is_broken_ = true;  // only a new topic can have fewer
+  if (count && is_broken_) {
     if (auto connected = connection_->reconnect(); !connected) return connected;
-    breakdown_.reset();
+    is_broken_ = false;
     partitions_ = 0;
     count = connection_->partitions();
   }
   if (!count) return std::unexpected(count.error());
   if (auto found = find_ends(*count); !found) return found;
   if (auto loaded = load_positions(*count); !loaded) return loaded;
-  std::map<std::int32_t, std::int64_t> starts;
-  for (; partitions_ < *count; ++partitions_) {
-    if (!options_.follows && !ends_.contains(partitions_)) continue;
-    const auto known = positions_.find(partitions_);
-    starts[partitions_] = known == positions_.end() ? RD_KAFKA_OFFSET_BEGINNING : known->second;
-  }
-  if (starts.empty()) return {};
-  const PartitionList list = partition_list(topic(), starts);
+  const auto starts = starts_of_new_partitions(*count);
+  if (!starts) return std::unexpected(starts.error());
+  partitions_ = *count;
+  if (starts->empty()) return {};
+  const PartitionList list = partition_list(topic(), *starts);
   rd_kafka_error_t* error = rd_kafka_incremental_assign(connection_->handle(), list.get());
   if (error == nullptr) return {};
-  breakdown_ = "cannot read the topic " + topic() + ": " + rd_kafka_error_string(error);
+  is_broken_ = true;
+  const std::string why = "cannot read the topic " + topic() + ": " + rd_kafka_error_string(error);
   rd_kafka_error_destroy(error);
-  return fail(ErrorCode::unavailable, *breakdown_);
+  return fail(ErrorCode::unavailable, why);
 }
 
 /// Asks for the group's offsets in the new partitions. librdkafka can do this by itself, but it
@@ -143,10 +182,11 @@ Result<void> TopicReader::load_positions(int count) {
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
   // If a topic is deleted and created again, it has lost its offsets, and maybe some partitions.
   positions_.erase(positions_.lower_bound(count), positions_.end());
+  last_messages_.erase(last_messages_.lower_bound(count), last_messages_.end());
   for (const auto& each : std::span(list->elems, static_cast<std::size_t>(list->cnt))) {
     if (each.offset >= 0) {
       positions_.try_emplace(each.partition, each.offset);
-    } else if (committed_.erase(each.partition) > 0) {
+    } else if (committed_.erase(each.partition) > 0 && !last_messages_.contains(each.partition)) {
       positions_.erase(each.partition);
     }
   }
@@ -154,17 +194,19 @@ Result<void> TopicReader::load_positions(int count) {
 }
 
 Result<std::vector<KafkaMessage>> TopicReader::read() {
+  notice_pause();
   if (auto fine = check_brokers(); !fine) return std::unexpected(fine.error());
   std::vector<KafkaMessage> out;
-  if (breakdown_) std::this_thread::sleep_for(std::chrono::milliseconds(read_wait_ms));
+  if (is_broken_) std::this_thread::sleep_for(std::chrono::milliseconds(read_wait_ms));
   std::size_t bytes = 0;
-  for (std::size_t i = 0; !breakdown_ && i < read_messages_most && bytes < read_message_bytes_most;
+  for (std::size_t i = 0; !is_broken_ && i < read_messages_most && bytes < read_message_bytes_most;
        ++i) {
     rd_kafka_message_t* message =
         rd_kafka_consumer_poll(connection_->handle(), i == 0 ? read_wait_ms : 0);
     if (message == nullptr) break;
     bytes += message->len;
-    const auto taken = take(*message, out);
+    notice_pause();
+    const auto taken = is_broken_ ? Result<void>() : take(*message, out);
     rd_kafka_message_destroy(message);
     if (!taken) return std::unexpected(taken.error());
   }
@@ -178,15 +220,22 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
     if (message.err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED && options_.group.empty()) {
       return {};
     }
-    std::string why = "cannot read the topic " + topic() + ": " + rd_kafka_message_errstr(&message);
+    const std::string why =
+        "cannot read the topic " + topic() + ": " + rd_kafka_message_errstr(&message);
     if (is_lasting(message.err)) return fail(ErrorCode::io, why);
     // After an error, librdkafka may stop or skip messages.
-    breakdown_ = std::move(why);
-    return wait_for_brokers(*breakdown_);
+    is_broken_ = true;
+    return wait_for_brokers(why);
+  }
+  if (!options_.follows && !ends_.contains(message.partition)) return {};
+  const LastMessage present{message.offset, is_end ? 0 : hash_of_message(message)};
+  const auto last = last_messages_.find(message.partition);
+  if (last != last_messages_.end() && present.offset <= last->second.offset) {
+    if (present != last->second) begin_anew(message.partition);
+    return {};
   }
   if (!options_.follows) {
     const auto end = ends_.find(message.partition);
-    if (end == ends_.end()) return {};
     const bool is_behind_end = message.offset >= end->second;
     if (is_end || message.offset + 1 >= end->second) ends_.erase(end);
     if (is_behind_end) return {};
@@ -196,26 +245,50 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
   positions_[message.partition] = message.offset + (is_end ? 0 : 1);
   if (is_end) return {};
   owes_commit_ = true;
+  last_messages_[message.partition] = present;
   out.push_back(copy_of(message));
   return {};
+}
+
+void TopicReader::begin_anew(std::int32_t partition) {
+  std::fprintf(stderr,
+               "coterie: partition %d of %s no longer has the last message that was read. The "
+               "topic was created anew or has lost messages, so all of it is read again\n",
+               partition, topic().c_str());
+  for (auto& position : positions_) position.second = 0;
+  last_messages_.clear();
+  has_ends_ = false;
+  is_broken_ = owes_commit_ = true;
+}
+
+void TopicReader::notice_pause() {
+  if (options_.follows && SystemClock().now() - checked_ > unwatched_topic_time) is_broken_ = true;
 }
 
 /// Silence is normal only for a reader that follows. That reader asks the brokers from time to
 /// time, and so it also finds new partitions.
 Result<void> TopicReader::check_brokers() {
-  const bool is_reading = !breakdown_ && partitions_ > 0;
+  const bool is_reading = !is_broken_ && partitions_ > 0;
   if (is_reading && !options_.follows && !is_silent_) return {};
   if (SystemClock().now() - checked_ < (is_reading ? kafka_answer_time : kafka_reconnect_pause)) {
     return {};
   }
+  checked_ = SystemClock().now();
   auto added = add_partitions();
+  if (is_reading) notice_pause();
+  if (is_reading && connection_->has_lost_topic()) is_broken_ = true;
   checked_ = SystemClock().now();
   if (!added && added.error().code != ErrorCode::unavailable) return added;
   if (!added) return wait_for_brokers(added.error().message);
   if (const auto& missing = connection_->missing_leader()) return wait_for_brokers(*missing);
   if (!is_reading) return {};  // the new consumer may fail like the last one
   if (!options_.follows) return wait_for_brokers("the brokers do not send the messages");
-  connection_->outage().end();
+  // One broker may answer while the leader of a partition cannot be reached.
+  const auto ends = ask_offsets(partitions_, RD_KAFKA_OFFSET_END);
+  notice_pause();
+  checked_ = SystemClock().now();
+  if (!ends) return wait_for_brokers(ends.error().message);
+  connection_->note_success();
   return {};
 }
 
@@ -226,14 +299,18 @@ Result<void> TopicReader::wait_for_brokers(const std::string& why) {
 
 Result<void> TopicReader::commit() {
   if (options_.group.empty() || positions_.empty()) return {};
-  if (owes_commit_) return committing_.insist([this] { return try_commit(); });
-  if (SystemClock().now() < renew_at_ || breakdown_ || partitions_ == 0 ||
-      committing_.patience().is_interrupted()) {
-    return {};
+  const bool is_interrupted = committing_.patience().is_interrupted();
+  if (owes_commit_ && (!options_.follows || is_interrupted)) {
+    return committing_.insist([this] { return try_commit(); });
   }
+  // A follower does not insist, because a topic that comes back may not be the same one.
+  const bool is_due =
+      (owes_commit_ && !committing_.is_going_on()) || SystemClock().now() >= renew_at_;
+  if (!is_due || is_broken_ || partitions_ == 0 || is_interrupted) return {};
   auto renewed = try_commit();
   if (renewed) committing_.end();
   if (renewed || renewed.error().code != ErrorCode::unavailable) return renewed;
+  renew_at_ = SystemClock().now() + kafka_reconnect_pause;
   (void)committing_.failed(renewed.error().message);  // the reading goes on meanwhile
   return {};
 }

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,9 @@ namespace coterie::tool {
 
 /// Reads all partitions of a topic. It uses the consumer group only to store offsets, and does not
 /// join it. So Kafka never makes a new reader wait, and never takes partitions from a slow one.
+///
+/// After a fault, the reader fetches the last message of each partition again. If it finds another
+/// one there, the topic was created anew, and the reader begins with its oldest messages.
 class TopicReader {
  public:
   struct Options {
@@ -36,14 +38,26 @@ class TopicReader {
   [[nodiscard]] const std::string& topic() const { return connection_->topic(); }
 
  private:
+  using Offsets = std::map<std::int32_t, std::int64_t>;
+  struct LastMessage {
+    std::int64_t offset = 0;
+    std::uint64_t hash = 0;
+
+    bool operator==(const LastMessage&) const = default;
+  };
+
   TopicReader(std::unique_ptr<KafkaConnection> connection, Options options)
       : connection_(std::move(connection)),
         options_(std::move(options)),
         committing_(connection_->outage()) {}
+  Result<Offsets> ask_offsets(int count, std::int64_t which);
   Result<void> find_ends(int count);
+  Result<Offsets> starts_of_new_partitions(int count);
   Result<void> add_partitions();
   Result<void> load_positions(int count);
   Result<void> take(const rd_kafka_message_t& message, std::vector<KafkaMessage>& out);
+  void begin_anew(std::int32_t partition);
+  void notice_pause();
   Result<void> check_brokers();
   Result<void> wait_for_brokers(const std::string& why);
   Result<void> try_commit();
@@ -53,14 +67,15 @@ class TopicReader {
   Outage committing_;   // commits can fail while reads work
   int partitions_ = 0;  // the present consumer knows this many
   bool has_ends_ = false;
-  std::map<std::int32_t, std::int64_t> ends_;  // of the partitions that are not read to their end
-  std::map<std::int32_t, std::int64_t> positions_;  // the next offsets, where they are known
-  std::map<std::int32_t, std::int64_t> committed_;  // what this reader has last stored
+  Offsets ends_;       // of the partitions that are not read to their end
+  Offsets positions_;  // the next offsets, where they are known
+  Offsets committed_;  // what this reader has last stored
+  std::map<std::int32_t, LastMessage> last_messages_;
   bool owes_commit_ = false;
   Instant renew_at_;
-  std::optional<std::string> breakdown_;  // why the present consumer must be replaced
-  Instant heard_;    // when a broker has last sent a message or the end of a partition
-  Instant checked_;  // when check_brokers() has last asked
+  bool is_broken_ = false;  // the present consumer must be replaced
+  Instant heard_;           // when a broker has last sent a message or the end of a partition
+  Instant checked_;         // when check_brokers() has last asked
   bool is_silent_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "client/tool/kafka/topic_writer.h"
 
 #include <array>
+#include <cstdio>
 #include <set>
 #include <thread>
 
@@ -97,11 +98,23 @@ bool TopicWriter::take_reports() {
     Sent& sent = *static_cast<Sent*>(report->_private);
     sent.is_needed = report->err != RD_KAFKA_RESP_ERR_NO_ERROR;
     if (sent.is_needed) note_failure(sent, report->err);
+    if (!sent.is_needed && report->offset >= 0) note_offset(report->partition, report->offset);
   }
   rd_kafka_event_destroy(event);
   rd_kafka_queue_destroy(reports);
-  if (has_reports && !failure_) producer_->outage().end();
+  if (has_reports && !failure_) producer_->note_success();
   return has_reports;
+}
+
+void TopicWriter::note_offset(std::int32_t partition, std::int64_t offset) {
+  if (offset < ends_[partition]) {
+    std::fprintf(stderr,
+                 "coterie: warning: the topic %s was created anew or has lost messages. To send "
+                 "all records again, start the command with a new cursor\n",
+                 topic().c_str());
+    ends_.clear();
+  }
+  ends_[partition] = offset + 1;
 }
 
 void TopicWriter::note_failure(const Sent& sent, rd_kafka_resp_err_t code) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +38,7 @@ class TopicWriter {
   Result<void> find_topic();
   void produce(Sent& sent);
   bool take_reports();
+  void note_offset(std::int32_t partition, std::int64_t offset);
   void note_failure(const Sent& sent, rd_kafka_resp_err_t code);
   std::string cause_of_silence();
   Result<void> send_again();
@@ -44,7 +47,8 @@ class TopicWriter {
   std::deque<Sent> sent_;  // since the last flush; the reports of librdkafka point into it
   std::size_t sent_bytes_ = 0;
   std::size_t unreported_ = 0;
-  std::optional<Error> failure_;  // of the present producer
+  std::optional<Error> failure_;               // of the present producer
+  std::map<std::int32_t, std::int64_t> ends_;  // behind the acknowledged messages of each partition
 };
 
 }  // namespace coterie::tool
