@@ -1,15 +1,23 @@
 #include "client/tool/interruption.h"
 
+#include <poll.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <initializer_list>
+#include <thread>
 
 namespace coterie::tool {
 namespace {
 
 // The number of the last signal that arrived, or 0 if none has. It is global, because a signal
 // handler can reach only global variables.
-volatile std::sig_atomic_t arrived = 0;
+std::atomic<int> arrived = 0;
+
+constexpr std::chrono::milliseconds stalled_errors_time{3000};
 
 void set_handler(void (*handler)(int)) {
   for (const int signal : {SIGINT, SIGTERM}) {
@@ -37,6 +45,17 @@ Interruption::~Interruption() {
 
 int Interruption::signal() const {
   return arrived;
+}
+
+void Interruption::guard_against_stalled_errors() {
+  // The thread is never joined, because the program's last message can block too.
+  std::thread([] {
+    pollfd errors{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    while (arrived == 0 || ::poll(&errors, 1, stalled_errors_time.count()) != 0) {
+      std::this_thread::sleep_for(stalled_errors_time / 10);
+    }
+    std::raise(arrived);
+  }).detach();
 }
 
 void Interruption::end_by(int signal) {

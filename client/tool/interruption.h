@@ -14,6 +14,9 @@ class Interruption {
 
   /// Returns the signal that arrived, or 0 if there was none.
   [[nodiscard]] int signal() const;
+  /// Lets the first signal terminate the program if nobody reads its standard error. Each message
+  /// blocks then, so the command cannot finish cleanly.
+  static void guard_against_stalled_errors();
   /// Terminates the program as if `signal` had killed it, so that a calling shell script stops too.
   static void end_by(int signal);
 };

@@ -17,6 +17,7 @@ Exit run_feed_command(Arguments arguments) {
   FeedChoice& feed = arguments.feed;
   if (analyzes) feed.follows = feed.every_ms != 0;
   const Interruption interruption;
+  if (feed.follows) Interruption::guard_against_stalled_errors();
   auto client = feed.follows ? wait_for_cluster(arguments, {interruption, true, 0})
                              : client::Client::connect(client_options(arguments));
   if (interruption.signal() != 0) {

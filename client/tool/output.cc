@@ -33,8 +33,8 @@ bool cut_unfinished_line(std::string_view written) {
   return false;
 }
 
-Result<void> print_to_file(std::string_view text, Outage& outage) {
-  return outage.outlast([&text]() -> Result<void> {
+Result<void> print_to_file(std::string_view text, const Patience& patience) {
+  return Outage("standard output", patience).outlast([&text]() -> Result<void> {
     const std::string_view written = text.substr(0, write_until_error(STDOUT_FILENO, text));
     if (written.size() == text.size()) return {};
     auto error = cannot("write to standard output");
@@ -43,23 +43,26 @@ Result<void> print_to_file(std::string_view text, Outage& outage) {
   });
 }
 
+}  // namespace
+
 /// Writes only as much at a time as a pipe takes without blocking, and whole lines if they fit.
-Result<void> print_to_pipe(std::string_view text, Outage& outage) {
-  const Patience& patience = outage.patience();
+Result<void> write_to_pipe(int pipe, const std::string& name, std::string_view text,
+                           const Patience& patience) {
+  Outage outage(name, patience);
   Instant due = SystemClock().now() + pipe_reader_time;
   while (!text.empty()) {
-    pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+    pollfd output{.fd = pipe, .events = POLLOUT, .revents = 0};
     if (::poll(&output, 1, outage_retry_pause.count()) == 1) {
       std::string_view piece = text.substr(0, PIPE_BUF);
       if (piece.contains('\n')) piece = piece.substr(0, piece.rfind('\n') + 1);
-      const ssize_t written = ::write(STDOUT_FILENO, piece.data(), piece.size());
+      const ssize_t written = ::write(pipe, piece.data(), piece.size());
       if (written >= 0) {
         text.remove_prefix(static_cast<std::size_t>(written));
         if (!patience.is_interrupted()) due = SystemClock().now() + pipe_reader_time;
-      } else if (errno == EPIPE) {
+      } else if (errno == EPIPE && pipe == STDOUT_FILENO) {
         return fail(ErrorCode::closed, "standard output is closed");
       } else if (errno != EINTR && errno != EAGAIN) {
-        return std::unexpected(system_error(ErrorCode::io, "cannot write to standard output"));
+        return std::unexpected(system_error(ErrorCode::io, "cannot write to " + name));
       }
     }
     if (text.empty() || SystemClock().now() < due) continue;
@@ -70,12 +73,10 @@ Result<void> print_to_pipe(std::string_view text, Outage& outage) {
   return {};
 }
 
-}  // namespace
-
 Result<void> print_now(std::string_view text, const Patience& patience) {
   if (is_reader_gone()) return fail(ErrorCode::closed, "standard output is closed");
-  Outage outage("standard output", patience);
-  return is_regular_file(STDOUT_FILENO) ? print_to_file(text, outage) : print_to_pipe(text, outage);
+  if (is_regular_file(STDOUT_FILENO)) return print_to_file(text, patience);
+  return write_to_pipe(STDOUT_FILENO, "standard output", text, patience);
 }
 
 bool is_reader_gone() {

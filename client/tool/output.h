@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "client/tool/exit_codes.h"
@@ -15,6 +16,10 @@ namespace coterie::tool {
 /// that follows also waits for room on the disk. Errors: `closed` if the reader is gone, even for
 /// an empty text; `unavailable` if a signal has ended the wait; `io`.
 [[nodiscard]] Result<void> print_now(std::string_view text, const Patience& patience);
+
+/// Writes lines to a pipe or a device, and waits for a slow reader as print_now() does.
+[[nodiscard]] Result<void> write_to_pipe(int pipe, const std::string& name, std::string_view text,
+                                         const Patience& patience);
 
 /// Flushes standard output and returns the program's exit code: normally `exit`, but `failed` if
 /// the command succeeded and its output was lost, for example on a full disk. If the reader has

@@ -8,8 +8,8 @@ import signal
 import sqlite3
 import subprocess
 import threading
-import unittest
 
+import side_by_side
 from changes_command_test import in_folder, mirrored, numbered, triples
 from cluster import COTERIE, PATIENCE, wait_until
 from collecting import UNAVAILABLE
@@ -21,7 +21,7 @@ def set_room(process, size=resource.RLIM_INFINITY):
     resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
 
-class Outages(FeedCase):
+class OutageCase(FeedCase):
     peers = 1
 
     def command(self, *words):
@@ -48,6 +48,8 @@ class Outages(FeedCase):
         wait_until(lambda: "waiting for " + subject in present() or process.poll(), subject)
         self.assertIsNone(process.poll(), process.errors())
 
+
+class ClusterOutages(OutageCase):
     def test_a_cluster_that_is_away_at_the_start(self):
         self.bucket("away", "--kind", "linearizable")
         self.coterie("put", "-b", "away", "door", "open")
@@ -67,6 +69,8 @@ class Outages(FeedCase):
             self.cluster.start()
         wait_until(lambda: all("open" in each.out() for each in patient), "the record")
 
+
+class TargetOutages(OutageCase):
     def test_a_full_disk(self):
         self.bucket("full")
         database, folder, lines = (pathlib.Path(self.path(name)) for name in ("db", "dir", "out"))
@@ -140,12 +144,27 @@ class Outages(FeedCase):
         self.load("stalled", numbered(600, "x" * 1000))
         words = ("changes", "-b", "stalled", "--json", "--cursor", self.path("cursor"))
         process = self.start(*words, "--follow", stdout=subprocess.PIPE)
+        log = pathlib.Path(self.path("log"))
+        log.write_text("x" * 200_000 + "\n")
+        collect = ("import", "-b", "stalled", "--follow", "--key=id", log)
+        os.mkfifo(fifo := self.path("fifo"))
+        self.addCleanup(os.close, os.open(fifo, os.O_RDONLY | os.O_NONBLOCK))
+        rejecting = self.start(*collect, "--rejects", fifo)
+        unheard = self.enterContext(subprocess.Popen(
+            self.command(*collect), stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        self.addCleanup(unheard.kill)
+        while b"xxx" not in (said := unheard.stdout.read1(100)):
+            self.assertTrue(said)
+        unheard.terminate()
         self.waits(process, "standard output")
+        self.waits(rejecting, fifo)
         process.terminate()
-        self.assertEqual(process.wait(PATIENCE), UNAVAILABLE)
+        rejecting.terminate()
+        self.assertEqual([each.wait(PATIENCE) for each in (process, rejecting, unheard)],
+                         [UNAVAILABLE, UNAVAILABLE, -signal.SIGTERM])
         self.assertEqual(triples(objects(process.stdout.read() + self.coterie(*words))),
                          self.contents("stalled"))
 
 
 if __name__ == "__main__":
-    unittest.main()
+    side_by_side.main()

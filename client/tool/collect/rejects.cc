@@ -7,6 +7,7 @@
 
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/system_calls.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 
@@ -32,7 +33,8 @@ Result<void> Rejects::keep(const std::vector<Item>& items, const Patience& patie
   const bool writes = file_.is_open() && !texts.empty();
   Result<void> written;
   if (writes) {
-    written = is_regular_file(file_.get()) ? Outage(path_, patience).outlast(write) : write();
+    written = is_regular_file(file_.get()) ? Outage(path_, patience).outlast(write)
+                                           : write_to_pipe(file_.get(), path_, texts, patience);
   }
   // fsync() fails with EINVAL for a pipe or a device.
   if (writes && written && ::fsync(file_.get()) != 0 && errno != EINVAL) {

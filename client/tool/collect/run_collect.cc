@@ -173,6 +173,7 @@ Exit run_collect(Arguments arguments) {
   }
   const bool follows = arguments.collecting.follows;
   const Interruption interruption;
+  if (follows) Interruption::guard_against_stalled_errors();
   const Patience patience(interruption, follows, arguments.retry_for_s);
   Outage disk("the disk", patience);
   auto rejects = disk.outlast([&] { return Rejects::open(arguments.collecting.rejects); });
