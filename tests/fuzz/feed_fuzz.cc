@@ -1,5 +1,6 @@
-// Decodes the cursors of feeds, stored notes and the heads of their logs. The input gets a right
-// checksum first, so that the fuzzer reaches the fields. What was decoded must survive an encoding.
+// Decodes the cursors of feeds and of followed files, stored notes and the heads of their logs. The
+// input gets a right checksum first, so that the fuzzer reaches the fields. What was decoded must
+// survive an encoding.
 
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/wire/feed_cursor.h"
+#include "client/tool/collect/log_cursor.h"
 #include "node/feed/note_format.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -20,6 +22,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto cursor = wire::decode_feed_cursor(sealed(0))) {
     const auto again = wire::decode_feed_cursor(wire::encode(*cursor));
     check(again && *again == *cursor, "a cursor comes back");
+  }
+  if (const auto cursor = tool::LogCursor::decode(sealed(0))) {
+    const auto again = tool::LogCursor::decode(cursor->encode());
+    check(again && again->logs == cursor->logs, "the positions in files come back");
   }
   const Bytes key = feed::note_key({.log = 1, .number = 2});
   const Bytes value = sealed(hash64(key));

@@ -10,7 +10,8 @@ http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
     '../../node/redis/lua/structs.cc'))
-notes_counted = declare_dependency(sources: files('../../node/feed/note_format.cc'))
+notes_counted = declare_dependency(
+  sources: files('../../node/feed/note_format.cc', '../../client/tool/collect/log_cursor.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
