@@ -46,7 +46,13 @@ class Analyze(FeedCase):
     def test_numbers_that_are_compared_as_text_get_a_warning(self):
         self.bucket("n")
         self.load("n", [("a", "", "9"), ("b", "", "10"), ("c", "", "100")])
+        self.bucket("j")
+        self.load("j", [(str(n), "", f'{{"text": "{n}", "n": {n}}}') for n in (9, 10, 100)])
         for query, result, warns in (
+                ("max(value ->> 'text') AS x FROM j", "9", True),
+                ("min(json_extract(j.VALUE, '$.text')) AS x FROM j", "10", True),
+                ("max(CAST(value->>'text' AS NUMERIC)) AS x FROM j", 100, False),
+                ("max(value->>'n') AS x FROM j WHERE value->>'text' != '100'", 10, False),
                 ("max(value) AS x FROM n", "9", True),
                 ("count(*) AS x FROM n WHERE value > 9", 0, True),
                 ("key AS x FROM n ORDER BY value LIMIT 1", "b", True),
@@ -54,7 +60,8 @@ class Analyze(FeedCase):
                 ("sum(value) AS x FROM n", 119, False),
                 ("key AS x FROM n WHERE value = 10", "b", False),
                 ("count(DISTINCT value) AS x FROM n", 3, False)):
-            code, out, errors = run(self.command("analyze", "-b", "n", "--json", "SELECT " + query))
+            code, out, errors = run(self.command("analyze", "-b", query.split("FROM ")[1][0],
+                                                 "--json", "SELECT " + query))
             self.assertEqual((code, objects(out), "CAST(value AS NUMERIC)" in errors),
                              (0, [{"x": result}], warns), query)
 

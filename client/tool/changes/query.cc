@@ -1,6 +1,8 @@
 #include "client/tool/changes/query.h"
 
 #include <algorithm>
+#include <bit>
+#include <cctype>
 #include <cstdio>
 
 #include "base/utf8.h"
@@ -12,6 +14,25 @@ namespace coterie::tool {
 namespace {
 
 constexpr const char* holds_json = "(typeof(value) = 'text' AND json_valid(value))";
+
+/// Gives the collation `watched` to the fields that a query takes from `value` with ->> or with a
+/// function and a path. Only an explicit collation passes through those.
+std::string with_watched_fields(const std::string& sql) {
+  std::string out;
+  std::string squeezed;  // in lower case, without spaces
+  std::size_t behind_value = 0;
+  for (const char letter : sql) {
+    out += letter;
+    const auto byte = static_cast<unsigned char>(letter);
+    if (std::isspace(byte) != 0) continue;
+    squeezed += static_cast<char>(std::tolower(byte));
+    if (squeezed.ends_with("value")) behind_value = out.size();
+    if (squeezed.ends_with("value->") || squeezed.ends_with("value,'$")) {
+      out.insert(behind_value, " COLLATE watched ");
+    }
+  }
+  return out;
+}
 
 bool is_number(const SqlCell& cell) {
   return cell.type == SqlType::integer || cell.type == SqlType::real;
@@ -72,17 +93,22 @@ Result<void> Query::prepare(const std::string& sql) {
 }
 
 void Query::check_order(const SqlRows& rows) {
-  if (!order_.has_misordered_numbers || has_warned_of_order_) return;
+  if (has_warned_of_order_) return;
+  const std::string sql = with_watched_fields(sql_);
+  // Only a second run shows whether fields are compared, so a repeated query gets it ever more
+  // rarely.
+  const bool tries_fields = sql != sql_ && std::has_single_bit(++runs_);
+  if (!order_.has_misordered_numbers && !tries_fields) return;
   // The order does not matter to every comparison, for example not to a test for equality.
   order_.is_numeric = true;
-  const auto as_numbers = database_.run_until(interruption_, sql_);
+  const auto as_numbers = database_.run_until(interruption_, sql);
+  has_warned_of_order_ = order_.has_misordered_numbers && as_numbers && *as_numbers != rows;
   order_ = {};
-  if (!as_numbers || *as_numbers == rows) return;
-  has_warned_of_order_ = true;
+  if (!has_warned_of_order_) return;
   std::fputs(
-      "coterie: warning: the column value is text, so the query has compared numbers as text, "
-      "where 9 comes after 10. To compare them as numbers, write CAST(value AS NUMERIC) in place "
-      "of value\n",
+      "coterie: warning: the query has compared numbers as text, where 9 comes after 10. To "
+      "compare them as numbers, write CAST(value AS NUMERIC), or CAST(value ->> 'FIELD' AS "
+      "NUMERIC) for a JSON string\n",
       stderr);
 }
 

@@ -36,6 +36,7 @@ class Query {
   std::string sql_;
   ColumnNames columns_;
   WatchedOrder order_;
+  std::size_t runs_ = 0;
   bool has_warned_of_order_ = false;
   bool sees_only_json_ = false;
 };
