@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cinttypes>
+#include <span>
 #include <utility>
 
 #include "base/hash.h"
@@ -89,6 +90,15 @@ Item LineItems::begun_item() const {
   return item;
 }
 
+void LineItems::look_for_title(std::string_view line) {
+  constexpr std::size_t rows_compared = 3;
+  if (position_.lines != first_rows_.size() || position_.lines >= rows_compared) return;
+  first_rows_.push_back(row_of_tsv_line(line, choice_).value_or(Row()));
+  if (!looks_like_title(first_rows_.front(), std::span(first_rows_).subspan(1))) return;
+  tell(origin_.name + ": " + title_warning);
+  first_rows_.clear();
+}
+
 void LineItems::end_line(std::vector<Item>& out) {
   Item item = begun_item();
   if (!item.text.ends_with('\n')) item.text += '\n';
@@ -97,10 +107,7 @@ void LineItems::end_line(std::vector<Item>& out) {
     out.push_back(std::move(item));
   } else if (position_.lines >= choice_.title_lines.value_or(0) &&
              line.find_first_not_of(" \t") != std::string_view::npos) {
-    if (position_.lines == 0 && choice_.format == Format::tsv && !choice_.has_header &&
-        looks_like_title(row_of_tsv_line(line, choice_).value_or(Row()), {})) {
-      tell(origin_.name + ": " + title_warning);
-    }
+    if (choice_.format == Format::tsv && !choice_.has_header) look_for_title(line);
     if (auto record = parse(line); !record) {
       item.problem = record.error().message;
     } else if (!record->stored.empty()) {

@@ -7,6 +7,7 @@
 
 #include "client/tool/collect/source.h"
 #include "client/tool/files/choice.h"
+#include "client/tool/files/rows.h"
 
 namespace coterie::tool {
 
@@ -41,6 +42,8 @@ class LineItems {
   [[nodiscard]] const LinePosition& position() const { return position_; }
 
  private:
+  /// Warns once if the first lines show that the input begins with a title.
+  void look_for_title(std::string_view line);
   void end_line(std::vector<Item>& out);
   [[nodiscard]] Item begun_item() const;
   [[nodiscard]] Result<FileRecord> parse(std::string_view line) const;
@@ -48,6 +51,7 @@ class LineItems {
   FileChoice choice_;
   Origin origin_;
   LinePosition position_;
+  std::vector<Row> first_rows_;
   Bytes begun_;                     // the part of a line that has arrived
   std::uint64_t passed_bytes_ = 0;  // of a line that is too long, which is passed on in pieces
 };

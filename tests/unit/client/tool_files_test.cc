@@ -565,7 +565,12 @@ TEST_CASE("a first line of TSV that looks like a title gets a warning, whose opt
     CHECK(read("a.tsv", content, {.title_lines = 1}).records.size() == 1);
     CHECK(read("a.tsv", content, {.has_header = false}).notes == "");
   }
-  for (const char* content : {"a\t1\nb\t2\n", "key1\tvalue1\nkey2\tvalue2\n", "name\tAnna\n"}) {
+  for (const char* content : {"userId\tfirstName\nab\tcd\n", "name\trole\nann\tboss\nbob\tcook\n",
+                              "sensor\tvolts\na\t1\nb\t\n"}) {
+    CHECK(says(read("a.tsv", content).notes, "looks like a title"));
+  }
+  for (const char* content : {"a\t1\nb\t2\n", "key1\tvalue1\nkey2\tvalue2\n", "name\tAnna\n",
+                              "name\tAnna\ncity\tRome\nrole\tcook\n"}) {
     CHECK(read("a.tsv", content).notes == "");
   }
 }
