@@ -50,6 +50,10 @@ class Follower:
         shutil.copy(self.path(), self.path(to))
         os.truncate(self.path(), 0)
 
+    def compress(self, name):
+        self.path(name + ".gz").write_bytes(gzip.compress(self.path(name).read_bytes()))
+        self.path(name).unlink()
+
     def start(self):
         self.running = self.test.start("import", self.bucket, "--follow", *self.options, "--cursor",
                                        self.path("cursor"), self.folder / self.name)
@@ -74,7 +78,8 @@ class Rotation(CollectingTest):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(Cluster(peers=1, partitions=16, extra=buckets(
             *SCHEMES, "odd", "link", "moved", "equal", "truncated", "wide", "many",
-            "late", "order", "titled", "packed", "closed", "unread")))
+            "late", "order", "titled", "packed", "closed", "unread", "gzip", "gzip-all", "cut",
+            "banner", "blank", "spare", "beside", "far", "both", "slow", "slow-all")))
         cls.cluster.start()
 
     def command(self, *words):
@@ -185,6 +190,109 @@ class Rotation(CollectingTest):
         log.running.process.send_signal(signal.SIGCONT)
         log.stop()
 
+    def test_a_truncation_behind_the_line_with_which_each_file_begins(self):
+        log = Follower(self, "banner")
+        log.write("started")
+        log.run()
+        log.write("one")
+        log.copy_and_truncate("app.log.1")
+        log.write("started", "two")
+        log.write("foreign", to="db.log", counts=False)
+        log.write("three")
+        self.assertEqual(log.run(), "")
+
+    def test_the_copy_of_a_file_that_was_empty_is_read_first(self):
+        log = Follower(self, "blank", "app.log", "--format=tsv")
+        log.write()
+        log.start()
+        wait_until(log.path("cursor").exists, "the cursor")
+        log.running.end()
+        log.write("a\told", "b\tcopied")
+        log.copy_and_truncate("app.log.1")
+        log.write("a\tnew")
+        log.lines = ["new", "copied"]
+        log.run()
+
+    def test_a_copy_is_no_missed_file(self):
+        log = Follower(self, "spare")
+        log.write("one")
+        log.run()
+        copied = shutil.copy(log.path(), log.path("app.log.2")).stat().st_mtime
+        log.write("two")
+        os.utime(log.path(), (copied + 0.001,) * 2)
+        log.rename("app.log.1")
+        log.write("three")
+        log.run()
+
+    def test_a_first_run_that_meets_a_log_and_its_copy(self):
+        log = Follower(self, "both", "app*")
+        log.write("x" * 2000)
+        shutil.copy(log.path(), log.path("app.log.1"))
+        log.write("two")
+        log.run()
+
+    def test_a_run_between_the_copy_and_the_truncation(self):
+        for log in (Follower(self, "slow"), Follower(self, "slow-all", "app*")):
+            log.write("rotated before", to="app.log.1", counts=log.name == "app*")
+            os.utime(log.path("app.log.1"), (1, 1))
+            log.write("one")
+            log.run()
+            log.path("app.log.1").rename(log.path("app.log.3"))
+            log.copy_and_truncate("app.log.2")
+            log.write("x" * 2000)
+            shutil.copy(log.path(), log.path("app.log.1"))
+            log.run()
+            os.truncate(log.path(), 0)
+            log.write("two")
+            self.assertNotIn("not imported", log.run())
+
+    def test_a_copy_in_a_neighbouring_folder(self):
+        log = Follower(self, "beside")
+        log.write("x" * 2000)
+        log.run()
+        for number in (1, 2):
+            log.write(f"unread {number}")
+            log.copy_and_truncate(f"../old/app.log.{number}")
+        log.run()
+
+    def test_a_distant_folder_of_rotated_files_is_remembered(self):
+        log = Follower(self, "far")
+        log.write("one")
+        log.start()
+        log.wait()
+        log.rename("../a/b/app.log.1")
+        log.write("two")
+        log.stop()
+        log.write("three")
+        log.rename("../a/b/app.log.2")
+        log.run()
+
+    def test_the_rest_of_a_log_is_read_from_its_compressed_file(self):
+        for log, rotate in ((Follower(self, "gzip"), Follower.rename),
+                            (Follower(self, "gzip-all", "app*"), Follower.copy_and_truncate)):
+            long_lines = [letter * 400_000 for letter in "abc"]
+            log.write(*long_lines)
+            log.run()
+            for number, unread in enumerate(([], long_lines[:1])):
+                log.write(*unread)
+                rotate(log, f"app.log.{number}")
+                log.compress(f"app.log.{number}")
+                log.write(f"file {number}", "x" * 100_000)
+                self.assertNotIn("not imported", log.run())
+            log.write("last")
+            self.assertEqual(log.run(), "")
+
+    def test_a_damaged_compressed_file_is_named(self):
+        log = Follower(self, "cut")
+        log.write("one")
+        log.run()
+        log.write("x" * 5000, counts=False)
+        log.rename("app.log.1")
+        log.compress("app.log.1")
+        os.truncate(log.path("app.log.1.gz"), log.path("app.log.1.gz").stat().st_size - 9)
+        log.write("two")
+        self.assertEqual(log.run().count("app.log.1.gz is imported only up to line 1"), 1)
+
     def test_compressed_and_vanished_files_are_named(self):
         log = Follower(self, "packed")
         log.write("one")
@@ -256,9 +364,12 @@ class Rotation(CollectingTest):
         log.write("id\tname", to="a.tsv")
         log.lines = ["name"]
         self.assertIn("add --header", log.run())
+        log.write("sensor\tvolts", "left\t5", "right\t6", to="numbers.tsv")
+        log.lines = ["name", "volts", "5", "6"]
+        self.assertEqual(log.run().count("add --header"), 1)
         log.options = ("--header",)
         log.write("key\tvalue", "1\tAnna", to="b.tsv")
-        log.lines = ["name", "Anna"]
+        log.lines = ["name", "volts", "5", "6", "Anna"]
         self.assertEqual(log.run(), "")
 
 

@@ -1,12 +1,10 @@
 #include "client/tool/collect/followed_log.h"
 
-#include <unistd.h>
-
 #include <algorithm>
+#include <limits>
 
 #include "base/hash.h"
-#include "client/tool/collect/limits.h"
-#include "client/tool/files/system_calls.h"
+#include "client/tool/files/excerpt.h"
 
 namespace coterie::tool {
 
@@ -18,39 +16,51 @@ bool FollowedLog::began_like(BytesView head) const {
   return begins_like(head) || (!head.empty() && ends_.head.starts_with(head));
 }
 
-Result<std::optional<FollowedLog::Ends>> FollowedLog::ends_in(int descriptor) const {
+Result<std::optional<FollowedLog::Ends>> FollowedLog::ends_in(LogReader& reader) const {
   const std::size_t tail_bytes = std::min({mark.tail_bytes, line_tail_bytes, mark.offset});
-  auto head = read_part(descriptor, 0, limits::log_head_bytes);
+  auto head = reader.part(0, limits::log_head_bytes);
   if (!head) return std::unexpected(head.error());
-  auto tail = read_part(descriptor, mark.offset - tail_bytes, tail_bytes);
-  if (!tail) return std::unexpected(tail.error());
   if (mark.head_bytes > 0 && !begins_like(*head)) return std::nullopt;
+  auto tail = reader.part(mark.offset - tail_bytes, tail_bytes);
+  if (!tail) return std::unexpected(tail.error());
   if (tail_bytes > 0 && hash64(*tail) != mark.tail_hash) return std::nullopt;
   head->resize(std::min(head->size(), mark.offset));
   return Ends{*std::move(head), *std::move(tail)};
 }
 
+bool FollowedLog::is_all_of(const LogFile& other) const {
+  return other.is_gzip() && mark.offset >= limits::log_large_bytes &&
+         unpacks_to(other, mark.offset) && begins_like(head_of(other));
+}
+
 Result<bool> FollowedLog::is_in(const LogFile& other) const {
-  const auto opened = open_log_file(other);
+  if (is_all_of(other)) return true;
+  auto opened = LogReader::open(other);
   if (!opened) return std::unexpected(opened.error());
-  const auto ends = ends_in(opened->get());
+  const auto ends = ends_in(*opened);
   if (!ends) return std::unexpected(ends.error());
-  return ends->has_value() && other.size >= mark.offset;
+  return ends->has_value() && (other.is_gzip() || other.size >= mark.offset);
 }
 
 Result<bool> FollowedLog::move_to(const LogFile& other, Instant now) {
-  auto opened = open_log_file(other);
+  if (is_all_of(other)) {
+    found_as(other);
+    mark.size = mark.offset;
+    return true;
+  }
+  auto opened = LogReader::open(other);
   if (!opened) return std::unexpected(opened.error());
-  auto ends = ends_in(opened->get());
+  auto ends = ends_in(*opened);
   if (!ends) return std::unexpected(ends.error());
-  if (!*ends || other.size < mark.offset) return false;
-  descriptor_ = *std::move(opened);
+  const auto size = other.is_gzip() ? std::numeric_limits<std::uint64_t>::max() : other.size;
+  if (!*ends || size < mark.offset) return false;
+  reader_ = *std::move(opened);
   ends_ = **std::move(ends);
   lines_.emplace(*choice_,
                  LineItems::Origin{.name = other.path, .label = mark.label, .id = mark.id},
                  LinePosition{.offset = mark.offset, .lines = mark.lines, .tail = ends_.tail});
   offset_ = mark.offset;
-  opened_size_ = other.size;
+  mark.size = opened_size_ = size;
   checked_ns_ = other.changed_ns;
   active_at_ = now;
   found_as(other);
@@ -68,9 +78,8 @@ void FollowedLog::move_to_end_of(const LogFile& copy) {
 
 bool FollowedLog::note_head() {
   if (!is_blank() || mark.size == 0) return false;
-  const Bytes head = is_open()
-                         ? read_part(descriptor_.get(), 0, limits::log_head_bytes).value_or("")
-                         : head_of(file);
+  const Bytes head =
+      is_open() ? reader_.part(0, limits::log_head_bytes).value_or("") : head_of(file);
   mark.head_bytes = head.size();
   mark.head_hash = hash64(head);
   return !head.empty();
@@ -80,7 +89,7 @@ void FollowedLog::found_as(const LogFile& found) {
   file = found;
   mark.path = found.path;
   mark.file = found.identity;
-  mark.size = found.size;
+  if (!found.is_gzip()) mark.size = found.size;
   is_missing = is_truncated = mark.is_gone = false;
 }
 
@@ -92,14 +101,16 @@ Result<void> FollowedLog::check(bool may_open, Instant now) {
   auto found = look_at(mark.path);
   const auto is_own = [&] { return found && found->identity == mark.file; };
   if (!is_own() && is_open()) {
-    found = look_at(real_path("/proc/self/fd/" + std::to_string(descriptor_.get())));
+    found = look_at(real_path("/proc/self/fd/" + std::to_string(reader_.descriptor())));
   }
   is_missing = !is_own() || found->path.starts_with("/proc/self/");
   if (is_missing) {
-    if (const auto deleted = look_at(descriptor_.get())) mark.size = deleted->size;
+    const auto deleted = look_at(reader_.descriptor());
+    if (deleted && !file.is_gzip()) mark.size = deleted->size;
     return {};
   }
   found_as(*found);
+  if (file.is_gzip() && (is_open() || !may_open || !has_unread())) return {};
   if (file.changed_ns == checked_ns_ && file.size == offset_) return {};
   const auto is_same = is_open() || !may_open ? is_in(file) : move_to(file, now);
   // An open file stays readable when it is renamed, or when its rights change.
@@ -113,11 +124,19 @@ Result<void> FollowedLog::check(bool may_open, Instant now) {
 
 Result<std::size_t> FollowedLog::read(std::span<char> buffer, std::vector<Item>& out, Instant now) {
   // One call reads the new bytes and those before them, so no truncation can come between.
-  const ssize_t size = ::pread(descriptor_.get(), buffer.data(), buffer.size(),
-                               static_cast<off_t>(offset_ - ends_.tail.size()));
-  if (size < 0) return cannot("read it");
+  const std::uint64_t begin = offset_ - ends_.tail.size();
+  const auto size = reader_.read(begin, buffer);
+  if (!size && size.error().code == ErrorCode::io) return std::unexpected(size.error());
+  if (!size) {
+    tell(printable(mark.path + " is imported only up to line " + std::to_string(mark.lines) + ": " +
+                   size.error().message));
+    mark.size = offset_ = mark.offset;
+    close();
+    return 0;
+  }
   if (is_blank()) return 0;
-  std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
+  if (file.is_gzip() && *size < buffer.size()) mark.size = begin + *size;
+  std::string_view bytes(buffer.data(), *size);
   if (offset_ == 0 ? !begins_like(bytes) : !bytes.starts_with(ends_.tail)) {
     is_truncated = true;
     close();

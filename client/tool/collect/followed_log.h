@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/instant.h"
+#include "client/tool/collect/limits.h"
 #include "client/tool/collect/line_items.h"
 #include "client/tool/collect/log_cursor.h"
 #include "client/tool/collect/log_files.h"
@@ -14,7 +15,7 @@
 namespace coterie::tool {
 
 /// The lines that were written to one file, from its creation or truncation on. The file may be
-/// renamed, or be replaced with a copy.
+/// renamed, or be replaced with a copy, also with one that gzip has compressed.
 class FollowedLog {
  public:
   /// `choice` must outlive the log.
@@ -43,11 +44,13 @@ class FollowedLog {
                                          Instant now);
   /// Takes the bytes behind the last line feed as a line.
   void finish(std::vector<Item>& out);
-  void close() { descriptor_ = {}; }
+  void close() { reader_ = {}; }
 
-  [[nodiscard]] bool is_open() const { return descriptor_.is_open(); }
+  [[nodiscard]] bool is_open() const { return reader_.is_open(); }
   /// A blank log has no known bytes. It is not read, because its copy could not be recognized.
   [[nodiscard]] bool is_blank() const { return mark.offset == 0 && mark.head_bytes == 0; }
+  /// The bytes of a short log prove little, because many logs begin with the same lines.
+  [[nodiscard]] bool is_short() const { return mark.offset < limits::log_head_bytes; }
   [[nodiscard]] bool has_unread() const { return mark.size > (lines_ ? offset_ : mark.offset); }
   /// Returns true until the bytes are read that the file had when it was opened.
   [[nodiscard]] bool has_backlog() const { return offset_ < opened_size_; }
@@ -65,11 +68,13 @@ class FollowedLog {
     Bytes tail;
   };
   /// Returns nullopt if the file has other bytes than those that were read.
-  [[nodiscard]] Result<std::optional<Ends>> ends_in(int descriptor) const;
+  [[nodiscard]] Result<std::optional<Ends>> ends_in(LogReader& reader) const;
+  /// Returns true for a large gzip file that has just the bytes that were read.
+  [[nodiscard]] bool is_all_of(const LogFile& other) const;
   void note_position();
 
   const FileChoice* choice_;
-  FileDescriptor descriptor_;
+  LogReader reader_;
   std::optional<LineItems> lines_;
   std::uint64_t offset_ = 0;  // how far the file is read, which may be within a line
   Ends ends_;                 // the first and the last bytes before `offset_`

@@ -26,6 +26,8 @@ inline constexpr std::chrono::seconds log_deleted_open_time{300};
 
 /// The number of bytes at the beginning of a file by which it is recognized.
 inline constexpr std::size_t log_head_bytes = 1024;
+/// A compressed log of this size is recognized by its first bytes and its size, without unpacking.
+inline constexpr std::size_t log_large_bytes = 1U << 20;
 /// The files that a pattern may match.
 inline constexpr std::size_t logs_matched = 10'000;
 /// The files that stay open. The others are opened when they change.

@@ -33,7 +33,7 @@ struct LogMark {
   // The first bytes of the file.
   std::uint64_t head_bytes = 0;
   std::uint64_t head_hash = 0;
-  std::uint64_t size = 0;
+  std::uint64_t size = 0;  ///< unpacked; the largest number until the end of a gzip file is read
   /// The time of the last write that was seen while the file had `name`. Its successors are newer.
   std::uint64_t named_ns = 0;
   bool is_current = false;  ///< no other file has been seen under `name` since

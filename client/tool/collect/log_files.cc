@@ -11,8 +11,9 @@
 #include <deque>
 #include <filesystem>
 
+#include "base/check.h"
+#include "base/codec.h"
 #include "client/tool/collect/limits.h"
-#include "client/tool/files/gzip_reader.h"
 #include "client/tool/files/system_calls.h"
 
 namespace coterie::tool {
@@ -71,32 +72,59 @@ Result<LogFile> look_at(int descriptor) {
   return status_of_log(descriptor, "", AT_EMPTY_PATH);
 }
 
-Result<FileDescriptor> open_log_file(const LogFile& file) {
-  FileDescriptor out(::open(file.path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+Result<LogReader> LogReader::open(const LogFile& file) {
+  LogReader out;
+  out.file_ = FileDescriptor(::open(file.path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!out.is_open()) return cannot("open it");
-  const auto opened = look_at(out.get());
+  const auto opened = look_at(out.descriptor());
   if (!opened) return std::unexpected(opened.error());
   if (opened->identity != file.identity) return fail(ErrorCode::io, "it is being renamed");
+  if (file.is_gzip()) out.gzip_ = std::make_unique<GzipReader>(out.descriptor(), 0, "it");
   return out;
 }
 
-Result<Bytes> read_part(int descriptor, std::uint64_t offset, std::size_t size) {
+Result<std::size_t> LogReader::read(std::uint64_t offset, std::span<char> buffer) {
+  if (!gzip_) {
+    const ssize_t got =
+        ::pread(descriptor(), buffer.data(), buffer.size(), static_cast<off_t>(offset));
+    if (got < 0) return cannot("read it");
+    return static_cast<std::size_t>(got);
+  }
+  check(offset >= window_offset_, "a compressed log is read forwards");
+  constexpr std::size_t step_bytes = 64U << 10;
+  for (Bytes step;;) {
+    const std::size_t passed = std::min(offset - window_offset_, window_.size());
+    window_.erase(0, passed);
+    window_offset_ += passed;
+    if (window_.size() >= buffer.size()) break;
+    step.resize(std::min(step_bytes, offset - window_offset_ + buffer.size() - window_.size()));
+    const auto got = gzip_->read(step);
+    if (!got) return std::unexpected(got.error());
+    if (*got == 0) break;
+    window_.append(step, 0, *got);
+  }
+  return window_.copy(buffer.data(), buffer.size());
+}
+
+Result<Bytes> LogReader::part(std::uint64_t offset, std::size_t size) {
   Bytes out(size, '\0');
-  const ssize_t got = ::pread(descriptor, out.data(), size, static_cast<off_t>(offset));
-  if (got < 0) return cannot("read it");
-  out.resize(static_cast<std::size_t>(got));
+  const auto got = read(offset, out);
+  if (!got) return std::unexpected(got.error());
+  out.resize(*got);
   return out;
 }
 
 Bytes head_of(const LogFile& file) {
-  const auto opened = open_log_file(file);
-  if (!opened) return {};
-  if (!file.path.ends_with(".gz")) {
-    return read_part(opened->get(), 0, limits::log_head_bytes).value_or("");
-  }
-  Bytes out(limits::log_head_bytes, '\0');
-  out.resize(GzipReader(opened->get(), 0, file.path).read(out).value_or(0));
-  return out;
+  auto opened = LogReader::open(file);
+  return opened ? opened->part(0, limits::log_head_bytes).value_or("") : "";
+}
+
+bool unpacks_to(const LogFile& file, std::uint64_t size) {
+  const auto opened = LogReader::open(file);
+  Bytes end(sizeof(std::uint32_t), '\0');
+  const auto at = static_cast<off_t>(file.size) - std::ssize(end);
+  return opened && ::pread(opened->descriptor(), end.data(), end.size(), at) == std::ssize(end) &&
+         ByteReader(end).u32() == static_cast<std::uint32_t>(size);
 }
 
 std::string real_path(const std::string& path) {
@@ -122,6 +150,17 @@ const std::vector<LogFile>& Folders::files(const std::string& folder, std::size_
   }
   std::ranges::sort(list, {}, &LogFile::changed_ns);
   return list;
+}
+
+bool Folders::forget_if_outdated() {
+  const auto has_moved = [](const LogFile& file) {
+    return look_at(file.path).value_or(LogFile()).identity != file.identity;
+  };
+  const bool is_outdated = std::ranges::any_of(lists_, [&](const auto& each) {
+    return each.first.second == 0 && std::ranges::any_of(each.second, has_moved);
+  });
+  if (is_outdated) lists_.clear();
+  return is_outdated;
 }
 
 LogPattern::LogPattern(const std::string& text) {

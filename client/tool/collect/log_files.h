@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +13,7 @@
 #include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
 #include "client/tool/collect/log_cursor.h"
+#include "client/tool/files/gzip_reader.h"
 
 /// Asks the file system about log files.
 namespace coterie::tool {
@@ -25,17 +28,39 @@ struct LogFile {
   FileNumber number{};
   std::uint64_t size = 0;
   std::uint64_t changed_ns = 0;
+
+  [[nodiscard]] bool is_gzip() const { return path.ends_with(".gz"); }
 };
 
 /// These fail unless the file is a regular one.
 [[nodiscard]] Result<LogFile> look_at(const std::string& path);
 [[nodiscard]] Result<LogFile> look_at(int descriptor);
-/// Fails if another file has taken the path.
-[[nodiscard]] Result<FileDescriptor> open_log_file(const LogFile& file);
-/// Returns fewer than `size` bytes only at the end of the file.
-[[nodiscard]] Result<Bytes> read_part(int descriptor, std::uint64_t offset, std::size_t size);
-/// Returns the first bytes of a file, unpacked if its name ends with .gz. Returns none on an error.
+
+/// An open log file. It unpacks gzip, but then a read must not begin before the previous one.
+class LogReader {
+ public:
+  /// Fails if another file has taken the path.
+  [[nodiscard]] static Result<LogReader> open(const LogFile& file);
+
+  /// These return fewer bytes only at the end of the file. Errors: `io`, or `invalid_argument` if a
+  /// compressed file is damaged.
+  [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> buffer);
+  [[nodiscard]] Result<Bytes> part(std::uint64_t offset, std::size_t size);
+
+  [[nodiscard]] bool is_open() const { return file_.is_open(); }
+  [[nodiscard]] int descriptor() const { return file_.get(); }
+
+ private:
+  FileDescriptor file_;
+  std::unique_ptr<GzipReader> gzip_;
+  Bytes window_;  // the last bytes that were unpacked
+  std::uint64_t window_offset_ = 0;
+};
+
+/// Returns the first bytes of a file, or none on an error.
 [[nodiscard]] Bytes head_of(const LogFile& file);
+/// Returns true if the end of a gzip file states this size. It has only the lowest 32 bits.
+[[nodiscard]] bool unpacks_to(const LogFile& file, std::uint64_t size);
 
 /// Returns the absolute path without symbolic links. The file need not exist.
 [[nodiscard]] std::string real_path(const std::string& path);
@@ -48,6 +73,8 @@ class Folders {
   /// Returns the files in `folder` and in `depth` levels below it, the oldest first. It follows no
   /// symbolic links.
   [[nodiscard]] const std::vector<LogFile>& files(const std::string& folder, std::size_t depth);
+  /// Drops all lists, and returns true, if a file right in a listed folder has lost its path.
+  bool forget_if_outdated();
 
  private:
   std::map<std::pair<std::string, std::size_t>, std::vector<LogFile>> lists_;

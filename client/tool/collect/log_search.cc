@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -28,15 +29,36 @@ std::uint64_t id_of(const FileIdentity& file) {
 bool ends_within(const LogFile& part, const LogFile& whole) {
   const std::size_t size = std::min(part.size, limits::log_head_bytes);
   const auto end_in = [&](const LogFile& file) {
-    const auto opened = open_log_file(file);
-    return opened ? read_part(opened->get(), part.size - size, size).value_or("") : "";
+    auto opened = LogReader::open(file);
+    return opened ? opened->part(part.size - size, size).value_or("") : "";
   };
   const Bytes end = end_in(part);
-  return !end.empty() && end == end_in(whole);
+  return !end.empty() && !whole.is_gzip() && end == end_in(whole);
+}
+
+/// Returns true if the file that was compressed is still there. The compression may be going on.
+bool has_original(const LogFile& compressed) {
+  const auto original = look_at(compressed.path.substr(0, compressed.path.rfind('.')));
+  return original && original->changed_ns <= compressed.changed_ns;
 }
 
 bool is_born_since(const LogFile& file, std::uint64_t time_ns) {
   return file.identity.born_ns == 0 || file.identity.born_ns >= time_ns;
+}
+
+/// Returns true if the rotation of `log` makes files with this path, which `old` has had before.
+bool is_rotated_path(const std::string& path, const LogMark& old, const LogMark& log) {
+  const std::string_view stem = std::string_view(log.target).substr(0, log.target.rfind('.'));
+  if (!log.is_current || log.name == old.name || !path.starts_with(stem)) return false;
+  return RotationScheme({.written = log.target, .rotated = old.path == path ? "" : old.path})
+      .fits(path);
+}
+
+/// Returns true if `copy` was made of a file that has not been truncated since.
+bool is_fresh_copy(const LogFile& copy, const LogFile& original) {
+  return copy.identity.born_ns > original.identity.born_ns &&
+         (copy.changed_ns > original.changed_ns || copy.size >= limits::log_head_bytes) &&
+         ends_within(copy, original);
 }
 
 class LogSearch {
@@ -51,6 +73,7 @@ class LogSearch {
       const LogMark& mark = log->mark;
       if (mark.is_current && !named_.contains(mark.name)) add_missed(mark.name, log, nullptr);
     }
+    for (const LogFile& file : compressed_) warn_of_compressed(file);
     added_.sort([](const FollowedLog& one, const FollowedLog& other) {
       return std::tie(one.file.changed_ns, one.mark.is_current, one.mark.file.born_ns) <
              std::tie(other.file.changed_ns, other.mark.is_current, other.mark.file.born_ns);
@@ -76,8 +99,8 @@ class LogSearch {
       if (!file) {
         const bool matters = name == pattern || file.error().code == ErrorCode::io;
         if (matters) out_.faults[name] = file.error().message;
-      } else if (name != pattern && has_compressed_name(name)) {
-        warn_of_compressed(*file);
+      } else if (file->is_gzip() || (name != pattern && has_compressed_name(name))) {
+        compressed_.push_back(*file);
       } else if (named_.size() == limits::logs_matched) {
         out_.faults["some files of " + pattern] =
             "only the first " + std::to_string(limits::logs_matched) + " files are followed";
@@ -125,13 +148,22 @@ class LogSearch {
       if (named != named_.end() && is_unknown(named->second) && !log->left_at)
         sought.push_back(log);
     }
-    // Inodes come first, because two logs may have the same contents.
-    for (FollowedLog* log : sought) find_inode(*log);
-    for (FollowedLog* log : sought) {
-      if (log->is_missing) find_copy(*log);
-    }
+    seek(std::move(sought));
     for (FollowedLog* log : overdue) {
       if (log->is_missing && !log->is_open() && !log->mark.is_gone) give_up(*log);
+    }
+  }
+
+  /// Tries again if a rotation is going on, because a copy that is overlooked is imported twice.
+  void seek(std::vector<FollowedLog*> sought) {
+    for (int i = 0; i < limits::log_listings; ++i) {
+      // Inodes come first, because two logs may have the same contents.
+      for (FollowedLog* log : sought) find_inode(*log);
+      for (FollowedLog* log : sought) {
+        if (log->is_missing) find_copy(*log);
+      }
+      std::erase_if(sought, [](const FollowedLog* log) { return !log->is_missing; });
+      if (sought.empty() || !folders_.forget_if_outdated()) return;
     }
   }
 
@@ -140,13 +172,20 @@ class LogSearch {
     const auto offer = [&](const LogFile& file) { return is_unknown(file) && take(file); };
     const auto named = named_.find(mark.name);
     if (named != named_.end() && offer(named->second)) return true;
-    const std::set<std::string> near{folder_part(real_path(mark.name)), folder_part(mark.path)};
+    std::set<std::string> near{folder_part(real_path(mark.name)), folder_part(mark.path)};
+    if (mark.is_current) near.insert(folder_part(last_rotated_path(mark.name)));
+    near.erase("");
     for (const std::size_t depth : {std::size_t{0}, limits::log_search_depth}) {
       for (const std::string& folder : near) {
         if (std::ranges::any_of(folders_.files(folder, depth), offer)) return true;
       }
     }
     return std::ranges::any_of(named_, [&](const auto& each) { return offer(each.second); });
+  }
+
+  /// Returns the files above a log's folder and in the folders beside it.
+  const std::vector<LogFile>& neighbours_of(const LogMark& mark) {
+    return folders_.files(real_path(folder_part(mark.path) + ".."), 1);
   }
 
   void find_inode(FollowedLog& log) {
@@ -160,18 +199,18 @@ class LogSearch {
     };
     if (log.is_truncated || offer_files(log.mark, take) || log.is_open()) return;
     if (!log.mark.is_current || log.mark.file.born_ns == 0) return;
-    for (const LogFile& file : folders_.files(real_path(folder_part(log.mark.path) + ".."), 1)) {
+    for (const LogFile& file : neighbours_of(log.mark)) {
       if (take(file)) return;
     }
   }
 
-  /// Equal contents prove little if they are short: many logs begin with the same line.
-  [[nodiscard]] bool may_be_copy(const LogMark& mark, const LogFile& file) const {
-    if (file.identity == mark.file || has_compressed_name(file.path)) return false;
+  [[nodiscard]] bool may_be_copy(const FollowedLog& log, const LogFile& file) const {
+    const LogMark& mark = log.mark;
+    if (file.identity == mark.file) return false;
     if (name_part(file.path) == name_part(mark.path)) return true;
     if (file.changed_ns + file_time_slack_ns < mark.named_ns) return false;
     if (!mark.is_current && file.path == mark.target) return false;
-    if (mark.offset >= limits::log_head_bytes) return true;
+    if (!log.is_short()) return true;
     return RotationScheme({.written = mark.target}).fits(file.path) ||
            (mark.is_current && !named_files_.contains(file.number));
   }
@@ -190,13 +229,27 @@ class LogSearch {
 
   void find_copy(FollowedLog& log) {
     const LogMark mark = log.mark;
-    const bool is_found = offer_files(mark, [&](const LogFile& file) {
-      return file.size >= mark.offset && may_be_copy(mark, file) && move_to_copy(log, file);
-    });
-    if (is_found || !log.is_truncated || !mark.is_current) return;
+    const auto take_plain = [&](const LogFile& file) {
+      return !file.is_gzip() && file.size >= mark.offset && may_be_copy(log, file) &&
+             move_to_copy(log, file);
+    };
+    // A deleted file that is open may still get lines.
+    const auto take_gzip = [&](const LogFile& file) {
+      return file.is_gzip() && !log.is_open() && !has_original(file) && may_be_copy(log, file) &&
+             move_to_copy(log, file);
+    };
+    if (offer_files(mark, take_plain) || offer_files(mark, take_gzip)) return;
+    if (!mark.is_current || log.is_open()) return;
+    for (const LogFile& file : neighbours_of(mark)) {
+      const std::string name = name_part(file.path);
+      const bool is_rotated = name != name_part(mark.path) && name.contains(name_part(mark.path));
+      if (log.is_short() || !is_rotated || !is_unknown(file)) continue;
+      if (take_plain(file) || take_gzip(file)) return;
+    }
+    if (!log.is_truncated) return;
     // The last lines that were read may have been written between the copy and the truncation.
     offer_files(mark, [&](const LogFile& file) {
-      if (file.size >= mark.offset || !may_be_copy(mark, file)) return false;
+      if (file.is_gzip() || file.size >= mark.offset || !may_be_copy(log, file)) return false;
       if (!log.began_like(head_of(file))) return false;
       warn(mark.name + " was truncated, and its copy " + file.path + " ends before line " +
            std::to_string(mark.lines + 1) + ". If it had more lines, they are not imported");
@@ -228,11 +281,11 @@ class LogSearch {
     FollowedLog* old = current_.contains(name) ? current_[name] : nullptr;
     if (is_unknown(file)) {
       // The file may be a copy. Only its contents can tell, so the decision must wait for them.
-      if (const auto opened = open_log_file(file); !opened) {
+      if (const auto opened = LogReader::open(file); !opened) {
         out_.faults[name] = opened.error().message;
         return;
       }
-      if (old == nullptr && is_spare_copy(file)) return;
+      if (is_spare_copy(file, old)) return;
       const bool is_other_folder = old != nullptr && !old->is_missing &&
                                    name_part(old->mark.path) == name_part(file.path) &&
                                    ends_within(old->file, file);
@@ -242,10 +295,12 @@ class LogSearch {
     LogMark& mark = log.mark;
     // A pattern may match the new name of a rotated file, or several links to one file.
     if (old == nullptr && mark.name != name) return;
-    // A truncation leaves no trace in a file that was empty.
-    if (old != &log ||
-        (were_blank_.contains(&log) && (!log.is_blank() || file.changed_ns != mark.named_ns))) {
+    if (old != &log) {
       add_missed(name, old, &file);
+    } else if (may_hide_rotation(log, file)) {
+      const std::size_t count = added_.size();
+      add_missed(name, old, &file);
+      if (added_.size() > count) read_with_added(log);
     }
     if (old != nullptr) old->mark.is_current = false;
     current_.erase(name);
@@ -258,20 +313,41 @@ class LogSearch {
     mark.named_ns = std::min(file.changed_ns, time_ns_);
   }
 
+  /// A truncation leaves no trace in a file that was empty, or that begins with the same lines
+  /// again.
+  [[nodiscard]] bool may_hide_rotation(const FollowedLog& log, const LogFile& file) const {
+    const bool has_changed = file.changed_ns != log.mark.named_ns;
+    if (were_blank_.contains(&log)) return has_changed || !log.is_blank();
+    return has_changed && log.is_short() && was_away();
+  }
+
+  /// Sorts a known log among the added ones, because some of those have older lines.
+  void read_with_added(const FollowedLog& log) {
+    const auto is_it = [&](const FollowedLog& each) { return &each == &log; };
+    added_.splice(added_.end(), followed_.logs, std::ranges::find_if(followed_.logs, is_it));
+  }
+
   /// Returns true if a known log has all lines of the file. With copytruncate, that is so until the
-  /// truncation.
-  bool is_spare_copy(const LogFile& file) {
+  /// truncation. `old` is the log that had the file's name before, or null.
+  bool is_spare_copy(const LogFile& file, const FollowedLog* old) {
     const Bytes head = head_of(file);
-    for (const FollowedLog& log : followed_.logs) {
-      if (log.is_missing || (file.size > 0 && !log.began_like(head))) continue;
+    const auto is_original = [&](const FollowedLog& log) {
+      if (old != nullptr && !is_rotated_path(file.path, old->mark, log.mark)) return false;
+      if (log.is_missing || (file.size > 0 && !log.began_like(head))) return false;
       if (file.size == 0) return true;  // a copy may just have begun
-      if (!ends_within(file, log.file)) continue;
+      // If the log was truncated just now, the next search goes on in the copy.
+      if (!ends_within(file, log.file))
+        return !log.file.is_gzip() && !log.is_in(log.file).value_or(true);
       if (RotationScheme({.written = log.mark.path}).fits(file.path)) return true;
-      if (file.size < limits::log_head_bytes) continue;
+      if (file.size < limits::log_head_bytes) return false;
       warn(file.path + " is a copy of " + log.mark.path + "; it is imported once they differ");
       return true;
-    }
-    return false;
+    };
+    return std::ranges::any_of(followed_.logs, is_original) ||
+           std::ranges::any_of(added_, [&](const FollowedLog& log) {
+             return is_born_since(file, log.mark.file.born_ns) &&
+                    file.path.starts_with(log.mark.path) && is_original(log);
+           });
   }
 
   void add(const std::string& name, const LogFile& file) {
@@ -300,19 +376,23 @@ class LogSearch {
       warn(name + " was deleted while the command was held up. It is read to its end, but if " +
            "later files of that name were deleted too, they are not imported");
     }
+    const bool is_there = has_old && !old->is_missing;
+    const bool has_stayed = is_there && present != nullptr && present->identity == old->mark.file;
     const auto consider = [&](const LogFile& file) {
       if (file.changed_ns < since_ns || file.size == 0 || !is_unknown(file)) return;
       if (named_files_.contains(file.number) || file.path == written) return;
       const bool fits = scheme.fits(file.path);
       const bool resembles = scheme.resembles(file.path);
-      const bool may_fit =
-          fits || ((has_old || resembles) && lies_between(file, since_ns, present));
+      const bool may_fit = fits || (((has_old && !has_stayed) || resembles) &&
+                                    lies_between(file, since_ns, present));
       if (has_compressed_name(file.path)) {
-        if ((may_fit || resembles) && file.changed_ns > since_ns) warn_of_compressed(file);
+        if ((may_fit || resembles) && file.changed_ns > since_ns) compressed_.push_back(file);
       } else if (fits && is_born_since(file, since_ns)) {
         // A copy is not a rotated file before its original is truncated.
-        const bool is_same = has_old && present != nullptr && present->identity == old->mark.file;
-        if (!is_same || old->is_missing || !ends_within(file, *present)) add(name, file);
+        if (present != nullptr && is_fresh_copy(file, *present)) return;
+        const bool may_be_spare =
+            has_stayed || (is_there && file.changed_ns < old->file.changed_ns);
+        if (!may_be_spare || !ends_within(file, old->file)) add(name, file);
       } else if (may_fit) {
         warn(file.path + " is not imported. If it is a rotated file of " + name +
              ", pipe its lines into coterie import --follow");
@@ -320,7 +400,7 @@ class LogSearch {
     };
     std::ranges::for_each(folders_.files(folder_part(written), 0), consider);
     // Without the old file, the scheme is unknown. The files may be in an archive below the folder.
-    const bool has_no_trace = has_old && (old->is_missing || were_blank_.contains(old));
+    const bool has_no_trace = has_old && (!is_there || has_stayed);
     const std::size_t depth = has_no_trace ? limits::log_search_depth : 0;
     for (const LogFile& file : folders_.files(scheme.folder(), std::max(depth, scheme.depth()))) {
       if (file.changed_ns >= since_ns && scheme.resembles(file.path)) consider(file);
@@ -335,6 +415,7 @@ class LogSearch {
       const LogMark& mark = log.mark;
       if (mark.name == name && mark.path != mark.target) out = mark.path;
     }
+    if (has_compressed_name(out)) out.resize(out.rfind('.'));
     return out;
   }
 
@@ -348,13 +429,16 @@ class LogSearch {
   void warn_of_compressed(const LogFile& file) {
     // An earlier search has seen a file that has not changed since.
     const std::uint64_t time_ns = std::max(file.changed_ns, file.identity.born_ns);
-    if (file.size == 0 || time_ns < followed_.searched_ns) return;
+    if (file.size == 0 || time_ns < followed_.searched_ns || !is_unknown(file)) return;
+    if (!was_away() && has_original(file)) return;
     const Bytes head = head_of(file);
     const auto is_read = [&](const FollowedLog& log) {
-      return log.is_open() && log.begins_like(head);
+      if (!log.is_open() || !log.begins_like(head)) return false;
+      // The first lines may be the same in all files, so they suffice only for a watched rotation.
+      return !was_away() ||
+             (log.is_missing && unpacks_to(file, log.mark.size) && log.is_in(file).value_or(false));
     };
-    // The first lines may be the same in all files, so they count only for a watched rotation.
-    if (!was_away() && std::ranges::any_of(followed_.logs, is_read)) return;
+    if (std::ranges::any_of(followed_.logs, is_read)) return;
     warn(file.path + " is compressed, so its new lines are not imported; unpack it and import it");
   }
 
@@ -387,6 +471,7 @@ class LogSearch {
   Folders folders_;
   std::map<std::string, LogFile> named_;  // the files behind the paths that match
   std::set<FileNumber> named_files_;
+  std::vector<LogFile> compressed_;  // these may have lines of the logs
   std::map<FileNumber, FollowedLog*> known_;
   std::map<std::string, FollowedLog*> current_;  // by their names
   std::map<FileNumber, std::uint64_t> truncated_ids_;

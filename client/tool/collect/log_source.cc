@@ -147,8 +147,9 @@ class LogSource final : public Source {
     }
     found.faults.merge(std::exchange(read_faults_, {}));
     for (const auto& [path, why] : found.faults) {
-      // The caller notices a signal by itself.
-      (void)outages_.try_emplace(path, printable(path), patience_).first->second.failed(why);
+      // A rotation causes faults for a moment, so one counts only if the next search meets it, too.
+      const auto [outage, is_new] = outages_.try_emplace(path, printable(path), patience_);
+      if (!is_new) (void)outage->second.failed(why);  // the caller notices a signal by itself
     }
     for (auto outage = outages_.begin(); outage != outages_.end();) {
       const bool is_over = !found.faults.contains(outage->first);
