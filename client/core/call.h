@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/small_vector.h"
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "client/callback.h"
 #include "client/changes.h"
 #include "client/core/backup_request.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <tuple>
 
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "client/core/call.h"
 #include "client/core/ring.h"
 

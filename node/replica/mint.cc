@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/backup.h"
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {

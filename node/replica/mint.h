@@ -64,7 +64,7 @@ struct Minted {
 /// nothing and give the copy a new actor.
 /// Errors:
 /// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
-/// - expired: the put has missed its window (base/write_window.h).
+/// - expired: the put has missed its window (base/wire/write_window.h).
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.
 [[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,

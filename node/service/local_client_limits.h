@@ -12,7 +12,7 @@ inline constexpr std::size_t local_arrived_bytes = 64U << 20;
 /// The timeout for the first attempt of a request.
 inline constexpr auto local_try_time = std::chrono::seconds(2);
 /// An attempt of a put has this long to reach its owner, and the next constant for each byte. A put
-/// whose outcome is unknown is repeated only after this time (base/write_window.h).
+/// whose outcome is unknown is repeated only after this time (base/wire/write_window.h).
 inline constexpr auto local_put_window = std::chrono::milliseconds(250);
 inline constexpr auto local_put_window_a_byte = std::chrono::nanoseconds(250);
 /// A put leaves a silent owner at most this often. Then it waits, because the links may be slow.

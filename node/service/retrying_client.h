@@ -8,7 +8,7 @@
 
 #include "base/env/turns.h"
 #include "base/random.h"
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "node/common/alarm.h"
 #include "node/coordinator/common/slab.h"
 #include "node/service/change_numbers.h"

@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/feature_bits.h"
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/errands.h"
 #include "node/service/backup_range.h"

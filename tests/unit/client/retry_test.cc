@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
 #include "tests/unit/client/fake_cluster.h"

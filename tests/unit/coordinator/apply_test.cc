@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "base/random.h"
 #include "base/wire/batch.h"
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 #include "node/coordinator/linearizable/apply_calls.h"
 #include "node/replica/register_votes.h"
 #include "tests/unit/coordinator/cluster.h"

@@ -1,4 +1,4 @@
-#include "base/write_window.h"
+#include "base/wire/write_window.h"
 
 #include <algorithm>
 #include <chrono>
