@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -118,7 +119,7 @@ class SimWorld {
   std::uint64_t seed_;
   Random random_;
   Instant now_;
-  std::vector<Node> nodes_;
+  std::deque<Node> nodes_;  // add_node() must keep the results of faults() valid
   LinkFaults default_link_;
   std::map<std::pair<NodeIndex, NodeIndex>, LinkFaults> links_;
   std::vector<Place> queue_;  // a heap by time; cancelled events stay in it until their turn
