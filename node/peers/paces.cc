@@ -11,8 +11,12 @@
 namespace coterie {
 namespace {
 
-/// A probe is never late before this time. TCP needs 200 ms to send a lost packet again.
+/// A single probe is never late before this time. TCP needs 200 ms to send a lost packet again.
 constexpr Duration pace_late_after = std::chrono::milliseconds(250);
+/// Within a site, this shorter time applies once `pace_steady_from` probes in a row have exceeded
+/// it. A transaction and its rivals need about ten round trips, which must stay below a second.
+constexpr Duration pace_steadily_late_after = std::chrono::milliseconds(90);
+constexpr unsigned pace_steady_from = 2;
 /// A late probe has waited this many times as long as any recent probe of a reference, and as any
 /// recent pause of this shard.
 constexpr int pace_factor = 3;
@@ -58,6 +62,10 @@ Duration Paces::Longest::lately(Instant now) const {
   return now < period_end + pace_period ? times[0] : Duration{0};
 }
 
+Duration Paces::Pace::late_after() const {
+  return long_trips >= pace_steady_from ? pace_steadily_late_after : pace_late_after;
+}
+
 void Paces::set_view(NodeId self, const RingView& view) {
   self_ = self;
   const auto before = findings();
@@ -70,7 +78,8 @@ void Paces::set_view(NodeId self, const RingView& view) {
     Pace& pace = paces_[peer.node];
     if (pace.run != peer.meta.run) pace = Pace();
     pace.run = peer.meta.run;
-    pace.is_near = !are_apart(*view.epoch, self, peer.node) || lone.contains(peer.node);
+    pace.is_in_site = !are_apart(*view.epoch, self, peer.node);
+    pace.is_near = pace.is_in_site || lone.contains(peer.node);
     const bool was_alive = pace.is_alive;
     // A slow node suspects the healthy ones, so a suspicion says little here.
     pace.is_alive =
@@ -90,7 +99,7 @@ void Paces::on_probe(NodeId node, const Probe& probe) {
   if (found == paces_.end() || found->second.waiting) return;
   found->second.waiting = probe;
   found->second.probed_at = probe.sent;
-  look_by(probe.sent + pace_late_after);
+  look_by(probe.sent + found->second.late_after());
 }
 
 void Paces::on_answer(NodeId node, const Probe& probe, Instant now) {
@@ -100,6 +109,9 @@ void Paces::on_answer(NodeId node, const Probe& probe, Instant now) {
   if (!pace.waiting || pace.waiting->shard != probe.shard || probe.sent < pace.waiting->sent)
     return;
   pace.round_trips.note(now - probe.sent, now);
+  const bool is_long = now - probe.sent > pace_steadily_late_after + pace.waiting->allowance;
+  pace.long_trips = is_long && pace.is_in_site ? pace.long_trips + 1 : 0;
+  if (pace.long_trips > 0) look_by(now);
   pace.answered_probe = probe.sent;
   pace.was_last_late = std::exchange(pace.is_late, false);
   pace.waiting.reset();
@@ -122,6 +134,9 @@ std::vector<NodeId> Paces::look(Instant now) {
     if (pace.waiting && now >= pace.waiting->sent + pace_period) pace.waiting.reset();
     if (pace.waiting) look_by(pace.waiting->sent + pace_period);
     if (pace.waiting && pace.is_near && !pace.is_late) judge(node, pace, now, to_probe);
+    if (!pace.waiting && pace.long_trips > 0 && pace.long_trips <= pace_steady_from) {
+      to_probe.push_back(node);
+    }
     if (std::exchange(pace.is_revived, false)) count_late(pace, now);
     if (pace.times_late > 0 && now >= pace.forgiven_at) {
       pace.times_late = 0;
@@ -154,13 +169,13 @@ std::vector<NodeId> Paces::references_for(NodeId node) const {
 /// So a reference counts only if it has answered a probe that was sent after the time was up.
 void Paces::judge(NodeId node, Pace& pace, Instant now, std::vector<NodeId>& to_probe) {
   const Instant since = pace.waiting->sent + pace.waiting->allowance;
-  if (now < since + pace_late_after) return look_by(since + pace_late_after);
+  if (now < since + pace.late_after()) return look_by(since + pace.late_after());
   const auto references = references_for(node);
   std::size_t overtaken = 0;
   for (const NodeId id : references) {
     const Pace& other = paces_.at(id);
     const Duration usual = std::max(other.round_trips.lately(now), own_pauses_.lately(now));
-    const Instant due = since + std::max(pace_late_after, pace_factor * usual);
+    const Instant due = since + std::max(pace.late_after(), pace_factor * usual);
     if (other.answered_probe >= due) {
       ++overtaken;
     } else if (now >= due && !other.waiting) {

@@ -58,7 +58,9 @@ class Paces {
   };
   struct Pace {
     RunId run;
-    bool is_near = false;  // the node is in this node's site
+    bool is_near = false;  // this node judges it
+    bool is_in_site = false;
+    unsigned long_trips = 0;  // how many of the last probes in a row have taken long
     bool is_alive = false;
     bool is_revived = false;           // gossip has just taken back that this slow node is dead
     std::optional<SlowNode> reported;  // what gossip says
@@ -70,6 +72,8 @@ class Paces {
     bool was_last_late = false;  // the last answered probe was late
     unsigned times_late = 0;
     Instant forgiven_at;
+
+    [[nodiscard]] Duration late_after() const;
   };
 
   [[nodiscard]] std::vector<NodeId> references_for(NodeId node) const;

@@ -73,6 +73,16 @@ TEST_CASE("a late node is found at once, is named later, and is forgiven after t
   CHECK(world.pass(1s).empty());
 }
 
+TEST_CASE("a smaller delay counts only if it is steady") {
+  World world;
+  world.round_trips[node_id(2)] = 200ms;
+  world.pass(250ms);
+  world.round_trips.clear();
+  CHECK(world.pass(750ms).empty());
+  world.round_trips[node_id(2)] = 150ms;
+  CHECK(world.pass(500ms) == Slow{{node_id(2), false}});
+}
+
 TEST_CASE("one long pause is not lasting, and a restart is forgiven at once") {
   World world;
   world.round_trips[node_id(2)] = 8s;
