@@ -240,6 +240,7 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
     ++expired_;  // the sender has stopped waiting for the answer
     return;
   }
+  sender_ = *parts_.connections.peer(connection);
   auto answer = row.serve(*this, header.kind, body, {.request_id = header.request_id});
   if (!answer) {
     if (wait_for_epoch(row, connection, header, body)) return;
@@ -303,7 +304,7 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,
                                                  const Envelope& envelope) {
-  const auto wrote = parts_.replicas.write(message, parts_.clock.wall_now());
+  const auto wrote = parts_.replicas.write(message, sender_, parts_.clock.wall_now());
   if (!wrote) return std::unexpected(wrote.error());
   const wire::ReplicaWriteReply reply{
       .run = parts_.run, .synced = parts_.store.synced().value, .generation = wrote->generation};

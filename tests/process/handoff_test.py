@@ -2,7 +2,7 @@
 
 import unittest
 
-from cluster import COTERIE, Cluster, run, wait_until
+from cluster import ADMIN, COTERIE, Cluster, run, wait_until
 from load import Load
 
 
@@ -54,6 +54,46 @@ class Handoff(unittest.TestCase):
             for peer in stay:
                 self.assertEqual(peer.metric("coterie_hints_holding_records"), 0)
             load.verify(self)
+
+    def test_fallbacks_deliver_their_writes_although_purges_came_before_the_sloppy_bucket(self):
+        with Cluster(peers=5, partitions=16, extra="[purge]\ninterval_seconds = 1\n") as cluster:
+            cluster.start()
+            keys = [f"key{number}" for number in range(40)]
+
+            def succeed(*command):
+                code, out, errors = run(command)
+                self.assertEqual(code, 0, f"{command}: {errors}")
+                return out
+
+            def total(metric):
+                return sum(peer.metric(metric) for peer in cluster.peers)
+
+            for key in keys:
+                succeed(COTERIE, "put", *cluster.seeds(), "--blind", key, "v")
+                succeed(COTERIE, "delete", *cluster.seeds(), key)
+            wait_until(lambda: total("coterie_store_records") == 0, "all keys are purged")
+            admin = ["--node", cluster.peers[0].address("admin")]
+            succeed(ADMIN, "bucket", "create", "sloppy", "--sloppy", *admin)
+            wait_until(lambda: all("sloppy" in [each["name"] for each in ring["buckets"]]
+                                   for ring in (peer.get("/v1/ring") for peer in cluster.peers)),
+                       "all know the bucket")
+            owners = str(cluster.peers[0].get("/v1/ring")["partitions"][0]["owners"])
+            away = [peer for peer in cluster.peers if peer.get("/v1/handoff")["node"] in owners]
+            self.assertEqual(len(away), 3)
+            for peer in away:
+                peer.kill()
+            stay = [number for number, peer in enumerate(cluster.peers) if peer not in away]
+            wait_until(lambda: all(cluster.states(number).count("dead") == 3 for number in stay),
+                       "three are dead")
+            sloppy = [*cluster.seeds(), "--bucket=sloppy"]
+            for key in keys:
+                succeed(COTERIE, "put", *sloppy, "--blind", key, "kept")
+            for peer in away:
+                peer.start()
+            cluster.wait_ready()
+            wait_until(lambda: total("coterie_hints_waiting") == 0, "the hints are replayed")
+            for key in keys:
+                self.assertIn("kept", succeed(COTERIE, "get", *sloppy, key))
 
     def refuse_strict_writes(self, cluster):
         """Each key has three owners among four peers, and one or two of these owners are down."""

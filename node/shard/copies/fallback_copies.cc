@@ -43,6 +43,12 @@ void FallbackCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self) 
   }
 }
 
+bool FallbackCopies::may_lag(PartitionId partition) const {
+  constexpr EpochNumber first{.lineage = 1, .number = 1};  // no purge comes before this epoch
+  const auto asked = asked_in_.find(partition);
+  return epoch_->number() != (asked == asked_in_.end() ? first : asked->second);
+}
+
 void FallbackCopies::redraw(PartitionId partition) {
   const auto copy = copies_.find(partition);
   if (copy != copies_.end()) copy->second.redraw(ActorId{random_.next()});
@@ -115,7 +121,8 @@ Result<coordinator::LocalMinted> FallbackCopies::mint(const wire::ReplicaScope& 
                                    .key = put.key,
                                    .record = minted_,
                                    .generation = generation,
-                                   .owners = put.owners},
+                                   .owners = put.owners,
+                                   .may_lag = may_lag(scope.partition)},
                                   put.now);
     if (!kept) {
       redraw(scope.partition);
@@ -155,7 +162,8 @@ Result<coordinator::LocalScan> FallbackCopies::scan(const wire::ReplicaScan& mes
 /// which stores the new value durably.
 void FallbackCopies::heard_of_purge(PartitionId, Generation) {}
 
-Result<RestsOn> FallbackCopies::write(const wire::ReplicaWrite& message, WallTime now) {
+Result<RestsOn> FallbackCopies::write(const wire::ReplicaWrite& message, NodeId from,
+                                      WallTime now) {
   const auto found = find(message.scope, replica::Use::write);
   if (!found) return std::unexpected(found.error());
   if (auto stays = check_staying(); !stays) return std::unexpected(std::move(stays.error()));
@@ -168,12 +176,14 @@ Result<RestsOn> FallbackCopies::write(const wire::ReplicaWrite& message, WallTim
                 "the node for which this write is meant does not own the key");
   }
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
+  const bool is_from_owner = epoch_->holds(from, message.scope.partition);
   const auto kept = hints_.keep({.target = message.intended,
                                  .partition = message.scope.partition,
                                  .key = message.key,
                                  .record = message.record,
                                  .generation = message.scope.generation,
-                                 .owners = message.owners},
+                                 .owners = message.owners,
+                                 .may_lag = !is_from_owner && may_lag(message.scope.partition)},
                                 now);
   if (!kept) return std::unexpected(kept.error());
   ++counters_.kept;
@@ -233,15 +243,20 @@ Result<CopyPage> FallbackCopies::scan(const wire::ReplicaScan& message) {
   return out;
 }
 
+Result<void> FallbackCopies::check_delivered(PartitionId partition) const {
+  if (!hints_.is_counted()) return fail(ErrorCode::unavailable, "it still counts its hints");
+  const auto held = hints_.hints_of_partition(partition);
+  if (held == 0) return {};
+  return fail(ErrorCode::unavailable,
+              "it still keeps " + std::to_string(held) + " hints with writes for the owners");
+}
+
 Result<RestsOn> FallbackCopies::purge_raise(const wire::PurgeRaise& message) {
   const auto found = find(message.scope, replica::Use::read);
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
   const PartitionId partition = message.scope.partition;
-  if (const auto held = hints_.hints_of_partition(partition); held > 0) {
-    return fail(ErrorCode::unavailable,
-                "it still keeps " + std::to_string(held) + " hints with writes for the owners");
-  }
+  if (auto clear = check_delivered(partition); !clear) return std::unexpected(clear.error());
   if (message.scope.generation > copy.generation()) {
     copy.raise_purged(message.scope.generation);
     Write write = purge_state_write(partition,
@@ -250,6 +265,7 @@ Result<RestsOn> FallbackCopies::purge_raise(const wire::PurgeRaise& message) {
       return std::unexpected(kept.error());
     }
   }
+  asked_in_[partition] = epoch_->number();
   // The answer says that this node keeps no hints of the partition. The last hint may have been
   // erased a moment ago, and a crash could bring it back. So the answer must wait until the log is
   // synced.

@@ -65,12 +65,14 @@ class FallbackCopies final : public coordinator::LocalReplica {
   // - refused: the bucket is strict
   // - hints_full
   // - unsure: the hints of an earlier run have not been counted yet
-  [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, WallTime now);
+  [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, NodeId from, WallTime now);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
   /// Raises this node's generation for the partition that is being purged. Errors: those listed at
   /// write(), or `unavailable` if this node still has hints for the partition.
   [[nodiscard]] Result<RestsOn> purge_raise(const wire::PurgeRaise& message);
+  /// Returns `unavailable` unless all hints with records of this partition are delivered.
+  [[nodiscard]] Result<void> check_delivered(PartitionId partition) const;
 
  private:
   [[nodiscard]] Result<replica::PartitionCopy*> find(const wire::ReplicaScope& scope,
@@ -78,6 +80,9 @@ class FallbackCopies final : public coordinator::LocalReplica {
   /// Returns `unavailable` if this node is leaving the cluster. A leaving node must not act as a
   /// fallback, because the writes that it stores would be lost when it leaves.
   [[nodiscard]] Result<void> check_staying() const;
+  /// Returns true if the partition may have had a purge that did not ask this node: before the node
+  /// joined, or before there was a sloppy bucket.
+  [[nodiscard]] bool may_lag(PartitionId partition) const;
   void redraw(PartitionId partition);
 
   Store& store_;
@@ -89,6 +94,8 @@ class FallbackCopies final : public coordinator::LocalReplica {
   NodeId self_;
   /// The partitions for which this node has acted as a fallback.
   std::map<PartitionId, replica::PartitionCopy> copies_;
+  /// The epoch in which a purge of each partition last asked this node.
+  std::map<PartitionId, EpochNumber> asked_in_;
   std::optional<std::string> stopped_;
   // The record of the last write that was minted here. The result of mint() points into this
   // buffer.

@@ -25,9 +25,9 @@ void LocalReplicas::stop_serving(const std::string& why) {
   fallbacks_.stop_serving(why);
 }
 
-Result<RestsOn> LocalReplicas::write(const wire::ReplicaWrite& message, WallTime now) {
+Result<RestsOn> LocalReplicas::write(const wire::ReplicaWrite& message, NodeId from, WallTime now) {
   if (is_register(message.record) && !message.is_repair) return registers_.accept(message);
-  return message.intended.is_zero() ? copies_.write(message) : fallbacks_.write(message, now);
+  return message.intended.is_zero() ? copies_.write(message) : fallbacks_.write(message, from, now);
 }
 
 Result<CopyRead> LocalReplicas::read(const wire::ReplicaRead& message) {
@@ -39,8 +39,11 @@ Result<CopyPage> LocalReplicas::scan(const wire::ReplicaScan& message) {
 }
 
 Result<RestsOn> LocalReplicas::raise(const wire::PurgeRaise& message) {
-  const bool is_owner = held_.copy(message.scope.partition) != nullptr;
-  return is_owner ? purges_.raise(message) : fallbacks_.purge_raise(message);
+  const PartitionId partition = message.scope.partition;
+  if (held_.copy(partition) == nullptr) return fallbacks_.purge_raise(message);
+  // An owner may still have hints from its time as a fallback.
+  const auto delivered = fallbacks_.check_delivered(partition);
+  return delivered ? purges_.raise(message) : std::unexpected(delivered.error());
 }
 
 }  // namespace coterie

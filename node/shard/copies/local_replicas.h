@@ -84,7 +84,7 @@ class LocalReplicas final : public coordinator::LocalReplica {
 
   // These functions serve the coordinators of other nodes. The message says whether this node is
   // asked as an owner or as a fallback.
-  [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, WallTime now);
+  [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, NodeId from, WallTime now);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<RegisterCopies::Promised> promise(const wire::RegisterPrepare& message) {
     return registers_.promise(message);

@@ -67,7 +67,7 @@ void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,
 void PurgePerformer::list_here(PartitionId partition, BytesView from,
                                Done<transfer::PurgeListing> done) {
   const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
-  auto found = parts_.purges.list(message, parts_.clock.wall_now());
+  auto found = parts_.replicas.purges().list(message, parts_.clock.wall_now());
   if (!found) return done(std::unexpected(found.error()));
   for (const Bytes& key : found->untidy) parts_.settle(partition, key);
   parts_.gate.call(found->rests.position,
@@ -81,7 +81,7 @@ void PurgePerformer::raise(NodeId owner, PartitionId partition, const Raise& to,
   const wire::PurgeRaise message{
       .scope = scope(partition, to.generation), .purged = to.purged, .actor = to.actor};
   if (owner != parts_.self) return ask(owner, message, std::move(done), raised_of);
-  const auto raised = parts_.purges.raise(message);
+  const auto raised = parts_.replicas.raise(message);
   if (!raised) return done(std::unexpected(raised.error()));
   parts_.gate.call(raised->position, [reached = raised->generation,
                                       done = std::move(done)]() mutable { done(reached); });
@@ -95,7 +95,7 @@ void PurgePerformer::apply(NodeId owner, PartitionId partition, Generation gener
     message.entries.push_back({.key = entry.key, .digest = entry.digest, .what = entry.what});
   }
   if (owner != parts_.self) return ask(owner, message, std::move(done), applied_of);
-  const auto purged = parts_.purges.apply(message, parts_.clock.wall_now());
+  const auto purged = parts_.replicas.purges().apply(message, parts_.clock.wall_now());
   if (!purged) return done(std::unexpected(purged.error()));
   parts_.gate.call(purged->rests.position, [done = std::move(done)]() mutable { done({}); });
 }

@@ -6,8 +6,8 @@
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
 #include "node/service/parked_frames.h"
-#include "node/shard/copies/copy_purges.h"
 #include "node/shard/copies/durable_gate.h"
+#include "node/shard/copies/local_replicas.h"
 #include "node/transfer/purge/purge.h"
 
 namespace coterie {
@@ -19,7 +19,7 @@ class PurgePerformer final : public transfer::PurgePort {
   struct Parts {
     NodeId self;
     const Clock& clock;
-    CopyPurges& purges;
+    LocalReplicas& replicas;
     DurableGate& gate;
     PeerCalls& calls;
     ParkedFrames& parked;

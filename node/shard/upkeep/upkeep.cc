@@ -41,7 +41,7 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                handoff_of(self, options.handoff), random.fork()),
       purge_performer_({.self = self,
                         .clock = parts.clock,
-                        .purges = parts.replicas.purges(),
+                        .replicas = parts.replicas,
                         .gate = parts.gate,
                         .calls = parts.calls,
                         .parked = parts.parked,

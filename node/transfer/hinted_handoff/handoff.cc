@@ -705,13 +705,12 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   }
   ++counts_.failures;
   stream.why = answer.error().message;
-  // The owner has applied a purge that is newer than this hint. Before that purge, this node had
-  // delivered and erased all hints of the partition. The hint exists again only because this node's
-  // disk was restored from an old state.
   const bool is_outdated = answer.error().code == ErrorCode::stale_configuration &&
                            answer.error().generation > kept.generation.value;
-  const bool is_bucket_deleted = answer.error().code == ErrorCode::unknown_bucket;
-  if (is_outdated || is_bucket_deleted) {
+  if (is_outdated) {
+    settle_record(stream, hint, false);
+    stream.has_failed |= env_.records.outlives_purge(hint, Generation{answer.error().generation});
+  } else if (answer.error().code == ErrorCode::unknown_bucket) {
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (owner != target && send_on(target, hint, sent)) {

@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::uint8_t since_format = 1;
 constexpr std::uint8_t record_hint_format = 1;
+constexpr std::uint8_t lagging_hint_format = 2;
 constexpr char mark_prefix = 'h';
 
 void write_node(ByteWriter& writer, NodeId node) {
@@ -129,7 +130,7 @@ Result<WallTime> decode_since(BytesView bytes) {
 Bytes encode_record_hint(const RecordHint& hint) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(record_hint_format);
+  writer.u8(hint.may_lag ? lagging_hint_format : record_hint_format);
   writer.u64(static_cast<std::uint64_t>(hint.since.time_since_epoch().count()));
   writer.u64(hint.generation.value);
   writer.u8(hint.owners);
@@ -140,11 +141,12 @@ Bytes encode_record_hint(const RecordHint& hint) {
 Result<RecordHint> decode_record_hint(BytesView bytes) {
   ByteReader reader(bytes);
   const std::uint8_t format = reader.u8();
-  if (reader.ok() && format != record_hint_format) {
+  if (reader.ok() && format != record_hint_format && format != lagging_hint_format) {
     return fail(ErrorCode::unsupported_version,
                 "a hint has an unknown format; a newer coterie-node wrote it");
   }
   RecordHint out;
+  out.may_lag = format == lagging_hint_format;
   out.since = WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(reader.u64())));
   out.generation = Generation{reader.u64()};
   out.owners = reader.u8();

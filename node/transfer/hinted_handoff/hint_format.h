@@ -79,6 +79,9 @@ struct RecordHint {
   /// The number of owners that must hold the record before the hint may be dropped.
   std::uint8_t owners = 0;
   BytesView record;  ///< the record, encoded as in storage/records/record.h
+  /// A fallback has minted a write of this record, and may not have known the last purge. So a low
+  /// `generation` does not prove that the record is older than that purge.
+  bool may_lag = false;
 };
 [[nodiscard]] Bytes encode_record_hint(const RecordHint& hint);
 /// Reads the content of a hint. The result points into `bytes`. The record in it is not checked.

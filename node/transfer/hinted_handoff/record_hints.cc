@@ -67,7 +67,8 @@ Result<LogPosition> RecordHints::keep(const Hint& hint, WallTime now) {
                              {.since = now,
                               .generation = hint.generation,
                               .owners = std::max<std::uint8_t>(hint.owners, 1),
-                              .record = hint.record});
+                              .record = hint.record,
+                              .may_lag = hint.may_lag});
   if (!joined_value) return std::unexpected(joined_value.error());
   Bytes value = *std::move(joined_value);
   if (stored->value && *stored->value == value) return stored->rests_on;
@@ -107,7 +108,8 @@ Result<Bytes> RecordHints::joined(BytesView key, BytesView known, const RecordHi
   return encode_record_hint({.since = std::min(before->since, other.since),
                              .generation = std::min(before->generation, other.generation),
                              .owners = std::max(before->owners, other.owners),
-                             .record = *both});
+                             .record = *both,
+                             .may_lag = before->may_lag || other.may_lag});
 }
 
 Result<RecordHints::Found> RecordHints::find(PartitionId partition, BytesView key) const {
@@ -191,6 +193,22 @@ Result<Bytes> RecordHints::get(BytesView hint_key) const {
   auto stored = store_.get(Space::hints, hint_key);
   if (!stored) return std::unexpected(stored.error());
   return std::move(*stored).value_or(Bytes());
+}
+
+bool RecordHints::outlives_purge(BytesView hint_key, Generation purged) {
+  const auto value = get(hint_key);
+  if (!value) return true;
+  auto hint = decode_record_hint(*value);
+  if (!hint || !hint->may_lag) {
+    // Before that purge, this node had delivered and erased all hints of the partition. The hint
+    // exists again only because a disk was restored from an old state.
+    erase(hint_key, Why::outdated);
+    return false;
+  }
+  hint->generation = std::max(hint->generation, purged);
+  Write write{.space = Space::hints, .key = Bytes(hint_key), .value = encode_record_hint(*hint)};
+  (void)store_.append(std::span(&write, 1));  // after a failure, the owner refuses the hint again
+  return true;
 }
 
 void RecordHints::erase(BytesView hint_key, Why why) {

@@ -53,6 +53,7 @@ class RecordHints {
     Generation generation;  ///< the generation of the copy from which the record was read
     /// How many owners must hold the record before the hint may be dropped.
     std::uint8_t owners = 1;
+    bool may_lag = false;  ///< see RecordHint::may_lag
   };
   /// Stores a record as a hint. If there is a hint for the same target and key already, the records
   /// are merged, so that no sibling is lost. The hint counts towards W once the store is synced to
@@ -81,6 +82,9 @@ class RecordHints {
   /// Returns the current content of a hint, or empty bytes if the hint is gone. `hint_key` is one
   /// of the keys that HintCounts::page() returns.
   [[nodiscard]] Result<Bytes> get(BytesView hint_key) const;
+  /// Call this if an owner has refused a hint as older than the purge `purged`. Erases the hint, or
+  /// raises its generation if that may lag. Returns true if the hint must be sent again.
+  [[nodiscard]] bool outlives_purge(BytesView hint_key, Generation purged);
   enum class Why : std::uint8_t { held, outdated, damaged };
   /// Erases a hint that is no longer needed. The on_erased() callback then runs before any other
   /// hint can be stored.

@@ -44,7 +44,11 @@ TEST_CASE("a hint that holds a record has these bytes") {
   CHECK(decoded->record == hint.record);
   CHECK(decode_record_hint(BytesView(bytes).substr(0, 18)).error().code == ErrorCode::corrupt);
   CHECK(decode_record_hint("\x01short").error().code == ErrorCode::corrupt);
-  CHECK(decode_record_hint("\x02").error().code == ErrorCode::unsupported_version);
+  CHECK_FALSE(decoded->may_lag);
+  const Bytes lagging = "\x02" + bytes.substr(1);
+  CHECK(decode_record_hint(lagging)->may_lag);
+  CHECK(encode_record_hint(*decode_record_hint(lagging)) == lagging);
+  CHECK(decode_record_hint("\x03").error().code == ErrorCode::unsupported_version);
 }
 
 TEST_CASE("what is encoded is decoded") {

@@ -61,13 +61,13 @@ struct World {
         coordinator::Tag{id});
   }
   Result<RestsOn> write(const Bytes& key, BytesView record, std::uint64_t generation,
-                        NodeId intended) {
+                        NodeId intended, bool is_from_owner = true) {
     return fallbacks->write({.scope = scope(key, generation),
                              .key = key,
                              .record = record,
                              .intended = intended,
                              .owners = 2},
-                            now);
+                            is_from_owner ? owner(key) : node_id(5), now);
   }
   Result<CopyRead> read(const Bytes& key) {
     return fallbacks->read(wire::ReplicaRead{.scope = scope(key), .key = key, .stands_in = true});
@@ -265,6 +265,37 @@ TEST_CASE("a purge waits for the hints; after it nothing is kept that was read b
   }
   REQUIRE(world.write(key, record, 5, world.owner(key)));
   CHECK(world.mint(key, 2)->generation == Generation{5});
+}
+
+TEST_CASE("a write that no owner has stamped outlives a purge that did not ask the fallback") {
+  World world;
+  const Bytes key = world.key();
+  const auto outlives = [&] {
+    return world.hints->outlives_purge(world.only_hint(), Generation{9});
+  };
+  const Bytes record(world.mint(key, 1)->record);
+  CHECK_FALSE(outlives());
+
+  EpochContents next = world.epoch->contents();
+  ++next.number.number;
+  world.epoch = std::make_shared<const Epoch>(Epoch::make(next).value());
+  world.fallbacks->set_epoch(world.epoch, node_id(4));
+  REQUIRE(world.write(key, record, 0, world.owner(key)));
+  CHECK_FALSE(outlives());
+  REQUIRE(world.write(key, record, 0, world.owner(key), false));
+  CHECK(outlives());
+  world.forget();
+  REQUIRE(world.mint(key, 2));
+  REQUIRE(world.write(key, record, 0, world.owner(key)));
+  world.start();
+  CHECK(outlives());
+  CHECK(world.read(key)->rests.generation == Generation{9});
+  world.forget();
+
+  REQUIRE(world.fallbacks->purge_raise({.scope = world.scope(key, 5)}));
+  REQUIRE(world.mint(key, 3));
+  CHECK_FALSE(outlives());
+  CHECK(world.hints->hints() == 0);
 }
 
 }  // namespace coterie::fallback_copies_test
