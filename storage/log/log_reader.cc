@@ -1,6 +1,7 @@
 #include "storage/log/log_reader.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -62,6 +63,13 @@ struct LaterBatch {
   std::vector<std::uint32_t> partitions;
   /// True if the loss of this batch may affect any partition, and not only those in `partitions`.
   bool concerns_all = false;
+};
+
+/// A replayed batch that no later batch calls synced.
+struct TailBatch {
+  File* file = nullptr;
+  std::uint64_t offset = 0;
+  Header header;
 };
 
 class Replayer {
@@ -176,6 +184,10 @@ class Replayer {
       const auto payload = log_format::read_payload(rest, *header);
       if (!payload) break;
       if (auto done = replay_batch(*header, *payload); !done) return done;
+      while (!tail_.empty() &&
+             std::max(tail_.front().header.first, tail_.front().header.last()) <= header->synced)
+        tail_.pop_front();
+      tail_.push_back({found.segment.file.get(), found.replayed_bytes, *header});
       found.replayed_bytes += header->batch_bytes();
       found.is_live = true;
       last_ = header->last();
@@ -294,7 +306,21 @@ class Replayer {
     return all;
   }
 
+  /// After a failed sync, the kernel may keep pages that are not on the disk, and call them clean.
+  /// A further sync would skip them, and a power loss would then cut off all later batches.
+  Result<void> write_tail_again() {
+    for (const auto& [file, offset, header] : tail_) {
+      auto bytes = file->read_at(offset, header.batch_bytes());
+      if (!bytes) return std::unexpected(std::move(bytes).error());
+      // The store must open on a full disk, even if the file system needs room to overwrite.
+      auto done = file->write_at(offset, *bytes);
+      if (!done && done.error().code != ErrorCode::read_only) return done;
+    }
+    return {};
+  }
+
   Result<void> hand_over(LogEnd& end) {
+    if (auto done = write_tail_again(); !done) return done;
     for (auto* live : live_) {
       // If the previous process was killed, its writes may exist only in the page cache. Sync the
       // segment so that a power failure cannot lose them.
@@ -314,6 +340,7 @@ class Replayer {
   std::vector<FoundSegment> found_;
   std::vector<FoundSegment*> live_;
   std::vector<LaterBatch> later_;
+  std::deque<TailBatch> tail_;
   bool has_chain_ = false;
   LogPosition last_;
   std::uint64_t previous_ = 0;

@@ -35,7 +35,10 @@ class ForgetfulDisk::OpenFile final : public File {
   }
 
   Result<void> sync() override {
-    if (disk_.sync_fails_) return fail(ErrorCode::io, "a planted failure");
+    if (disk_.sync_fails_) {
+      inode_->dirty.clear();  // as Linux does
+      return fail(ErrorCode::io, "a planted failure");
+    }
     inode_->durable.resize(inode_->current.size(), '\0');
     for (const auto sector : inode_->dirty) {
       const auto from = sector * sector_bytes;

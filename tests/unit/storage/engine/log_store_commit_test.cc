@@ -60,6 +60,25 @@ TEST_CASE("after a sync that failed none is tried, whatever waited for its turn"
   CHECK(rig.store->status().state == StoreState::stopped);
 }
 
+TEST_CASE("a restart after a failed sync leaves no hole for a power loss to open") {
+  Rig rig;
+  rig.open();
+  rig.put_synced(1, 1);
+  rig.disk.set_sync_fails(true);
+  rig.put(2, 2);
+  rig.store->request_sync();
+  rig.settle();
+  rig.kill();
+  rig.disk.set_sync_fails(false);
+  rig.open();
+  rig.put_synced(3, 3);
+  Random random(1);
+  rig.lose_power(random, 0);
+  rig.open();
+  CHECK(rig.store->status().damaged.empty());
+  for (const auto number : {1U, 2U, 3U}) CHECK(value_at(*rig.store, number) == "value");
+}
+
 TEST_CASE("a segment that was only reserved is written through before it is used") {
   Rig rig;
   rig.options.fill_bytes = rig.options.segment_bytes / 4;
