@@ -61,6 +61,25 @@ bool is_forgotten(const PartitionCopy& copy, std::optional<BytesView> local, con
   return !local && ballot.counter <= register_floor(copy.purged());
 }
 
+/// Returns `local` with the promise of an owner that lags behind, as if this owner had been asked
+/// for it, too. That owner refuses all lower ballots, and its refusals may come too late to be
+/// heard. Without its promise, the next ballot of this node would be refused again.
+std::optional<Merged> with_promise_of(const Register& theirs, const PartitionCopy& copy,
+                                      BytesView key, BytesView local) {
+  if (theirs.promised.is_none() || theirs.promised.configuration != copy.configuration() ||
+      theirs.promised == no_votes_in(copy.configuration())) {
+    return std::nullopt;
+  }
+  const auto ours = read_local(key, local);
+  if (!ours || ours->accepted <= theirs.accepted) return std::nullopt;
+  auto promised = promise(copy, key, local, theirs.promised);
+  if (!promised || !promised->is_granted) return std::nullopt;
+  Merged merged{.outcome = MergeOutcome::take_merged, .digest = digest_of_encoded(local)};
+  merged.record = std::move(promised->record);
+  merged.old_leaf_hash = merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  return merged;
+}
+
 }  // namespace
 
 Result<Promise> promise(const PartitionCopy& copy, BytesView key, std::optional<BytesView> local,
@@ -110,6 +129,9 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                              std::optional<BytesView> local, BytesView incoming, Source source) {
   auto theirs = decode_register(key, incoming);
   if (!theirs) return std::unexpected(theirs.error());
+  if (source == Source::owner && local) {
+    if (auto merged = with_promise_of(*theirs, copy, key, *local)) return *std::move(merged);
+  }
   // The other owner has only promised a ballot and has accepted no contents, so there is nothing to
   // merge.
   if (theirs->accepted.is_none()) return Merged{};

@@ -56,6 +56,21 @@ TEST_CASE("an older register is no vote, but as a repair it is harmless") {
   CHECK(take_register(copy, key, newer, older, Source::owner)->outcome == MergeOutcome::unchanged);
 }
 
+TEST_CASE("a repair brings the promise for which a lagging owner refuses all changes") {
+  const auto copy = copy_at(2);
+  const Bytes ours = accepted(ballot(9));
+  const Bytes older = accepted(ballot(5));
+  for (const auto& held : {std::optional<BytesView>(older), std::optional<BytesView>()}) {
+    const Bytes theirs = promise(copy, key, held, ballot(5000))->record;
+    const auto taken = take_register(copy, key, ours, theirs, Source::owner);
+    CHECK(taken->record == promise(copy, key, ours, ballot(5000))->record);
+    CHECK(taken->new_leaf_hash == taken->old_leaf_hash);
+    CHECK(take_register(copy_at(3), key, ours, theirs, Source::owner)->record.empty());
+  }
+  const Bytes mute = take_register(copy, key, "damaged", older, Source::owner_for_damaged)->record;
+  CHECK(take_register(copy, key, ours, mute, Source::owner)->outcome == MergeOutcome::unchanged);
+}
+
 TEST_CASE("a register of an earlier configuration is taken whatever was promised") {
   const auto copy = copy_at(2);
   const Bytes promised = promise(copy, key, std::nullopt, ballot(5))->record;
