@@ -217,7 +217,6 @@ void Draft::undo() {
 const Register& Draft::close(const Ballot& ballot) {
   register_.accepted = ballot;
   register_.promised = {};
-  outcomes_.forget_silent_clients();
   pages_.move_into(register_);
   return register_;
 }

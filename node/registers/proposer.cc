@@ -166,6 +166,7 @@ Orders Proposer::decide(Basis basis, Register base) {
   if (basis == Basis::guessed || basis == Basis::read) return prepare();
   expired_ = draft.expired();
   const std::uint64_t now_ms = draft.now_ms();
+  if (situation_.is_clock_steady) draft.outcomes().forget_silent_clients();
   return propose(draft.close(ballot_), now_ms);
 }
 

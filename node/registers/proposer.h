@@ -30,6 +30,8 @@ struct Situation {
   RunId name;  ///< the coordinator's current name for this register; see BallotNames
   /// If false, each change asks for promises first.
   bool may_skip_promises = true;
+  /// If false, `now` does not tell how long a client has been silent.
+  bool is_clock_steady = true;
   /// Returns the record that this node has stored under the key of a page, or empty bytes.
   std::function<Bytes(BytesView key)> stored_page;
   std::size_t page_bytes = limits::register_page_bytes;

@@ -207,6 +207,7 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
               .local = local ? std::move(local->record) : Bytes(),
               .name = names_.of(active.key),
               .may_skip_promises = now.time >= wary_until_ && !active.is_guest,
+              .is_clock_steady = clock_jumps_.is_steady(now),
               .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
               .lead = lead_after(active.rounds_lost),
               .no_room = active.full.no_room()}),
@@ -455,7 +456,10 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   }
   if (orders.ask == Ask::prepare) {
     auto promised = parts_.local.promise(prepare_of(scope, key, orders, active.full), tag);
-    if (!promised) active.full.on_error(self, promised.error());
+    if (!promised) {
+      active.full.on_error(self, promised.error());
+      active.note_refusal(promised.error().code);
+    }
     if (!promised || !promised->is_granted) {
       return proposer.on_refused(self, {.counter = promised ? promised->promised : 0});
     }
@@ -466,8 +470,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   if (!accepted) {
     active.full.on_error(self, accepted.error());
     active.last_error = accepted.error().message;
-    if (accepted.error().code == ErrorCode::outbid) active.note_outbid();
-    active.is_refused = true;
+    active.note_refusal(accepted.error().code);
     return proposer.on_refused(self);
   }
   if (orders.ask == Ask::accept) proposer.on_kept();
@@ -534,8 +537,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   Active* active = find(tag, from);
   if (active == nullptr) return;
   active->last_error = error.message;
-  active->is_refused = true;
-  if (error.code == ErrorCode::outbid) active->note_outbid();
+  active->note_refusal(error.code);
   active->full.on_error(tag.owner, error);
   active->note_answer(tag.owner, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/linearizable/clock_jumps.h"
 #include "node/coordinator/linearizable/full_owners.h"
 #include "node/coordinator/linearizable/read_partners.h"
 #include "node/coordinator/linearizable/watches.h"
@@ -129,8 +130,10 @@ class Applies {
     [[nodiscard]] bool is_self_slow() const { return (slow >> owners.self & 1) != 0; }
     /// After a refusal, a new round is quicker than the vote of a slow owner. But a damaged copy
     /// refuses each round in the same way, so this holds only for the first rounds.
-    void note_outbid() {
-      if (rounds_lost < 3 && !is_self_slow()) silent |= slow;
+    void note_refusal(ErrorCode code) {
+      is_refused = true;
+      const bool passes = code == ErrorCode::outbid || code == ErrorCode::overloaded;
+      if (passes && rounds_lost < 3 && !is_self_slow()) silent |= slow;
     }
     /// Notes that the owner with index `place` has answered. In the timing statistics (Waits) of
     /// each request on this register, the wait up to `now` is blamed on that owner.
@@ -200,6 +203,7 @@ class Applies {
   // Until then, each change asks for promises first. So it learns of full disks before any owner
   // has accepted it.
   Instant wary_until_ = Instant::min();
+  ClockJumps clock_jumps_;
   Watches watches_;
   registers::RequestNumber next_request_ = 1;
   std::size_t calls_ = 0;

@@ -240,6 +240,33 @@ TEST_CASE("a retry at another coordinator is executed once") {
   CHECK(reply_of(world.now_at(2, reading)).results.at(0).value == "6");
 }
 
+TEST_CASE("a silent client is forgotten when its time is over, and not when the clock jumps") {
+  for (const bool jumps : {true, false}) {
+    World world;
+    (void)world.now_at(0, add(1), 1);
+    if (jumps) world.now.wall += 1h;
+    world.pass(jumps ? 1s : limits::register_outcome_kept + 1s);
+    (void)world.apply(0, "k", add(10), {.id = {.high = 7, .low = 1}});
+    world.deliver_all();
+    CHECK(reply_of(world.now_at(0, add(1), 1)).results.at(0).value == (jumps ? "1" : "12"));
+  }
+}
+
+TEST_CASE("an owner that was overloaded is asked again before a slow owner answers") {
+  World world;
+  (void)world.now_at(0, add(1), 1);
+  world.owners[2].is_slow = true;
+  world.nodes[1]->replica_error = Error{.code = ErrorCode::overloaded, .message = "busy"};
+  const auto change = world.apply(0, "k", add(1), {.id = {.high = 1, .low = 2}});
+  for (int turn = 0; turn < 5; ++turn) {
+    while (world.deliver([](const Message& message) { return message.to != 2; })) {
+    }
+    world.nodes[1]->replica_error.reset();
+    world.pass(10ms);
+  }
+  CHECK(reply_of(world.answer(change)).results.at(0).value == "2");
+}
+
 TEST_CASE("without a majority nothing is answered before the deadline, and then truthfully") {
   World world;
   (void)world.now_at(0, put("one"), 1);
