@@ -1,6 +1,8 @@
 """Rare requests that must not publish, delete or hold up more than they ask for."""
 
 import re
+import signal
+import time
 import unittest
 import urllib.parse
 
@@ -121,6 +123,23 @@ class Edges(WithBucket):
             connection.sendall(noise(MIB))
             self.assertEqual(Answer(connection).outcome, "RequestTimeout")
         self.assertEqual(self.names(), [])
+
+    def test_a_frozen_node_drops_the_requests_of_clients_that_gave_up(self):
+        self.put("kept")
+        peer = self.cluster.peers[0]
+        early = self.cluster.connect()
+        self.assertEqual(self.names(), ["kept"])
+        peer.signal(signal.SIGSTOP)
+        time.sleep(1.5)
+        for connection, method, name in ((early, "DELETE", "kept"),
+                                         (self.cluster.connect(), "PUT", "late")):
+            path = f"/{self.bucket}/{name}"
+            headers = self.cluster.sign(method, path) | {"Content-Length": 0}
+            connection.sendall(self.cluster.head(method, path, headers))
+            connection.close()
+        peer.signal(signal.SIGCONT)
+        self.put("later", noise(MIB))
+        self.assertEqual(self.names(), ["kept", "later"])
 
     def test_clients_that_stand_still_hold_up_only_their_own_kind(self):
         def begin(data):

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "node/common/alarm.h"
 #include "node/shard/shard.h"
+#include "ring/sites.h"
 #include "tests/sim/nodes/sdk_host.h"
 #include "tests/sim/ports/key_journal.h"
 
@@ -83,6 +84,8 @@ class Overwriter {
     bool was_slow = false;  // the last write may have been repeated
   };
 
+  /// A site that was taken away rightly refuses local reads.
+  [[nodiscard]] virtual bool has_copies_in_site() const { return true; }
   /// These functions must end in on_read() and on_written().
   virtual void get(Slot& slot) = 0;
   virtual void put(Slot& slot, const std::optional<Bytes>& value, const Bytes& context) = 0;
@@ -91,7 +94,7 @@ class Overwriter {
   void on_read(Slot& slot, const Result<Reply>& reply, BytesView context) {
     Scene& scene = world_.scene;
     slot.is_busy = false;
-    if (!reply && world_.is_healed && scene.history.damages.empty()) {
+    if (!reply && world_.is_healed && scene.history.damages.empty() && has_copies_in_site()) {
       scene.report(Violation{"progress", "a last read fails: " + reply.error().message});
     }
     if (!reply || reply->stand_ins != 0) return;
@@ -159,9 +162,15 @@ class PortOverwriter final : public Overwriter {
   PortOverwriter(OverwriteWorld& world, const SimNode& node, Shard& shard, Timers& timers,
                  service::LocalClient& requests)
       : Overwriter(world, "port-" + std::to_string(node.index().value), shard.clock(), timers),
+        scene_(world.scene),
+        node_(node),
         requests_(requests) {}
 
  private:
+  [[nodiscard]] bool has_copies_in_site() const override {
+    const auto sites = scene_.epoch().sites();
+    return sites.empty() || has_site(sites, scene_.site_of(node_));
+  }
   static wire::Key key_of(const Slot& slot) {
     return {.bucket = slot.is_lww ? lww_bucket : commit_bucket, .partition_key = slot.key};
   }
@@ -176,6 +185,8 @@ class PortOverwriter final : public Overwriter {
                   [this, &slot](const Result<wire::PutReply>& reply) { on_written(slot, reply); });
   }
 
+  Scene& scene_;
+  const SimNode& node_;
   service::LocalClient& requests_;
 };
 
