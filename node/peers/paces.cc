@@ -142,6 +142,7 @@ std::vector<NodeId> Paces::look(Instant now) {
       pace.times_late = 0;
       has_news_ = true;
     }
+    if (pace.times_late > 0) look_by(pace.forgiven_at);
     if (pace.times_late > 0 || (pace.reported && pace.is_near)) watch(node, now, to_probe);
   }
   std::ranges::sort(to_probe);
