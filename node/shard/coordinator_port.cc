@@ -167,7 +167,8 @@ std::uint32_t CoordinatorPort::send_change(std::span<const coordinator::Target> 
     return parts_.relays.is_far(to.node);
   };
   if (decides_alone(*view_->epoch, parts_.relays.self()) && std::ranges::any_of(targets, is_far)) {
-    unconfirmed_.add(coordinator::split(targets.front().tag).operation, message.scope.partition);
+    unconfirmed_.add(coordinator::split(targets.front().tag).operation, message.scope.partition,
+                     message.key);
   }
   return send_all(targets, message, deadline);
 }

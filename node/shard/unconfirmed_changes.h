@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 
+#include "base/bytes.h"
 #include "base/env/clock.h"
 #include "base/ids.h"
 #include "node/common/alarm.h"
@@ -19,16 +20,21 @@ class UnconfirmedChanges {
 
   UnconfirmedChanges(const Clock& clock, Timers& timers, Missed missed);
 
-  void add(std::uint64_t operation, PartitionId partition);
-  void confirm(std::uint64_t operation) { changes_.erase(operation); }
+  void add(std::uint64_t operation, PartitionId partition, BytesView key);
+  /// Also confirms the earlier proposals for the same key. Each of them has lost, or is part of
+  /// this one.
+  void confirm(std::uint64_t operation);
   [[nodiscard]] bool is_empty() const { return changes_.empty(); }
   /// Returns the time at which the oldest change was sent, or Instant::max().
   [[nodiscard]] Instant oldest() const;
 
  private:
+  /// The operations by the hashes of their keys. Those of one key are in the order of sending.
+  using ByKey = std::multimap<std::uint64_t, std::uint64_t>;
   struct Change {
     PartitionId partition;
     Instant sent;
+    ByKey::iterator place;
   };
 
   void give_up_old();
@@ -37,6 +43,7 @@ class UnconfirmedChanges {
   Missed missed_;
   Alarm alarm_;
   std::map<std::uint64_t, Change> changes_;
+  ByKey by_key_;
 };
 
 }  // namespace coterie

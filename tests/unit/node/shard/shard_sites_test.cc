@@ -208,9 +208,12 @@ TEST_CASE("each unconfirmed change is given up in its own time") {
   std::vector<PartitionId> missed;
   UnconfirmedChanges changes(
       clock, timers, [&missed](PartitionId partition, Instant) { missed.push_back(partition); });
-  changes.add(1, PartitionId{1});
+  changes.add(1, PartitionId{1}, "a");
+  changes.add(9, PartitionId{2}, "b");
+  changes.add(8, PartitionId{2}, "b");
   timers.advance(1s);
-  changes.add(2, PartitionId{2});
+  changes.add(2, PartitionId{2}, "b");
+  changes.confirm(8);  // and with it 9
   timers.advance(limits::change_confirmed_within - 1s);
   CHECK(missed == std::vector{PartitionId{1}});
   timers.advance(1s);
