@@ -69,7 +69,8 @@ struct LaterBatch {
 struct TailBatch {
   File* file = nullptr;
   std::uint64_t offset = 0;
-  Header header;
+  LogPosition synced_with;  // the batch is synced once this position is
+  Bytes bytes;
 };
 
 class Replayer {
@@ -184,10 +185,12 @@ class Replayer {
       const auto payload = log_format::read_payload(rest, *header);
       if (!payload) break;
       if (auto done = replay_batch(*header, *payload); !done) return done;
-      while (!tail_.empty() &&
-             std::max(tail_.front().header.first, tail_.front().header.last()) <= header->synced)
-        tail_.pop_front();
-      tail_.push_back({found.segment.file.get(), found.replayed_bytes, *header});
+      while (!tail_.empty() && tail_.front().synced_with <= header->synced) tail_.pop_front();
+      if (found.bad_pages.empty()) {
+        tail_.push_back({found.segment.file.get(), found.replayed_bytes,
+                         std::max(header->first, header->last()),
+                         Bytes(rest.substr(0, header->batch_bytes()))});
+      }
       found.replayed_bytes += header->batch_bytes();
       found.is_live = true;
       last_ = header->last();
@@ -309,11 +312,9 @@ class Replayer {
   /// After a failed sync, the kernel may keep pages that are not on the disk, and call them clean.
   /// A further sync would skip them, and a power loss would then cut off all later batches.
   Result<void> write_tail_again() {
-    for (const auto& [file, offset, header] : tail_) {
-      auto bytes = file->read_at(offset, header.batch_bytes());
-      if (!bytes) return std::unexpected(std::move(bytes).error());
+    for (const TailBatch& batch : tail_) {
       // The store must open on a full disk, even if the file system needs room to overwrite.
-      auto done = file->write_at(offset, *bytes);
+      auto done = batch.file->write_at(batch.offset, batch.bytes);
       if (!done && done.error().code != ErrorCode::read_only) return done;
     }
     return {};
