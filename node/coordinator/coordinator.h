@@ -115,6 +115,8 @@ class Coordinator {
   /// was outdated are retried under the new one. A put keeps its dot and resends its record,
   /// because acknowledgements under the old configuration no longer count.
   void on_ring(const Now& now);
+  /// Call this when the wall clock may have jumped.
+  void on_clock(const Now& now) { applies_.on_clock(now); }
   /// Runs the requests that wait for a change again, so that those of a deleted bucket end at once.
   void on_bucket_deleted() { applies_.on_bucket_deleted(); }
 

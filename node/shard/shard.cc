@@ -206,6 +206,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
   env_.store.set_packing(packing_rules(*view_));
   clock_.set_bounds(view_->clock);
+  coordinator_.on_clock(now());
   if (has_new_epoch) transport_.set_epoch(view_->epoch);
   const std::vector<SlowNode> slow_before = links_.slow_nodes();
   links_.set_view(view_);

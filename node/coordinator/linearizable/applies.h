@@ -55,6 +55,7 @@ class Applies {
   /// round if the pause after a failed round has ended.
   void on_late(std::uint64_t id, const Now& now);
   void on_ring(const Now& now);
+  void on_clock(const Now& now) { (void)clock_jumps_.is_steady(now); }
   /// Handles the answer to Outbox::send_errand().
   void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
                  const Now& now);
