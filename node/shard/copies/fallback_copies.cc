@@ -158,9 +158,12 @@ Result<coordinator::LocalScan> FallbackCopies::scan(const wire::ReplicaScan& mes
   return to_coordinator(scan(message), tag, gate_);
 }
 
-/// A fallback ignores reports of purges. Its generation rises only when it takes part in a purge,
-/// which stores the new value durably.
-void FallbackCopies::heard_of_purge(PartitionId, Generation) {}
+/// Stamps the writes of further keys with `purged`, so that the other fallbacks accept them. The
+/// present hints keep their stamps, because that purge may still be waiting for them.
+void FallbackCopies::heard_of_purge(PartitionId partition, Generation purged) {
+  const auto at = copies_.find(partition);
+  if (at != copies_.end() && at->second.generation() < purged) at->second.raise_generation(purged);
+}
 
 Result<RestsOn> FallbackCopies::write(const wire::ReplicaWrite& message, NodeId from,
                                       WallTime now) {
@@ -257,10 +260,10 @@ Result<RestsOn> FallbackCopies::purge_raise(const wire::PurgeRaise& message) {
   auto& copy = **found;
   const PartitionId partition = message.scope.partition;
   if (auto clear = check_delivered(partition); !clear) return std::unexpected(clear.error());
-  if (message.scope.generation > copy.generation()) {
+  if (message.scope.generation > copy.purged()) {
     copy.raise_purged(message.scope.generation);
-    Write write = purge_state_write(partition,
-                                    {.generation = copy.generation(), .purged = copy.generation()});
+    Write write =
+        purge_state_write(partition, {.generation = copy.purged(), .purged = copy.purged()});
     if (auto kept = store_.append(std::span(&write, 1)); !kept) {
       return std::unexpected(kept.error());
     }

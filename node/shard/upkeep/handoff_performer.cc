@@ -26,6 +26,11 @@ Result<HandoffPerformer::Current> HandoffPerformer::current(PartitionId partitio
   return out;
 }
 
+Result<void> HandoffPerformer::keep(const wire::ReplicaWrite& message) {
+  const auto wrote = parts_.copies.write(message);
+  return wrote ? Result<void>{} : std::unexpected(wrote.error());
+}
+
 bool HandoffPerformer::send(NodeId to, const wire::ReplicaWrite& message, Duration patience,
                             Done done) {
   return parts_.calls.ask<wire::ReplicaWriteReply>(

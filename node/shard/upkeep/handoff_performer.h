@@ -27,6 +27,7 @@ class HandoffPerformer final : public transfer::HandoffPort {
 
   [[nodiscard]] Reach reach(NodeId node) const override;
   [[nodiscard]] Result<Current> current(PartitionId partition, BytesView key) override;
+  [[nodiscard]] Result<void> keep(const wire::ReplicaWrite& message) override;
   [[nodiscard]] bool send(NodeId to, const wire::ReplicaWrite& message, Duration patience,
                           Done done) override;
   [[nodiscard]] bool relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,

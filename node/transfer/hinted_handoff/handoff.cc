@@ -577,6 +577,10 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
     if (readable.error().code == ErrorCode::corrupt) return drop_damaged(hint);
     return refuse("this node cannot read its hint: " + readable.error().message);
   }
+  if (epoch_->holders(parts.partition) == std::vector{options_.self}) {
+    if (const auto taken = keep_here(hint, *kept); !taken) refuse(taken.error().message);
+    return;
+  }
   // The hint is for a node that no longer owns the partition. It will soon be readdressed to an
   // owner.
   if (!epoch_->holds(target, parts.partition))
@@ -607,21 +611,35 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
   stream.in_flight.emplace(hint, std::move(sent));
 }
 
+/// Delivers a hint to this node, which has become the only owner. The record enters the log before
+/// the hint's erasure, so no crash loses both.
+Result<void> Handoff::keep_here(const Bytes& hint, const RecordHint& kept) {
+  auto taken = env_.port.keep(write_of(hint, kept));
+  if (taken) {
+    env_.records.erase(hint, RecordHints::Why::held);
+  } else if (taken.error().generation > kept.generation.value) {
+    (void)env_.records.outlives_purge(hint, Generation{taken.error().generation});
+  }
+  return taken;
+}
+
+wire::ReplicaWrite Handoff::write_of(const Bytes& hint, const RecordHint& kept) const {
+  const auto parts = *decode_hint_key(hint);
+  return {.scope = {.partition = parts.partition,
+                    .configuration = epoch_->configuration(parts.partition),
+                    .generation = kept.generation},
+          .key = parts.key,
+          .record = kept.record};
+}
+
 bool Handoff::send_to(NodeId owner, NodeId target, const Bytes& hint,
                       HandoffStream::InFlight& sent) {
-  const auto parts = *decode_hint_key(hint);
-  const auto kept = *decode_record_hint(sent.value);
   sent.asked.push_back(owner);
-  const bool was_sent = env_.port.send(
-      owner,
-      {.scope = {.partition = parts.partition,
-                 .configuration = epoch_->configuration(parts.partition),
-                 .generation = kept.generation},
-       .key = parts.key,
-       .record = kept.record},
-      limits::handoff_patience, [this, target, hint, owner](const Result<void>& answer) {
-        on_record_answer(target, hint, owner, answer);
-      });
+  const bool was_sent = env_.port.send(owner, write_of(hint, *decode_record_hint(sent.value)),
+                                       limits::handoff_patience,
+                                       [this, target, hint, owner](const Result<void>& answer) {
+                                         on_record_answer(target, hint, owner, answer);
+                                       });
   if (was_sent) charge(env_.clock.now(), sent.bytes);
   return was_sent;
 }

@@ -188,6 +188,8 @@ class Handoff {
   [[nodiscard]] bool send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent);
   void on_record_answer(NodeId target, const Bytes& hint, NodeId owner, const Result<void>& answer);
   void settle_record(Stream& stream, const Bytes& hint, bool is_held);
+  [[nodiscard]] Result<void> keep_here(const Bytes& hint, const RecordHint& kept);
+  [[nodiscard]] wire::ReplicaWrite write_of(const Bytes& hint, const RecordHint& kept) const;
   void drop_damaged(const Bytes& hint);
 
   Environment env_;

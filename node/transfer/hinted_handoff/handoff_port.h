@@ -34,6 +34,8 @@ class HandoffPort {
     Bytes record;  // the encoded record; empty if the key has none
   };
   [[nodiscard]] virtual Result<Current> current(PartitionId partition, BytesView key) = 0;
+  /// Merges a record into this node's own copy.
+  [[nodiscard]] virtual Result<void> keep(const wire::ReplicaWrite& message) = 0;
 
   /// send() sends a record to a node. If that is not possible now, it returns false and never calls
   /// `done`. Otherwise it calls `done` once, later. A successful result means that the node has

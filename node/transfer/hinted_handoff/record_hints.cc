@@ -100,6 +100,10 @@ Result<LogPosition> RecordHints::keep(const Hint& hint, WallTime now) {
 /// Returns the new content of a hint after `other` has been merged into it. `known` is the stored
 /// content, or empty if there is no such hint yet.
 Result<Bytes> RecordHints::joined(BytesView key, BytesView known, const RecordHint& other) const {
+  if (const auto read = decode_record_hint(known);
+      !read && read.error().code == ErrorCode::unsupported_version) {
+    return std::unexpected(read.error());
+  }
   // If the stored hint is damaged, its record is lost already, so the new one replaces it.
   const auto before = known.empty() ? std::nullopt : whole(key, known);
   if (!before) return encode_record_hint(other);

@@ -8,6 +8,17 @@ namespace {
 
 constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
 
+/// In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
+/// fallback. So the purge must ask every member, and cannot run while one is down.
+std::vector<NodeId> bystanders_of(const Epoch& epoch, PartitionId partition) {
+  std::vector<NodeId> out;
+  if (std::ranges::none_of(epoch.buckets(), &Bucket::sloppy)) return out;
+  for (const auto& member : epoch.members()) {
+    if (!member.is_witness && !epoch.owns(member.id, partition)) out.push_back(member.id);
+  }
+  return out;
+}
+
 }  // namespace
 
 Purge::Purge(Timers& timers, PurgePort& port, const Options& options)
@@ -40,7 +51,8 @@ void Purge::later(std::move_only_function<void()> call) {
 
 void Purge::set_epoch(std::shared_ptr<const Epoch> epoch) {
   const bool is_changed =
-      round_ && epoch->configuration(partition_) != epoch_->configuration(partition_);
+      round_ && (epoch->configuration(partition_) != epoch_->configuration(partition_) ||
+                 bystanders_of(*epoch, partition_) != bystanders_);
   epoch_ = std::move(epoch);
   if (!is_changed) return;
   ++serial_;
@@ -126,15 +138,9 @@ bool Purge::begin_partition(PartitionId partition) {
     }
   }
   if (lowest != options_.self) return false;
-  bystanders_.clear();
-  // In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
-  // fallback. So the purge must ask every member, and cannot run while one is down.
-  if (std::ranges::any_of(epoch_->buckets(), &Bucket::sloppy)) {
-    for (const auto& member : epoch_->members()) {
-      if (member.is_witness || std::ranges::find(owners, member.id) != owners.end()) continue;
-      bystanders_.push_back(member.id);
-      if (!away && !port_.is_alive(member.id)) away = member.id;
-    }
+  bystanders_ = bystanders_of(*epoch_, partition);
+  for (const NodeId bystander : bystanders_) {
+    if (!away && !port_.is_alive(bystander)) away = bystander;
   }
   ++serial_;
   partition_ = partition;

@@ -7,7 +7,7 @@ test('unit transfer', executable('unit_transfer',
   'hinted_handoff/handoff_records_test.cc', 'hinted_handoff/handoff_test.cc',
   'hinted_handoff/hint_book_test.cc', 'hinted_handoff/hint_format_test.cc',
   'hinted_handoff/record_hints_test.cc',
-  'purge/purge_round_test.cc',
+  'purge/purge_round_test.cc', 'purge/purge_test.cc',
   'scrub/scrub_state_test.cc', 'scrub/scrub_test.cc',
   'stream/stream_test.cc',
   implicit_include_directories: false, override_options: unit_options, dependencies: [unit_main, node, storage_fakes]), suite: 'unit')

@@ -132,6 +132,19 @@ TEST_CASE("what was merged into a hint while its record was on the way is sent, 
   CHECK(world.hints_left() == 0);
 }
 
+TEST_CASE("a fallback that has become the only owner takes its hints into its own copy") {
+  FallbackWorld world;
+  world.keep(node_id(2));
+  world.port.copy_error = Error{.code = ErrorCode::read_only, .message = "full"};
+  world.epoch = sample_epoch(1);
+  world.start({}, node_id(1));
+  CHECK(world.hints_left() == 1);
+  world.port.copy_error.reset();
+  world.timers.advance(60s);
+  CHECK(world.hints_left() == 0);
+  CHECK(world.port.records.contains("key"));
+}
+
 TEST_CASE("a hint from before a purge came back with old data: it goes") {
   FallbackWorld world;
   world.keep(world.owners()[0]);

@@ -40,6 +40,11 @@ class FakePort final : public HandoffPort {
     return Current{.scope = {.partition = partition, .generation = Generation{5}},
                    .record = found == records.end() ? Bytes() : found->second};
   }
+  Result<void> keep(const wire::ReplicaWrite& message) override {
+    if (copy_error) return std::unexpected(*copy_error);
+    records[Bytes(message.key)] = message.record;
+    return {};
+  }
   bool send(NodeId to, const wire::ReplicaWrite& message, Duration, Done done) override {
     if (refuses_sends) return false;
     sent.push_back({to, message.scope, Bytes(message.key), Bytes(message.record), message.is_repair,

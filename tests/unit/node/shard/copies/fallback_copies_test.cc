@@ -298,4 +298,19 @@ TEST_CASE("a write that no owner has stamped outlives a purge that did not ask t
   CHECK(world.hints->hints() == 0);
 }
 
+TEST_CASE("a fallback that hears of a purge stamps new hints with it, and no older one") {
+  World world;
+  const Bytes key = world.key();
+  REQUIRE(world.mint(key, 1));
+  world.fallbacks->heard_of_purge(world.scope(key).partition, Generation{5});
+  CHECK(world.mint(key, 2)->generation == Generation{0});
+  world.forget();
+  const auto minted = world.mint(key, 3);
+  CHECK(minted->generation == Generation{5});
+  const Bytes record(minted->record);
+  world.forget();
+  REQUIRE(world.fallbacks->purge_raise({.scope = world.scope(key, 5)}));
+  CHECK_FALSE(world.write(key, record, 4, world.owner(key)));
+}
+
 }  // namespace coterie::fallback_copies_test

@@ -1,0 +1,34 @@
+#include "node/transfer/purge/purge.h"
+
+#include <doctest/doctest.h>
+
+#include "tests/unit/node/hand_time.h"
+#include "tests/unit/node/samples.h"
+
+namespace coterie::transfer::purge_test {
+namespace {
+
+struct SilentOwners final : PurgePort {
+  void list(NodeId, PartitionId, BytesView, Done<PurgeListing>) override {}
+  void raise(NodeId, PartitionId, const Raise&, Done<Generation>) override {}
+  void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, Done<void>) override {}
+  bool is_alive(NodeId) const override { return true; }
+  WallTime wall_now() const override { return {}; }
+};
+
+TEST_CASE("a round ends when there are fallbacks that it would not ask") {
+  HandClock clock;
+  HandTimers timers(clock);
+  SilentOwners owners;
+  Purge purge(timers, owners, {.self = node_id(1)});
+  purge.set_epoch(sample_epoch(4));
+  purge.start_now();
+  timers.advance(std::chrono::milliseconds(1));
+  purge.set_epoch(sample_epoch(4));
+  CHECK(purge.status().abandoned == 0);
+  purge.set_epoch(sample_epoch(4, 16, true));
+  CHECK(purge.status().abandoned == 1);
+}
+
+}  // namespace
+}  // namespace coterie::transfer::purge_test
