@@ -100,7 +100,8 @@ void DamagedRecords::conclude(Instant /*now*/) {
 }
 
 bool DamagedRecords::replace() {
-  const auto& [partition, key] = gathered_->key;
+  const PartitionId partition = gathered_->key.first;
+  const Bytes& key = gathered_->key.second;
   const auto& records = gathered_->records;
   if (!records.empty() && is_register(records.front())) {
     const auto accepted = [&key](const Bytes& record) {
