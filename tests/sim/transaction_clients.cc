@@ -60,7 +60,8 @@ ListTransaction TransactionClients::draw_uses() {
 /// Adds writes that the history does not show. Large records spread an account over pages, and
 /// partition keys that are mostly empty get purged between transactions.
 void TransactionClients::add_ballast(client::Transaction& transaction, const Bytes& key) {
-  const Bytes sort_key = (random_.chance(0.5) ? "a" : "z") + std::to_string(random_.below(8));
+  const std::string number = std::to_string(random_.below(8));
+  const Bytes sort_key = (random_.chance(0.5) ? "a" : "z") + number;
   const Bytes value(random_.below(random_.chance(0.05) ? 40'000 : 1500), 'b');
   if (key != account_name(0)) {
     transaction.steps.push_back({key, random_.chance(0.4) ? client::Change::remove(sort_key)
