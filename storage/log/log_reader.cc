@@ -50,10 +50,14 @@ struct FoundSegment {
     return out;
   }
 
+  [[nodiscard]] bool is_readable(std::uint64_t from, std::uint64_t size) const {
+    const auto bad = bad_pages.lower_bound(from / disk_page_bytes);
+    return bad == bad_pages.end() || *bad * disk_page_bytes >= from + size;
+  }
+
   /// Returns true if a header at this offset could not have been read.
   [[nodiscard]] bool hides_header(std::uint64_t at) const {
-    return bad_pages.contains(at / disk_page_bytes) ||
-           bad_pages.contains((at + log_format::header_bytes - 1) / disk_page_bytes);
+    return !is_readable(at, log_format::header_bytes);
   }
 };
 
@@ -186,7 +190,7 @@ class Replayer {
       if (!payload) break;
       if (auto done = replay_batch(*header, *payload); !done) return done;
       while (!tail_.empty() && tail_.front().synced_with <= header->synced) tail_.pop_front();
-      if (found.bad_pages.empty()) {
+      if (found.is_readable(found.replayed_bytes, header->batch_bytes())) {
         tail_.push_back({found.segment.file.get(), found.replayed_bytes,
                          std::max(header->first, header->last()),
                          Bytes(rest.substr(0, header->batch_bytes()))});
