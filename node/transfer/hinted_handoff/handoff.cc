@@ -577,9 +577,15 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
     if (readable.error().code == ErrorCode::corrupt) return drop_damaged(hint);
     return refuse("this node cannot read its hint: " + readable.error().message);
   }
-  if (epoch_->holders(parts.partition) == std::vector{options_.self}) {
-    if (const auto taken = keep_here(hint, *kept); !taken) refuse(taken.error().message);
+  if (const auto taken = keep_here(hint, *kept); !taken) {
+    const Generation purged{taken.error().generation};
+    if (purged <= kept->generation) return refuse(taken.error().message);
+    stream.has_failed |= env_.records.outlives_purge(hint, purged);
     return;
+  }
+  // The record has entered the log before this erasure, so no crash loses both.
+  if (epoch_->holders(parts.partition) == std::vector{options_.self}) {
+    return env_.records.erase(hint, RecordHints::Why::held);
   }
   // The hint is for a node that no longer owns the partition. It will soon be readdressed to an
   // owner.
@@ -611,16 +617,15 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
   stream.in_flight.emplace(hint, std::move(sent));
 }
 
-/// Delivers a hint to this node, which has become the only owner. The record enters the log before
-/// the hint's erasure, so no crash loses both.
+/// Merges a hint's record into this node's copy, if this node is or becomes the only owner. No
+/// other owner could pass the record on then.
 Result<void> Handoff::keep_here(const Bytes& hint, const RecordHint& kept) {
-  auto taken = env_.port.keep(write_of(hint, kept));
-  if (taken) {
-    env_.records.erase(hint, RecordHints::Why::held);
-  } else if (taken.error().generation > kept.generation.value) {
-    (void)env_.records.outlives_purge(hint, Generation{taken.error().generation});
-  }
-  return taken;
+  const auto owners = epoch_->at(decode_hint_key(hint)->partition);
+  const auto is_self = [this](std::span<const NodeId> group) {
+    return group.size() == 1 && group.front() == options_.self;
+  };
+  if (!is_self(owners.old_owners) && !is_self(owners.new_owners)) return {};
+  return env_.port.keep(write_of(hint, kept));
 }
 
 wire::ReplicaWrite Handoff::write_of(const Bytes& hint, const RecordHint& kept) const {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "node/transfer/hinted_handoff/handoff.h"
+#include "ring/plan/plan.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "tests/unit/node/changes.h"
@@ -141,6 +142,22 @@ TEST_CASE("a fallback that has become the only owner takes its hints into its ow
   CHECK(world.hints_left() == 1);
   world.port.copy_error.reset();
   world.timers.advance(60s);
+  CHECK(world.hints_left() == 0);
+  CHECK(world.port.records.contains("key"));
+}
+
+TEST_CASE(
+    "a fallback that replaces the only owner keeps a record, because its stream may be past") {
+  FallbackWorld world;
+  const std::vector<plan::StagedChange> replace = {
+      plan::Replace{.node = node_id(1), .by = {.id = node_id(4), .address = "127.0.0.1:7404"}}};
+  world.epoch =
+      std::make_shared<const Epoch>(plan::make_plan(*sample_epoch(1), replace, {}).value().next);
+  REQUIRE(world.epoch->holds(node_id(4), world.foreign()));
+  world.start({}, node_id(4));
+  world.keep(node_id(1));
+  CHECK(world.hints_left() == 1);
+  world.port.answer();
   CHECK(world.hints_left() == 0);
   CHECK(world.port.records.contains("key"));
 }
