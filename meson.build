@@ -36,6 +36,9 @@ if meson.is_subproject()
   # Our warnings must neither fill nor stop the build of another project.
   add_project_arguments('-w', language: 'cpp')
 endif
+if get_option('planted_bugs')
+  add_project_arguments('-DCOTERIE_PLANTED_BUGS', language: 'cpp')
+endif
 # Only folders with fuzz targets get this flag, because it slows their compilation and their code.
 fuzz_args = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 if get_option('fuzz')

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
+#include "base/planted.h"
 
 namespace coterie {
 
@@ -104,7 +105,7 @@ class ByteReader {
   }
   /// Reads the next `size` bytes. The result points into the input.
   BytesView raw(std::size_t size) {
-    if (!ok_ || (checks_length && size > in_.size())) {
+    if (!ok_ || (size > in_.size() && !is_planted("no length check"))) {
       ok_ = false;
       return {};
     }
@@ -124,12 +125,6 @@ class ByteReader {
   [[nodiscard]] bool finished() const { return ok_ && in_.empty(); }
 
  private:
-#ifdef COTERIE_PLANT_NO_LENGTH_CHECK  // a bug planted on purpose, which a fuzzer must find
-  static constexpr bool checks_length = false;
-#else
-  static constexpr bool checks_length = true;
-#endif
-
   template <class T>
   T number() {
     T value = 0;

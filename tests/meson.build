@@ -9,15 +9,17 @@ if get_option('optimization') in ['2', '3']
   unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? 'g' : '0')
 endif
 
-# A file with a planted bug defines the same functions as the library. This flag lets the linker take the
-# first definition, which is the one with the bug.
-first_wins = ['-Wl,--allow-multiple-definition']
+# A program with this dependency runs with the bug that COTERIE_PLANT names; see base/planted.h.
+plant = declare_dependency(link_whole: static_library('plant', 'plant.cc', include_directories: root,
+  implicit_include_directories: false))
+# The tests that must fail. The folders add rows: [name of the test, bug, program, arguments].
+plants = []
 
 # Each folder in unit/ has one doctest program. All share this main.
 unit_main = declare_dependency(
   link_with: static_library('unit_main', 'unit/main.cc', implicit_include_directories: false,
     override_options: unit_options, dependencies: doctest, include_directories: root),
-  dependencies: doctest, compile_args: test_args, include_directories: root)
+  dependencies: [doctest, plant], compile_args: test_args, include_directories: root)
 
 # The seams' simulated side, for unit tests and the simulator.
 subdir('sim/env')
@@ -33,3 +35,8 @@ subdir('process')
 subdir('clients')
 subdir('s3')
 subdir('console')
+
+foreach row : get_option('planted_bugs') ? plants : []
+  test(row[0] + ' sees ' + row[1], row[2], args: row[3], env: {'COTERIE_PLANT': row[1]},
+    suite: 'planted', should_fail: true, timeout: 900)
+endforeach

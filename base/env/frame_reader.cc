@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 
 namespace coterie {
 
@@ -20,11 +21,6 @@ constexpr std::size_t own_bytes_least = std::size_t{64} << 10;
 constexpr std::size_t beginning_bytes_most = std::size_t{4} << 10;
 
 // This macro plants a deliberate bug by disabling the frame length check. The fuzzer must find it.
-#ifdef COTERIE_PLANT_NO_LENGTH_CHECK
-constexpr bool checks_length = false;
-#else
-constexpr bool checks_length = true;
-#endif
 
 /// A frame of up to trusted_bytes_most gets a buffer of its final size once it is at most
 /// trust_factor times as long as the part that has arrived. So a header that merely announces a
@@ -93,7 +89,7 @@ Result<std::optional<FrameReader::Frame>> FrameReader::next() {
                                           " bytes; at most " + std::to_string(frame_bytes_most_) +
                                           " are allowed");
   }
-  if (checks_length && rest.size() < whole) return std::nullopt;
+  if (rest.size() < whole && !is_planted("no length check")) return std::nullopt;
   begin_ += whole;
   return Frame{.header = *header,
                .body = rest.substr(wire::header_bytes, header->body_bytes),

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <string>
 
+#include "base/planted.h"
 #include "base/wire/feature_bits.h"
 
 namespace coterie::wire {
@@ -17,11 +18,6 @@ static_assert(std::endian::native == std::endian::little,
               "frames are copied as they lie in memory");
 
 // A bug planted on purpose, which the fuzzer must find: the frame's length is not checked.
-#ifdef COTERIE_PLANT_NO_LENGTH_CHECK
-constexpr bool checks_length = false;
-#else
-constexpr bool checks_length = true;
-#endif
 
 template <class T>
 T read_at(BytesView bytes, std::size_t offset) {
@@ -48,7 +44,7 @@ bool is_known(Kind kind) {
 }  // namespace
 
 Result<FrameHeader> decode_header(BytesView bytes) {
-  if (checks_length && bytes.size() < header_bytes) {
+  if (bytes.size() < header_bytes && !is_planted("no length check")) {
     return fail(ErrorCode::corrupt, "a message header must have " + std::to_string(header_bytes) +
                                         " bytes, not " + std::to_string(bytes.size()));
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/fields.h"
 #include "base/wire/frame_builder.h"
@@ -120,15 +121,12 @@ template <class Table>
   check(reinterpret_cast<std::uintptr_t>(body.data()) % 8 == 0, "a frame's body is 8-byte aligned");
   const auto* start = reinterpret_cast<const std::uint8_t*>(body.data());
   if (body.size() > large_frame_bytes) return nullptr;
-    // Defining this macro skips the verifier: a deliberate bug that the fuzzer must find.
-#ifndef COTERIE_PLANT_NO_LENGTH_CHECK
   flatbuffers::Verifier::Options options;
   // Tables are nested three deep: message, entry, sibling. The limit allows one spare level.
   options.max_depth = 4;
   options.max_tables = 2 + limits::scan_page_records + limits::siblings_a_frame;
   flatbuffers::Verifier verifier(start, body.size(), options);
-  if (!verifier.VerifyBuffer<Table>(nullptr)) return nullptr;
-#endif
+  if (!verifier.VerifyBuffer<Table>(nullptr) && !is_planted("no length check")) return nullptr;
   return flatbuffers::GetRoot<Table>(start);
 }
 

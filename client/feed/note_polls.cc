@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "base/planted.h"
 
 namespace coterie::client::feed {
 namespace {
@@ -137,11 +138,7 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
   if (knows_more) work_.core().seek_ring(reply.epoch);
   FeedCursor::Node& node = *node_of(target);
   const bool was_refilled = std::exchange(source.is_refilled, !reply.is_refilling);
-#ifdef COTERIE_PLANT_UNSEEN_GAP  // a bug planted on purpose, which a test must find
-  const bool tells_loss = reply.has_lost;
-#else
-  const bool tells_loss = reply.has_lost || reply.has_skipped;
-#endif
+  const bool tells_loss = reply.has_lost || (reply.has_skipped && !is_planted("unseen gap"));
   // A page that is fetched again must not keep the other nodes from ending a round.
   const bool is_new_loss =
       tells_loss && std::exchange(source.lossy_log, reply.reached.log) != reply.reached.log;

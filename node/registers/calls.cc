@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {
@@ -45,9 +46,7 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
   }
   const bool has_written = draft.has_written() || others.has_written();
   bool is_kept = !call.only_reads && (has_written || call.is_retry);
-#ifdef COTERIE_PLANT_FORGOTTEN_FAILURE  // a bug planted on purpose, which a test must find
-  is_kept = is_kept && has_written;
-#endif
+  if (is_planted("forgotten failure")) is_kept = is_kept && has_written;
   draft.finish();
   others.finish();
   if (is_guess) return std::nullopt;
@@ -252,9 +251,7 @@ void Calls::run_plain(Run& run) {
       continue;
     }
     bool may_run = !is_locked && (call.only_reads || !holds_writes);
-#ifdef COTERIE_PLANT_READS_PASS_LOCKS  // a bug planted on purpose, which a test must find
-    may_run = may_run || call.only_reads;
-#endif
+    if (is_planted("reads pass locks")) may_run = may_run || call.only_reads;
     run_own(run, each, may_run);
   }
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie::registers {
 namespace {
@@ -106,9 +107,7 @@ const Page* Pages::read(const PageName& name, std::uint8_t height) {
   if (error_) return nullptr;
   auto page = decode_register(page_key(options_.key, name.number), record);
   bool is_right = page && page->accepted == page_ballot(name.version) && page->height == height;
-#ifdef COTERIE_PLANT_ANY_PAGE_VERSION  // a bug planted on purpose, which a test must find
-  is_right = is_right || (page && page->height == height);
-#endif
+  if (is_planted("any page version")) is_right = is_right || (page && page->height == height);
   if (is_right) return &(slots_[name.number].page = *std::move(page));
   missing_.push_back(name);
   return nullptr;

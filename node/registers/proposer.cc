@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/planted.h"
 #include "storage/records/record.h"
 
 namespace coterie::registers {
@@ -29,9 +30,9 @@ Orders Proposer::begin(Situation situation) {
   const transition::Needed majority{majority_of(situation_.groups.old_owners),
                                     majority_of(situation_.groups.new_owners)};
   quorum_ = transition::PlaceQuorum::of_write(situation_.groups, majority);
-#ifdef COTERIE_PLANT_ONE_GROUP  // a bug planted on purpose, which a test must find
-  quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority.of_old);
-#endif
+  if (is_planted("one group")) {
+    quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority.of_old);
+  }
   base_ = std::move(situation_.local);
   has_proposed_ = is_chosen_ = is_kept_ = false;
   leader_.reset();
@@ -53,22 +54,17 @@ Orders Proposer::begin(Situation situation) {
     }
   }
   if (base_ballot_.is_none()) return decide(Basis::guessed, *std::move(ours));
-#ifndef COTERIE_PLANT_OLD_VOTES  // defining this macro plants a bug that a test must find
   // Votes cast in an earlier configuration are not valid in the current one.
-  if (base_ballot_.configuration != situation_.configuration) return prepare();
-#endif
+  if (base_ballot_.configuration != situation_.configuration && !is_planted("old votes"))
+    return prepare();
   const bool is_leased = situation_.may_skip_promises &&
                          base_ballot_.coordinator == situation_.name && ours->promised.is_none();
   return decide(is_leased ? Basis::leased : Basis::guessed, *std::move(ours));
 }
 
 bool Proposer::is_in_doubt() const {
-#ifdef COTERIE_PLANT_UNCHOSEN_LEASE  // a bug planted on purpose, which a test must find
-  return has_proposed_ && !is_kept_;
-#endif
-#ifdef COTERIE_PLANT_UNKEPT_LEASE  // a bug planted on purpose, which a test must find
-  return has_proposed_ && !is_chosen_;
-#endif
+  if (is_planted("unchosen lease")) return has_proposed_ && !is_kept_;
+  if (is_planted("unkept lease")) return has_proposed_ && !is_chosen_;
   return has_proposed_ && !(is_chosen_ && is_kept_);
 }
 
@@ -221,9 +217,7 @@ Orders Proposer::after_fetch(PageFetch::State state) {
 
 Orders Proposer::store() {
   auto pages = storing_->next_step();
-#ifdef COTERIE_PLANT_UNSTORED_PAGES  // a bug planted on purpose, which a test must find
-  stored_through_ = storing_->through();
-#endif
+  if (is_planted("unstored pages")) stored_through_ = storing_->through();
   if (!pages.empty()) {
     await(Phase::storing);
     return {.ask = Orders::Ask::store, .pages = std::move(pages)};

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/wire/backup.h"
 #include "base/wire/write_window.h"
 #include "storage/records/versions.h"
@@ -46,10 +47,8 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
                       .request = request.id,
                       .is_delete = request.is_delete,
                       .value = request.is_delete ? BytesView{} : request.value};
-#ifndef COTERIE_PLANT_LWW_LOSER  // defining this macro plants a bug that a test must find
   const Result<void> admitted = admits_put(before, context.seen, write, request.resolver);
-  if (!admitted) return std::unexpected(admitted.error());
-#endif
+  if (!admitted && !is_planted("lww loser")) return std::unexpected(admitted.error());
   return put(before, context.seen, write, request.resolver);
 }
 
@@ -127,26 +126,20 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     }
   }
 
-#ifndef COTERIE_PLANT_KEPT_ACTOR  // defining this macro plants a bug that a test must find
-  const std::uint64_t own = before.context.sequence(copy.actor());
-  check(own >= request.minted_before, "an actor mints over a record that reflects its own dots");
-  check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");
-#endif
+  if (!is_planted("kept actor")) {
+    const std::uint64_t own = before.context.sequence(copy.actor());
+    check(own >= request.minted_before, "an actor mints over a record that reflects its own dots");
+    check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");
+  }
 
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
-#ifdef COTERIE_PLANT_LWW_LOSER
-  static_cast<void>(floor);
-  const Timestamp timestamp = clock.make(request.now);
-#else
-  const Timestamp timestamp = request.resolver == Resolver::lww
+  const Timestamp timestamp = request.resolver == Resolver::lww && !is_planted("lww loser")
                                   ? clock.make_above(request.now, floor)
                                   : clock.make(request.now);
-#endif
-#ifndef COTERIE_PLANT_LATE_ATTEMPT  // defining this macro plants a bug that a test must find
-  if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms()); !in_time) {
+  if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
+      !in_time && !is_planted("late attempt")) {
     return std::unexpected(in_time.error());
   }
-#endif
   const Dot dot = copy.next_dot();
   const Result<Record> after = apply(before, *context, request, dot, timestamp);
   if (!after) return std::unexpected(after.error());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "ring/transition/configuration.h"
 
 namespace coterie::replica {
@@ -48,30 +49,27 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
                                           "; fetch the ring again");
   }
   check(copy->partition() == scope.partition, "the copy is of the scope's partition");
-// Defining this macro plants a bug that a test must catch: the copy accepts requests of an older
-// configuration.
-#ifndef COTERIE_PLANT_UNFENCED_REPLICA
-  if (!transition::passes_fence(copy->configuration(), scope.configuration)) {
+  // Defining this macro plants a bug that a test must catch: the copy accepts requests of an older
+  // configuration.
+  if (!transition::passes_fence(copy->configuration(), scope.configuration) &&
+      !is_planted("unfenced replica")) {
     return fail(ErrorCode::stale_configuration,
                 "configuration " + std::to_string(scope.configuration.value) +
                     " of the partition was replaced by " +
                     std::to_string(copy->configuration().value) + "; fetch the ring again");
   }
-#endif
   if (scope.configuration > copy->configuration()) {
     return fail(ErrorCode::unsure, "this node does not know the partition's configuration " +
                                        std::to_string(scope.configuration.value) + " yet");
   }
-// Defining this macro plants a bug that a test must catch: the copy accepts records that were read
-// before its last purge.
-#ifndef COTERIE_PLANT_PURGE_UNGENERATED
-  if (use == Use::write && scope.generation < copy->purged()) {
+  // Defining this macro plants a bug that a test must catch: the copy accepts records that were
+  // read before its last purge.
+  if (use == Use::write && scope.generation < copy->purged() && !is_planted("purge ungenerated")) {
     return std::unexpected(
         Error{.code = ErrorCode::stale_configuration,
               .message = "the record was read before a purge; read it again and send that",
               .generation = copy->purged().value});
   }
-#endif
   return {};
 }
 
@@ -97,13 +95,11 @@ Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& sc
 
 Result<void> check_listed([[maybe_unused]] const PartitionCopy& copy,
                           [[maybe_unused]] ActorId listed) {
-// Defining this macro plants a bug that a test must catch: a purge goes ahead even though the copy
-// was emptied after its records were listed.
-#ifndef COTERIE_PLANT_PURGE_UNLISTED
-  if (copy.actor() != listed) {
+  // Defining this macro plants a bug that a test must catch: a purge goes ahead even though the
+  // copy was emptied after its records were listed.
+  if (copy.actor() != listed && !is_planted("purge unlisted")) {
     return fail(ErrorCode::unsure, "this copy was emptied after its records were listed");
   }
-#endif
   return {};
 }
 

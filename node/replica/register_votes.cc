@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "storage/records/record.h"
 
 namespace coterie::replica {
@@ -46,18 +47,14 @@ std::unexpected<Error> outbid(const Ballot& promised) {
 
 /// Returns the lowest ballot that the owner may still accept.
 Ballot promised_by(const Register& ours) {
-#ifdef COTERIE_PLANT_FORGOTTEN_PROMISE  // a bug planted on purpose, which a test must find
-  return {};
-#endif
+  if (is_planted("forgotten promise")) return {};
   return std::max(ours.promised, ours.accepted.successor());
 }
 
 /// Returns true if this owner may have promised a ballot above `ballot`, and then lost that promise
 /// when a purge erased the register.
 bool is_forgotten(const PartitionCopy& copy, std::optional<BytesView> local, const Ballot& ballot) {
-#ifdef COTERIE_PLANT_NO_FLOOR  // a bug planted on purpose, which a test must find
-  return false;
-#endif
+  if (is_planted("no floor")) return false;
   return !local && ballot.counter <= register_floor(copy.purged());
 }
 
@@ -114,12 +111,8 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
   };
   const bool has_pages = !value.links.empty() || !value.held.empty() || !value.dropped.empty();
   bool is_marked = value.marks.are_pending();
-#ifdef COTERIE_PLANT_PURGED_LOCKS  // a bug planted on purpose, which a test must find
-  is_marked = false;
-#endif
-#ifndef COTERIE_PLANT_PURGED_BAR  // defining this macro plants a bug that a test must find
-  is_marked = is_marked || value.marks.bar >= floor;
-#endif
+  if (is_planted("purged locks")) is_marked = false;
+  if (!is_planted("purged bar")) is_marked = is_marked || value.marks.bar >= floor;
   return value.entries.empty() && !has_pages && !is_marked && value.page_counter < floor &&
          std::ranges::all_of(value.clients, is_old) && value.revision < revision_base + floor &&
          value.accepted.counter < floor && value.promised.counter < floor;
@@ -164,9 +157,7 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   // configuration may already have been chosen by a majority, so this owner stores them even if it
   // has since promised a higher ballot.
   bool is_vote = votes && theirs->accepted.configuration == copy.configuration();
-#ifdef COTERIE_PLANT_STREAMS_KEEP_PROMISES  // a bug planted on purpose, which a test must find
-  is_vote = true;
-#endif
+  if (is_planted("streams keep promises")) is_vote = true;
   if (is_vote &&
       (theirs->accepted < promised_by(*ours) || is_forgotten(copy, local, theirs->accepted))) {
     return outbid(promised_by(*ours));

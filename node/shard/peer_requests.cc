@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
 #include "node/coordinator/reads/backup_page.h"
@@ -224,12 +225,10 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
   if (!parts_.parked.park(std::move(request), std::move(resume))) {
     refuse(connection, header.request_id, ParkedFrames::no_room());
   }
-#ifdef COTERIE_PLANT_EARLY_PARKED  // A bug planted on purpose that a test must find.
-  if (header.kind == wire::Kind::replica_write) {
+  if (is_planted("early parked") && header.kind == wire::Kind::replica_write) {
     parts_.connections.send(connection, wire::encode(wire::ReplicaWriteReply{.run = parts_.run},
                                                      {.request_id = header.request_id}));
   }
-#endif
   return true;
 }
 

@@ -4,30 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "ring/succession.h"
 
 namespace coterie::paxos {
-namespace {
-
-#ifdef COTERIE_PLANT_FORGETFUL_ACCEPTOR  // a bug planted on purpose, which a test must find
-constexpr bool keeps_promises = false;
-#else
-constexpr bool keeps_promises = true;
-#endif
-
-#ifdef COTERIE_PLANT_FORGOTTEN_ACCEPTANCE  // a bug planted on purpose, which a test must find
-constexpr bool keeps_acceptances = false;
-#else
-constexpr bool keeps_acceptances = true;
-#endif
-
-#ifdef COTERIE_PLANT_PROMISE_TWICE  // a bug planted on purpose, which a test must find
-constexpr bool promises_once = false;
-#else
-constexpr bool promises_once = true;
-#endif
-
-}  // namespace
 
 Acceptor::Acceptor(NodeId self, Value newest, AcceptorState kept)
     : self_(self), newest_(std::move(newest)), state_(std::move(kept)) {
@@ -57,8 +37,8 @@ Result<Acceptor::Answer> Acceptor::on_prepare(const Prepare& message) {
   auto vote = judge(message.slot);
   if (!vote) return std::unexpected(std::move(vote.error()));
   if (vote->verdict != Verdict::granted) return Answer{.vote = *std::move(vote)};
-  const bool is_higher = promises_once ? message.ballot > state_.promised  //
-                                       : message.ballot >= state_.promised;
+  const bool is_higher = message.ballot > state_.promised ||
+                         (is_planted("promise twice") && message.ballot == state_.promised);
   if (!is_higher) {
     return Answer{.vote = {.verdict = Verdict::outbid, .promised = state_.promised}};
   }
@@ -67,7 +47,7 @@ Result<Acceptor::Answer> Acceptor::on_prepare(const Prepare& message) {
                          .promised = state_.promised,
                          .accepted = state_.accepted,
                          .epoch = state_.value},
-                .must_keep = keeps_promises};
+                .must_keep = !is_planted("forgetful acceptor")};
 }
 
 Result<Acceptor::Answer> Acceptor::on_accept(const Accept& message) {
@@ -90,7 +70,7 @@ Result<Acceptor::Answer> Acceptor::on_accept(const Accept& message) {
   // If this ballot was accepted before, the acceptance is already on disk and need not be saved
   // again.
   return Answer{.vote = {.verdict = Verdict::granted, .promised = state_.promised},
-                .must_keep = is_new && keeps_acceptances};
+                .must_keep = is_new && !is_planted("forgotten acceptance")};
 }
 
 void Acceptor::on_decided(Value epoch) {

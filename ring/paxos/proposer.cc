@@ -4,15 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 
 namespace coterie::paxos {
 namespace {
-
-#ifdef COTERIE_PLANT_OWN_VALUE  // a bug planted on purpose, which a test must find
-constexpr bool carries_on = false;
-#else
-constexpr bool carries_on = true;
-#endif
 
 /// Adds the node unless it is already in the list.
 void add(std::vector<NodeId>& to, NodeId node) {
@@ -47,7 +42,7 @@ std::optional<Accept> Proposer::on_promise(NodeId from, const Ballot& ballot, co
     refuse(from);
     return std::nullopt;
   }
-  if (carries_on && !vote.accepted.is_none() && vote.accepted > found_) {
+  if (!is_planted("own value") && !vote.accepted.is_none() && vote.accepted > found_) {
     found_ = vote.accepted;
     value_ = vote.epoch;
   }

@@ -1,6 +1,7 @@
 #include "ring/transition/configuration.h"
 
 #include <algorithm>
+#include "base/planted.h"
 
 namespace coterie::transition {
 
@@ -15,11 +16,9 @@ std::vector<std::span<const NodeId>> by_site(std::span<const NodeId> owners,
 }
 
 bool may_delete_copy(const Configuration& configuration, NodeId node) {
-#ifdef COTERIE_PLANT_EARLY_DELETE  // a bug planted on purpose, which a test must find
-  if (configuration.stage == Stage::cut_over) {
+  if (is_planted("early delete") && configuration.stage == Stage::cut_over) {
     return std::ranges::count(configuration.new_owners, node) == 0;
   }
-#endif
   return !configuration.is_changing() && std::ranges::count(configuration.old_owners, node) == 0;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/planted.h"
 #include "ring/bucket_kinds.h"
 
 namespace coterie::transition {
@@ -69,13 +70,8 @@ bool takes_part(const EpochContents& contents, const Change& change, NodeId node
 SmallestQuorums smallest_quorums(const Epoch& epoch) {
   SmallestQuorums out{.r = epoch.replicas(), .w = epoch.replicas()};
   for (const Bucket& bucket : epoch.buckets()) {
-#ifdef COTERIE_PLANT_QUORUMS_OF_NOW  // a bug planted on purpose, which a test must find
-    out.r = std::min(out.r, bucket.r);
-    out.w = std::min(out.w, bucket.w);
-#else
-    out.r = std::min(out.r, bucket.lowest_r());
-    out.w = std::min(out.w, bucket.lowest_w());
-#endif
+    out.r = std::min(out.r, is_planted("quorums of now") ? bucket.r : bucket.lowest_r());
+    out.w = std::min(out.w, is_planted("quorums of now") ? bucket.w : bucket.lowest_w());
   }
   if (!epoch.is_resizing()) return {.r = out.r, .w = out.w};
   out.new_r = out.new_w = epoch.new_replicas();

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie::transition {
 namespace {
@@ -41,9 +42,7 @@ SiteGroups site_groups(const Union& all, std::span<const NodeId> owners,
   }
   out.own =
       static_cast<std::uint8_t>(std::ranges::find(sites, own_site, &Site::name) - sites.begin());
-#ifdef COTERIE_PLANT_FIRST_SITE_FOR_ABSENT  // a bug planted on purpose, which a test must find
-  if (out.own == out.count) out.own = 0;
-#endif
+  if (is_planted("first site for absent") && out.own == out.count) out.own = 0;
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/policy.h"
 #include "ring/stage.h"
 #include "ring/transition/configuration.h"
@@ -137,19 +138,16 @@ class PlaceQuorum {
     return std::min(of_first, static_cast<std::uint32_t>(std::popcount(answered & second_)));
   }
   [[nodiscard]] bool is_reached(Places answered) const {
-#ifdef COTERIE_PLANT_W_PLUS_PENDING  // a bug planted on purpose, which a test must find
-    const auto pending = static_cast<std::uint32_t>(std::popcount(second_ & ~first_));
-    return static_cast<std::uint32_t>(std::popcount(answered & (first_ | second_))) >=
-           needed_.of_old + pending;
-#else
+    if (is_planted("w plus pending")) {
+      const auto pending = static_cast<std::uint32_t>(std::popcount(second_ & ~first_));
+      return static_cast<std::uint32_t>(std::popcount(answered & (first_ | second_))) >=
+             needed_.of_old + pending;
+    }
     return has(needed_.of_old, answered & first_) &&
            (second_ == 0 || has(needed_.of_new, answered & second_)) &&
            lacking_in_sites(answered) == 0;
-#endif
   }
-  [[nodiscard]] bool is_reachable_without(Places lost) const {
-    return spare(~lost) >= 0;
-  }
+  [[nodiscard]] bool is_reachable_without(Places lost) const { return spare(~lost) >= 0; }
   /// Returns how many answers can be removed from `answered`, in the worst case, without losing the
   /// quorum. A negative result says how many more answers are needed.
   [[nodiscard]] int spare(Places answered) const {
@@ -173,14 +171,10 @@ class PlaceQuorum {
     const Places in_sites = lacking_in_sites(answered);
     return in_sites != 0 ? in_sites : ~Places{0};
   }
-  [[nodiscard]] bool counts_sites() const {
-    return site_count_ != 0;
-  }
+  [[nodiscard]] bool counts_sites() const { return site_count_ != 0; }
 
  private:
-  [[nodiscard]] std::span<const Places> sites() const {
-    return {sites_.data(), site_count_};
-  }
+  [[nodiscard]] std::span<const Places> sites() const { return {sites_.data(), site_count_}; }
   void need_majorities(std::span<const Places> sites) {
     for (const Places site : sites) sites_[site_count_++] = site;
   }

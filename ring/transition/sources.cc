@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 
 namespace coterie::transition {
 namespace {
@@ -32,9 +33,7 @@ std::vector<NodeId> in_uncovered_sites(const Configuration& configuration,
                                        std::span<const NodeId> removed) {
   std::vector<NodeId> out;
   for (const auto site : by_site(configuration.old_owners, configuration.old_sites)) {
-#ifdef COTERIE_PLANT_SOURCES_OF_ANY_SITE  // a deliberate bug that the tests must catch
-    continue;
-#endif
+    if (is_planted("sources of any site")) continue;
     if (covers(site, meeting_majority(site.size()), covered, removed)) continue;
     out.insert(out.end(), site.begin(), site.end());
   }
@@ -73,11 +72,9 @@ std::optional<NodeId> displaced_by(const Configuration& configuration, NodeId ne
 }
 
 std::optional<NodeId> first_source(const Configuration& configuration, NodeId receiver) {
-#ifndef COTERIE_PLANT_SOURCE_BY_ID  // a deliberate bug that the tests must catch
-  if (!configuration.new_sites.empty()) {
+  if (!configuration.new_sites.empty() && !is_planted("source by id")) {
     return first_source(within_site(configuration, receiver), receiver);
   }
-#endif
   const auto arriving = receivers(configuration);
   const auto leaving = without(configuration.old_owners, configuration.new_owners);
   const auto place = std::ranges::find(arriving, receiver);
@@ -98,11 +95,7 @@ std::vector<NodeId> sources_in_order(const Configuration& configuration, NodeId 
 }
 
 bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened) {
-#ifdef COTERIE_PLANT_UNFENCED_SOURCE  // a deliberate bug that the tests must catch
-  return fenced <= opened || fenced > opened;
-#else
-  return fenced >= opened;
-#endif
+  return fenced >= opened || is_planted("unfenced source");
 }
 
 bool is_covered(const Configuration& configuration, NodeId new_owner,
@@ -115,9 +108,7 @@ bool is_covered(const Configuration& configuration, NodeId new_owner,
     if (std::ranges::count(covered, *displaced) != 0) return true;
   }
   const auto owners = configuration.old_owners;
-#ifdef COTERIE_PLANT_ARBITRARY_SOURCE  // a deliberate bug that the tests must catch
-  return covers(owners, 1, covered, {});
-#endif
+  if (is_planted("arbitrary source")) return covers(owners, 1, covered, {});
   return covers(owners, owners.size() - smallest.w + 1, covered, removed) &&
          in_uncovered_sites(configuration, covered, removed).empty();
 }

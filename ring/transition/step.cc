@@ -1,6 +1,7 @@
 #include "ring/transition/step.h"
 
 #include <algorithm>
+#include "base/planted.h"
 
 namespace coterie::transition {
 namespace {
@@ -29,9 +30,7 @@ std::size_t lacking_in_sites(std::span<const NodeId> group, std::span<const Site
                              const Evidence& evidence, std::vector<NodeId>& unfenced) {
   std::size_t out = 0;
   for (const auto site : by_site(group, sites)) {
-#ifdef COTERIE_PLANT_FENCES_OF_ANY_SITE  // a deliberate bug that a test must detect
-    continue;
-#endif
+    if (is_planted("fences of any site")) continue;
     out += lacking(site, evidence, meeting_majority(site.size()), unfenced);
   }
   return out;
@@ -51,12 +50,12 @@ void require_coverage(const Configuration& configuration, const Evidence& eviden
 
 void require_fences(const Configuration& configuration, const Evidence& evidence,
                     SmallestQuorums smallest, Missing& out) {
-#ifndef COTERIE_PLANT_SKIPPED_FENCE  // a deliberate bug that a test must detect
-  const auto needed = fences_needed(configuration.old_owners.size(), smallest);
-  out.old_fences = std::max(
-      lacking(configuration.old_owners, evidence, needed, out.unfenced),
-      lacking_in_sites(configuration.old_owners, configuration.old_sites, evidence, out.unfenced));
-#endif
+  if (!is_planted("skipped fence")) {
+    const auto needed = fences_needed(configuration.old_owners.size(), smallest);
+    out.old_fences = std::max(lacking(configuration.old_owners, evidence, needed, out.unfenced),
+                              lacking_in_sites(configuration.old_owners, configuration.old_sites,
+                                               evidence, out.unfenced));
+  }
   // An aborted resize does not wait for fences of the new owners, because their failure may be the
   // reason for the abort. This is safe: before a cut-over, every request also needs a quorum of the
   // old owners, so their fences are enough.
@@ -84,11 +83,8 @@ Stage stage_before(Step step) {
 }
 
 std::size_t fences_needed(std::size_t replicas, SmallestQuorums smallest) {
-#ifdef COTERIE_PLANT_FENCES_BY_W  // a deliberate bug that a test must detect
-  return replicas - smallest.w + 1;
-#else
+  if (is_planted("fences by w")) return replicas - smallest.w + 1;
   return replicas - std::min(smallest.r, smallest.w) + 1;
-#endif
 }
 
 Missing missing_for(Step step, const Configuration& configuration, const Evidence& evidence,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "storage/log/log_format.h"
 
 namespace coterie {
@@ -173,12 +174,10 @@ class Replayer {
     while (found.replayed_bytes < bytes->size()) {
       const auto rest = BytesView(*bytes).substr(found.replayed_bytes);
       auto header = log_format::read_header(rest, options_.log_id);
-#ifdef COTERIE_PLANT_OLD_BATCH  // a deliberate bug that a test must detect
-      if (header && !header->is_opening) {
+      if (is_planted("old batch") && header && !header->is_opening) {
         header->first = LogPosition{last_.value + 1};
         header->previous = previous_;
       }
-#endif
       if (!header || !continues(*header)) break;
       if (header->version > log_format::version) {
         return fail(ErrorCode::unsupported_version,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "storage/log/log_format.h"
 
 namespace coterie {
@@ -135,14 +136,10 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
   log_format::finish_batch(batch.bytes, header, batch.partitions);
   const std::uint64_t end = offset_ + batch.bytes.size();
   // Write whole pages. If only a part of a page is written, the kernel may first read the rest from
-  // the disk.
-  if (end > page_end(offset_)) {
-// COTERIE_PLANT_OLD_BATCH plants a bug that a test must find: old batches in a reused segment are
-// replayed. That build must not pad, because padding would overwrite the old batches and hide the
-// bug.
-#ifndef COTERIE_PLANT_OLD_BATCH
+  // the disk. The padding would hide the planted bug, which replays old batches of a reused
+  // segment.
+  if (end > page_end(offset_) && !is_planted("old batch")) {
     batch.bytes.resize(std::min(page_end(end), current_.size_bytes) - offset_);
-#endif
   }
   if (auto done = current_.file->write_at(offset_, batch.bytes); !done) {
     // The batch may have been partly written. That is safe: log replay ignores an incomplete batch,
@@ -176,13 +173,12 @@ Result<LogPosition> LogWriter::sync() {
   // There is nothing to sync: this process has written nothing yet, and older data was synced when
   // the log was opened.
   if (!has_begun_) return through;
-#ifndef COTERIE_PLANT_NO_FDATASYNC  // a bug planted on purpose, which a test must find
+  if (is_planted("no fdatasync")) return through;
   if (auto done = current_.file->sync(); !done) {
     sync_failure_ = Error{.code = ErrorCode::io,
                           .message = "syncing " + current_.name + ": " + done.error().message};
     return std::unexpected(*sync_failure_);
   }
-#endif
   return through;
 }
 
@@ -235,9 +231,7 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
 /// A segment with a second name has become a value file, so it must not be overwritten.
 bool LogWriter::is_reusable(const LogSegment& segment) const {
   if (segment.size_bytes != options_.segment_bytes) return false;
-#ifdef COTERIE_PLANT_REUSED_VALUES  // a bug planted on purpose, which a test must find
-  return true;
-#endif
+  if (is_planted("reused values")) return true;
   return segment.file->names().value_or(0) == 1;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie {
 namespace {
@@ -44,9 +45,7 @@ Record without(const Record& record, const VersionVector& seen) {
 }
 
 bool has_overwritten(const Record& record, const Sibling& sibling) {
-#ifdef COTERIE_PLANT_KEEP_COVERED  // a bug planted on purpose, which a test must find
-  return false;
-#endif
+  if (is_planted("keep covered")) return false;
   return overwrites(record.context, sibling);
 }
 
@@ -181,11 +180,11 @@ Record sync(const Record& a, const Record& b, Resolver resolver) {
   std::ranges::set_union(a.optional_fields, b.optional_fields,
                          std::back_inserter(out.optional_fields));
   if (resolver == Resolver::lww) keep_winner(out);
-// Skip this check in the build with a deliberate bug, so that a test has to find the bug.
-#ifndef COTERIE_PLANT_KEEP_COVERED
-  check(keeps(out, a, b, resolver) && keeps(out, b, a, resolver),
-        "a merge keeps what neither record knows to be overwritten, and no more");
-#endif
+  // Skip this check in the build with a deliberate bug, so that a test has to find the bug.
+  if (!is_planted("keep covered")) {
+    check(keeps(out, a, b, resolver) && keeps(out, b, a, resolver),
+          "a merge keeps what neither record knows to be overwritten, and no more");
+  }
   return out;
 }
 

@@ -4,6 +4,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/planted.h"
 #include "storage/file_names.h"
 
 namespace coterie {
@@ -202,9 +203,8 @@ Result<ValueReference> ValueFiles::copy(BytesView value, Draft& draft) {
 /// Makes the files and their names durable. No reference may reach the table before that.
 Result<void> ValueFiles::sync([[maybe_unused]] Draft& draft) {
   Result<void> done;
-#ifndef COTERIE_PLANT_UNSYNCED_VALUES  // a bug planted on purpose, which a test must find
-  if (std::exchange(draft.has_copied, false)) done = collecting_.file->sync();
-#endif
+  if (std::exchange(draft.has_copied, false) && !is_planted("unsynced values"))
+    done = collecting_.file->sync();
   if (done && has_unsynced_names_) done = files_.sync_directory(options_.directory);
   // After a failed sync the content of the file is unknown, so all later commits fail, too.
   if (!done) return lasting_ = fail(ErrorCode::io, done.error().message);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/planted.h"
 #include "node/replica/merge.h"
 #include "node/replica/mint.h"
 #include "node/replica/purge.h"
@@ -317,9 +318,7 @@ void World::start_again(bool is_wiped) {
   ++(is_wiped ? wipes_ : restores_);
   Owner& owner = owners_[restored_owner];
   const Snapshot from = is_wiped ? Snapshot{} : snapshot_;
-#ifndef COTERIE_PLANT_KEPT_ACTOR  // a bug planted on purpose, which a test must find
-  ++owner.drawn;
-#endif
+  if (!is_planted("kept actor")) ++owner.drawn;
   owner.copy =
       replica::PartitionCopy(partition, actor_of(restored_owner, owner.drawn),
                              ConfigurationNumber{1}, Generation{from.generation},

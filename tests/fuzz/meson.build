@@ -5,6 +5,8 @@ wire_reencode = declare_dependency(
   sources: files('../unit/wire/reencode.cc'), include_directories: root,
   dependencies: [wire, wire_schema])
 # Some libraries are compiled without the fuzzer's counters, so these files are compiled again with them.
+# The linker then takes the first of two definitions.
+first_wins = ['-Wl,--allow-multiple-definition']
 http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/config/host_rules.cc', '../../node/admin/http/http_server.cc'))
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
@@ -42,19 +44,8 @@ fuzz_targets = [
   ['wire_message', [wire_reencode]],
 ]
 
-# The same targets with a decoder that is compiled without its length check. The fuzzer must crash them.
-# [name, target, dependencies, the sources that use COTERIE_PLANT_NO_LENGTH_CHECK]
-planted_targets = [
-  ['codec', 'codec', [base], files('../../base/codec.cc')],
-  ['context', 'context', [storage], files('../../base/codec.cc', '../../storage/records/client_context.cc')],
-  ['epoch', 'epoch', [ring], files('../../base/codec.cc', '../../ring/epoch_codec.cc')],
-  ['frame_stream', 'frame_stream', [env], files('../../base/env/frame_reader.cc')],
-  ['key', 'key', [storage], files('../../base/codec.cc', '../../storage/records/key.cc')],
-  ['log_batch', 'log_batch', [storage], files('../../base/codec.cc', '../../storage/log/log_format.cc')],
-  ['record', 'record', [storage], files('../../base/codec.cc', '../../storage/records/record.cc')],
-  ['wire_header', 'wire_header', [wire, wire_schema], files('../../base/wire/frame.cc')],
-  ['wire_message', 'wire_message', [wire_reencode], wire_codec[0]],
-]
+# With the planted bug, the decoders of these targets lack their length check. The fuzzer must crash them.
+planted_targets = ['codec', 'context', 'epoch', 'frame_stream', 'key', 'log_batch', 'record', 'wire_header', 'wire_message']
 
 fuzz_link_args = get_option('fuzz') ? ['-fsanitize=fuzzer'] : []
 fuzz_main = get_option('fuzz') ? [] : static_library('coterie_fuzz_replay', 'replay_main.cc',
@@ -62,21 +53,12 @@ fuzz_main = get_option('fuzz') ? [] : static_library('coterie_fuzz_replay', 'rep
 
 foreach target : fuzz_targets
   name = target[0]
-  test('fuzz ' + name, executable('fuzz_' + name, name + '_fuzz.cc',
-      implicit_include_directories: false, include_directories: root, link_with: fuzz_main,
-      cpp_args: fuzz_args, dependencies: target[1], link_args: fuzz_link_args),
-    args: (get_option('fuzz') ? ['-runs=0'] : []) + [meson.current_source_dir() / 'corpus' / name],
-    suite: 'fuzz')
+  corpus = meson.current_source_dir() / 'corpus' / name
+  program = executable('fuzz_' + name, name + '_fuzz.cc',
+    implicit_include_directories: false, include_directories: root, link_with: fuzz_main,
+    cpp_args: fuzz_args, dependencies: [target[1], plant], link_args: fuzz_link_args)
+  test('fuzz ' + name, program, args: (get_option('fuzz') ? ['-runs=0'] : []) + [corpus], suite: 'fuzz')
+  if get_option('fuzz') and name in planted_targets
+    plants += [['fuzz ' + name, 'no length check', program, ['-runs=200000', '-seed=1', corpus]]]
+  endif
 endforeach
-
-if get_option('fuzz')
-  foreach target : planted_targets
-    test('fuzz planted ' + target[0], executable('fuzz_planted_' + target[0],
-        target[1] + '_fuzz.cc', target[3],
-        implicit_include_directories: false, include_directories: root,
-        cpp_args: [fuzz_args, '-DCOTERIE_PLANT_NO_LENGTH_CHECK'], override_options: 'unity=off',
-        dependencies: target[2], link_args: [fuzz_link_args, first_wins]),
-      args: ['-runs=200000', '-seed=1', meson.current_source_dir() / 'corpus' / target[1]],
-      suite: ['fuzz', 'planted'], should_fail: true, timeout: 300)
-  endforeach
-endif

@@ -76,7 +76,8 @@ class Build:
 
     def run_meson(self, jobs: int) -> str | None:
         stamp = os.path.join(self.directory, "check-options")
-        options = [*self.options, "-Dunity=" + ("on" if self.together else "off")]
+        options = [*self.options, "-Dplanted_bugs=true",
+                   "-Dunity=" + ("on" if self.together else "off")]
         wanted = " ".join([self.environment()["CXX"], *options])
         if os.path.exists(stamp) and os.path.exists(os.path.join(self.directory, "build.ninja")):
             with open(stamp) as file:

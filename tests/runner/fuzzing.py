@@ -64,5 +64,6 @@ def fuzz(test, runs, seed):
     program, corpus = test.command[0], test.command[-1]
     command = [program, f"-runs={runs}", f"-seed={seed}", "-timeout=20", "-rss_limit_mb=2048",
                "-print_final_stats=1", f"-artifact_prefix={artifacts}", work, corpus]
-    output, exit_code, seconds = run_limited(command, test.build.environment(), ".", LIMIT_S)
+    env = test.build.environment() | test.env
+    output, exit_code, seconds = run_limited(command, env, ".", LIMIT_S)
     return output, exit_code, seconds, f"{program} {artifacts}<the input named above>"

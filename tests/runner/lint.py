@@ -42,7 +42,7 @@ def clang_format(tally):
 
 def compile_commands(build):
     """Maps each source file, relative to the root, to the arguments with which it is compiled.
-    If tests compile a file again, with a planted bug, the product's arguments count."""
+    If tests compile a file again, for a fuzzer, the product's arguments count."""
     with open(os.path.join(build.directory, "compile_commands.json")) as file:
         entries = json.load(file)
     top = os.getcwd()

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie {
 namespace {
@@ -15,10 +16,10 @@ Duration base_of(Instant now, WallTime wall) {
 /// the range between the two in the middle.
 ClockBounds median(Duration own, [[maybe_unused]] const std::vector<gossip::ClockReading>& peers) {
   std::vector<Duration> all = {own};
-// Defining this macro plants a bug that a test must catch: other nodes' clocks are ignored.
-#ifndef COTERIE_PLANT_LONE_CLOCK
-  for (const auto& peer : peers) all.push_back(peer.base);
-#endif
+  // Defining this macro plants a bug that a test must catch: other nodes' clocks are ignored.
+  if (!is_planted("lone clock")) {
+    for (const auto& peer : peers) all.push_back(peer.base);
+  }
   std::ranges::sort(all);
   return {.least = all[(all.size() - 1) / 2], .most = all[all.size() / 2]};
 }

@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/sealed_file.h"
 
 namespace coterie {
@@ -92,9 +93,7 @@ wire::LifeMark read_mark(ByteReader& reader) {
 }  // namespace
 
 std::optional<std::string> what_is_missing(const wire::LifeMark& own, const wire::LifeMark& known) {
-#ifdef COTERIE_PLANT_UNNOTICED_RESTORE  // a deliberate bug that the tests must catch
-  return std::nullopt;
-#endif
+  if (is_planted("unnoticed restore")) return std::nullopt;
   if (own.life != known.life) {
     if (own.life > known.life) return std::nullopt;
     return "the node was started with --recover-as later";

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/planted.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
@@ -24,9 +25,7 @@ Result<std::uint64_t> MergedRecord::add(BytesView key, BytesView theirs, Resolve
     digest = their_digest;
     return their_digest;
   }
-#ifdef COTERIE_PLANT_NO_MERGE  // A deliberate bug, used to check that the tests detect it.
-  return their_digest;
-#endif
+  if (is_planted("no merge")) return their_digest;
   if (auto admitted = admits_sync(*ours, *other); !admitted) {
     return std::unexpected(admitted.error());
   }

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
@@ -504,9 +505,8 @@ void Puts::on_deadline(std::uint64_t id, const Now& now) {
 
 void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
   operation.set(owner, vote);
-#ifdef COTERIE_PLANT_VOTE_TWICE  // A deliberate bug, used to check that the tests detect it.
-  if (vote == Vote::yes) operation.yes |= ~operation.yes & (operation.yes + 1);
-#endif
+  if (is_planted("vote twice") && vote == Vote::yes)
+    operation.yes |= ~operation.yes & (operation.yes + 1);
   if (owner == operation.owners.self) return;
   parts_.load.settled(operation.owners.nodes[owner]);
   // This node stores hints only for owners, not for fallbacks. If it has no copy of the partition,
@@ -674,9 +674,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     again.configuration = later.placement.configuration;
     renew_w(again, owners);
     again.place(owners, again.w);
-#ifdef COTERIE_PLANT_CARRIED_VOTES  // A bug planted on purpose that a test must find.
-    again.yes = operation.yes;
-#endif
+    if (is_planted("carried votes")) again.yes = operation.yes;
     if (RequestMemory::Entry* entry = memory_.find(again.request, Instant::min());
         entry != nullptr && entry->operation == id) {
       entry->operation = next;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/transaction_limits.h"
 #include "node/registers/transactions/other_drafts.h"
 
@@ -28,9 +29,7 @@ bool is_lasting(const Error& error) {
 /// Returns the number that a ticket must exceed to commit. A purge may have erased the register and
 /// its bar. That bar was below the floor, so the floor counts as a bar too.
 std::uint64_t bar_of(const TransactionMarks& marks, [[maybe_unused]] std::uint64_t floor) {
-#ifdef COTERIE_PLANT_FLOOR_IS_NO_BAR  // a bug planted on purpose, which a test must find
-  return marks.bar;
-#endif
+  if (is_planted("floor is no bar")) return marks.bar;
   return std::max(marks.bar, floor);
 }
 
@@ -42,13 +41,9 @@ void Borrower::begin_round() {
 
 const Sights* Borrower::lend(const Draft& draft) const {
   if (!is_lending_) return nullptr;
-#ifndef COTERIE_PLANT_LOCKED_HOME  // defining this macro plants a bug that a test must find
-  if (draft.marks().lock) return nullptr;
-#endif
-#ifndef COTERIE_PLANT_ANY_TICKET  // defining this macro plants a bug that a test must find
+  if (draft.marks().lock && !is_planted("locked home")) return nullptr;
   const bool is_barred = loan_->terms().ticket <= bar_of(draft.marks(), draft.floor());
-  if (loan_->takes_locks() && is_barred) return nullptr;
-#endif
+  if (loan_->takes_locks() && is_barred && !is_planted("any ticket")) return nullptr;
   return &loan_->sights();
 }
 
@@ -104,9 +99,7 @@ bool Borrower::end_run(Draft& draft, std::span<const Queued> calls) {
 }
 
 void Borrower::on_proposed() {
-#ifndef COTERIE_PLANT_UNSETTLED_RELEASE  // defining this macro plants a bug that a test must find
-  if (has_committed_) loan_->was_proposed = true;
-#endif
+  if (has_committed_ && !is_planted("unsettled release")) loan_->was_proposed = true;
 }
 
 bool Borrower::end_round(std::span<Queued> calls) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/planted.h"
 
 namespace coterie::registers {
 namespace {
@@ -75,9 +76,7 @@ Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
   // A lock with another revision was taken by a late duplicate of the lock request, after the
   // writes were applied. Remove that lock, but do not apply the writes again.
   bool is_decided = lock->revision == revision;
-#ifdef COTERIE_PLANT_UNNAMED_LOCKS  // a bug planted on purpose, which a test must find
-  is_decided = true;
-#endif
+  if (is_planted("unnamed locks")) is_decided = true;
   if (is_decided) draft.replay(writes, lock->revision);
   draft.change_marks().lock.reset();
   return Bytes();
@@ -91,9 +90,8 @@ Result<Bytes> run_settle(Draft& draft, BytesView arguments) {
         decision.holder == doubt->holder && decision.partition_key == doubt->partition_key;
     if (is_asked) return unlock_arguments(decision);
   }
-#ifndef COTERIE_PLANT_SETTLED_BY_READING  // defining this macro plants a bug that a test must find
-  if (draft.marks().bar < doubt->ticket) draft.change_marks().bar = doubt->ticket;
-#endif
+  if (draft.marks().bar < doubt->ticket && !is_planted("settled by reading"))
+    draft.change_marks().bar = doubt->ticket;
   return unlock_arguments({.holder = doubt->holder});
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/planted.h"
 #include "base/transaction_limits.h"
 
 namespace coterie::registers {
@@ -33,10 +34,10 @@ void Loan::want(const Needs& needs) {
 
 void Loan::recheck() {
   phase_ = Phase::rechecking;
-#ifdef COTERIE_PLANT_ONE_LOOK  // a bug planted on purpose, which a test must find
-  phase_ = Phase::confirmed;
-  return;
-#endif
+  if (is_planted("one look")) {
+    phase_ = Phase::confirmed;
+    return;
+  }
   for (const auto& entry : sights_) ask(Errand::Kind::recheck, entry.first);
 }
 

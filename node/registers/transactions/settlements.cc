@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/planted.h"
 #include "base/transaction_limits.h"
 #include "node/registers/transactions/loan.h"
 
@@ -27,9 +28,7 @@ void Deliveries::send(Errands& out) {
 }
 
 void Deliveries::on_answer(const Errand& errand, bool has_succeeded) {
-#ifdef COTERIE_PLANT_EARLY_FORGETTING  // a bug planted on purpose, which a test must find
-  has_succeeded = true;
-#endif
+  if (is_planted("early forgetting")) has_succeeded = true;
   auto ended = pending_.extract({errand.holder, errand.partition_key});
   if (!ended.empty() && ended.mapped() && has_succeeded) delivered_.insert(std::move(ended.key()));
 }

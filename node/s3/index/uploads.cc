@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.h"
 #include "base/s3_limits.h"
 #include "node/s3/index/serve.h"
 
@@ -9,9 +10,7 @@ namespace {
 
 Outcome<OpenUpload> living_upload(Index& index, const UploadId& upload) {
   const auto open = index.get<OpenUpload>(Kind::open, upload);
-#ifdef COTERIE_PLANT_LATE_COMMIT  // a bug planted on purpose, which a test must find
-  if (open) return *open;
-#endif
+  if (is_planted("late commit") && open) return *open;
   if (open && !open->is_given_up) return *open;
   return refusal(
       Fault::request_timeout,
@@ -140,11 +139,7 @@ Outcome<std::vector<UploadId>> serve(Index& index, const FindOrphans& call) {
     if (!catalog.has(Kind::witness, {}) || catalog.has(Kind::entry, call.bucket)) return out;
   }
   for (const UploadId& upload : call.uploads) {
-#ifdef COTERIE_PLANT_SWEPT_UPLOAD  // a bug planted on purpose, which a test must find
-    const bool is_open = false;
-#else
-    const bool is_open = index.has(Kind::open, upload);
-#endif
+    const bool is_open = index.has(Kind::open, upload) && !is_planted("swept upload");
     if (!is_open && !index.has(Kind::kept, upload)) out.push_back(upload);
   }
   return out;

@@ -1,6 +1,7 @@
 #include "node/shard/copies/copy_fences.h"
 
 #include <span>
+#include "base/planted.h"
 
 namespace coterie {
 
@@ -34,13 +35,10 @@ void CopyFences::store(PartitionId partition) {
   const auto position = store_.append(std::span(&write, 1));
   if (!position) return;  // the store has stopped, so no fence can be stored
   store_.request_sync();
-#ifdef COTERIE_PLANT_EARLY_FENCE  // a bug that a test must catch: no wait for the fence's sync
-  on_synced(partition, fence.configuration);
-#else
+  if (is_planted("early fence")) return on_synced(partition, fence.configuration);
   gate_.call(*position, [this, partition, configuration = fence.configuration] {
     on_synced(partition, configuration);
   });
-#endif
 }
 
 void CopyFences::on_synced(PartitionId partition, ConfigurationNumber configuration) {

@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 
 namespace coterie {
 
 bool DurableGate::is_durable(LogPosition position, Durability durability) const {
-// Defining this macro plants a bug that a test must catch: answers do not wait for the disk.
-#ifdef COTERIE_PLANT_EARLY_ANSWER
-  if (position <= store_.last()) return true;
-#endif
+  // Defining this macro plants a bug that a test must catch: answers do not wait for the disk.
+  if (is_planted("early answer") && position <= store_.last()) return true;
   return position <= (durability == Durability::commit ? store_.synced() : store_.written());
 }
 
@@ -19,15 +18,14 @@ bool DurableGate::is_durable(LogPosition position, Durability durability) const 
 /// this before sending an answer or reporting a vote that depends on that part of the log.
 void DurableGate::check_durable([[maybe_unused]] LogPosition position,
                                 [[maybe_unused]] Durability durability) {
-// This macro plants a bug: answers do not wait for the disk. The checks below are then left out, so
-// that the tests must find the bug on their own.
-#ifndef COTERIE_PLANT_EARLY_ANSWER
+  // This macro plants a bug: answers do not wait for the disk. The checks below are then left out,
+  // so that the tests must find the bug on their own.
+  if (is_planted("early answer")) return;
   const LogPosition synced = store_.synced();
   check(synced >= synced_before_, "what was synced stays synced");
   synced_before_ = synced;
   check(position <= (durability == Durability::commit ? synced : store_.written()),
         "what leaves rests on nothing that could be lost");
-#endif
 }
 
 void DurableGate::answer(LogPosition position, Durability durability, ConnectionId to,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/planted.h"
 #include "node/replica/catch_up.h"
 #include "node/shard/copies/key_bucket.h"
 #include "ring/bucket_kinds.h"
@@ -200,11 +201,7 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
                                          epoch_->stage(partition) != Stage::cut_over};
   fences_.set(partition, next);
   if (copy == nullptr) {
-#ifdef COTERIE_PLANT_KEPT_ACTOR  // A bug planted on purpose that a test must find.
-    const ActorId actor{self_.low ^ partition.value};
-#else
-    const ActorId actor{random_.next()};
-#endif
+    const ActorId actor{is_planted("kept actor") ? self_.low ^ partition.value : random_.next()};
     add(partition, actor, is_damaged);
     copy = find(partition);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/spare_buffers.h"
 #include "node/replica/merge.h"
 #include "node/replica/mint.h"
@@ -32,11 +33,9 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   LogPosition position = stored->rests_on;
   if (minted->is_known) {
     minted_ = *stored->value;
-// Defining this macro plants a bug that a test must catch: a retried put does not wait until its
-// first attempt is durable.
-#ifdef COTERIE_PLANT_EARLY_NOOP
-    position = LogPosition{};
-#endif
+    // Defining this macro plants a bug that a test must catch: a retried put does not wait until
+    // its first attempt is durable.
+    if (is_planted("early noop")) position = LogPosition{};
   } else {
     give_back(std::exchange(minted_, std::move(minted->record)));
     const auto appended = held_.writer().replace({.key = put.key,
@@ -51,11 +50,11 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     minted_keys_.note(put.key, minted->dot);
     ++counters_.minted;
     if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
-#ifdef COTERIE_PLANT_LONE_DOT  // a bug that a test must catch: only the new sibling is sent
-    auto lone = *decode_record(put.key, minted_);
-    lone.siblings.erase_if([&](const Sibling& each) { return each.dot != minted->dot; });
-    minted_ = encode_record(put.key, lone);
-#endif
+    if (is_planted("lone dot")) {
+      auto lone = *decode_record(put.key, minted_);
+      lone.siblings.erase_if([&](const Sibling& each) { return each.dot != minted->dot; });
+      minted_ = encode_record(put.key, lone);
+    }
   }
   return coordinator::LocalMinted{
       .record = minted_,
@@ -114,11 +113,9 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
   if (merged->outcome == replica::MergeOutcome::unchanged) {
     ++counters_.merges_unchanged;
-// Defining this macro plants a bug that a test must catch: a merge that changes nothing does not
-// wait until the stored record is durable.
-#ifdef COTERIE_PLANT_EARLY_NOOP
-    return LogPosition{};
-#endif
+    // Defining this macro plants a bug that a test must catch: a merge that changes nothing does
+    // not wait until the stored record is durable.
+    if (is_planted("early noop")) return LogPosition{};
     return stored->rests_on;
   }
   ++counters_.merged;

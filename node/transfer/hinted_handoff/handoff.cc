@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "base/planted.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/site_limits.h"
 #include "node/transfer/hinted_handoff/missed_writes.h"
@@ -95,9 +96,9 @@ void Handoff::run() {
     if (!was_counted && env_.records.is_counted() && book_.is_counted()) forget_moved(nullptr);
   }
   if (!book_.is_counted() || !env_.records.is_counted()) return;
-#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug that a test must detect.
-  env_.records.drop_older_than(env_.clock.wall_now() - options_.book.age);
-#endif
+  if (is_planted("aged hint")) {
+    env_.records.drop_older_than(env_.clock.wall_now() - options_.book.age);
+  }
   if (now - age_checked_at_ >= limits::hint_age_check) {
     age_checked_at_ = now;
     book_.check_age(env_.clock.wall_now());
@@ -487,9 +488,7 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
         hint_for(owner), Stream::InFlight{.bytes = bytes, .value = {}, .asked = {}, .held_by = {}});
     of_owner.bytes_in_flight += bytes;
   }
-#ifdef COTERIE_PLANT_DROP_HINT  // A bug planted on purpose that a test must find.
-  erase(hint);
-#endif
+  if (is_planted("drop hint")) erase(hint);
 }
 
 /// Returns the hint's target, and the other owners in its site that wait for the same record.

@@ -274,7 +274,6 @@ Result<void> RecordHints::move_page(WallTime now) {
   return {};
 }
 
-#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug, which the tests must detect.
 void RecordHints::drop_older_than(WallTime when) {
   std::vector<Bytes> old;
   const auto range = hints_of(HintKind::record);
@@ -285,6 +284,5 @@ void RecordHints::drop_older_than(WallTime when) {
   });
   for (const auto& hint_key : old) erase(hint_key, Why::held);
 }
-#endif
 
 }  // namespace coterie::transfer

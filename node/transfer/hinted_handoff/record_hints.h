@@ -107,9 +107,8 @@ class RecordHints {
   [[nodiscard]] std::uint64_t hints() const { return counts_.all().hints; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] bool is_full() const { return counts_.reach(limits_); }
-#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug that a test must detect.
+  /// Serves only the planted bug "aged hint".
   void drop_older_than(WallTime when);
-#endif
 
  private:
   struct Move {

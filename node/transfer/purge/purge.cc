@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "base/planted.h"
 
 namespace coterie::transfer {
 namespace {
@@ -144,14 +145,12 @@ bool Purge::begin_partition(PartitionId partition) {
   }
   ++serial_;
   partition_ = partition;
-// Defining this macro enables a deliberate bug that the tests must catch: purging while an owner is
-// down.
-#ifndef COTERIE_PLANT_PURGE_AWAY
-  if (away) {
+  // Defining this macro enables a deliberate bug that the tests must catch: purging while an owner
+  // is down.
+  if (away && !is_planted("purge away")) {
     count_waiting(partition, *away, {});
     return true;
   }
-#endif
   owners_.assign(owners.begin(), owners.end());
   round_.emplace(owners_.size(), bystanders_.size());
   owners_.insert(owners_.end(), bystanders_.begin(), bystanders_.end());

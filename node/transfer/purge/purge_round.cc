@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include "base/planted.h"
 
 namespace coterie::transfer {
 
@@ -68,10 +69,10 @@ void PurgeRound::on_failed(std::uint64_t id, const Error& error) {
   if (!owner) return;
   blamed_ = *owner;
   reason_ = error.message;
-#ifdef COTERIE_PLANT_PURGE_AWAY  // A bug planted on purpose that a test must find.
-  answers_[*owner] = Answer::left_out;
-  return advance();
-#endif
+  if (is_planted("purge away")) {
+    answers_[*owner] = Answer::left_out;
+    return advance();
+  }
   // An owner has failed while the purge was being applied. The other owners may still purge the
   // records already selected, because all owners have raised their generation. Then the round ends.
   if (step_ == Step::apply) {

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/planted.h"
 #include "base/wire/batch.h"
 #include "ring/transition/step.h"
 #include "storage/records/record.h"
@@ -112,9 +113,7 @@ bool World::may_advance() const {
     case 0:
       return true;
     case 1:
-#ifdef COTERIE_PLANT_ANY_SOURCE
-      return streamed_from_ != 0;
-#endif
+      if (is_planted("any source")) return streamed_from_ != 0;
       return (streamed_from_ & 0b100) != 0 || (streamed_from_ & 0b011) == 0b011;
     case 2:
       return fenced(0) + fenced(1) + fenced(2) >= 2 && fenced(0) + fenced(1) + fenced(3) >= 2;
@@ -232,9 +231,9 @@ void World::restart() {
   self.has_restarted = true;
   self.proposer = coterie::registers::Proposer(key);
   self.names = coterie::registers::BallotNames(RunId{coordinators + 1}, 1);
-#ifdef COTERIE_PLANT_KEPT_NAME
-  self.names = coterie::registers::BallotNames(run_of(*scope_, 0), 1);
-#endif
+  if (is_planted("kept name")) {
+    self.names = coterie::registers::BallotNames(run_of(*scope_, 0), 1);
+  }
   ++self.order;
 }
 
@@ -461,9 +460,7 @@ void World::copy(std::size_t from, std::size_t to) {
     owner.has_lost = false;
     owner.mute_through = owner.copy.configuration().value;
     if (!scope_->skips_catch_up) owner.copy.set_lost_votes(owner.copy.configuration());
-#ifdef COTERIE_PLANT_VOTES_AFTER_LOSS
-    owner.mute_through = 0;
-#endif
+    if (is_planted("votes after loss")) owner.mute_through = 0;
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/planted.h"
 
 namespace coterie::explore::stages {
 namespace {
@@ -16,12 +17,6 @@ using transition::may_serve_stream;
 using transition::passes_fence;
 using transition::Quorum;
 using transition::Step;
-
-#ifdef COTERIE_PLANT_INFERRED_CUT_OVER  // a bug planted on purpose, which a test must find
-constexpr bool infers_cut_over = true;
-#else
-constexpr bool infers_cut_over = false;
-#endif
 
 constexpr std::array<std::string_view, 9> act_names = {
     "propose", "hears of the newest entry", "syncs its fence", "crashes and starts", "takes",
@@ -307,7 +302,7 @@ Bytes World::fingerprint() const {
   }
   writer.u8(write_version_);
   writer.u8(is_acknowledged_ ? UINT8_MAX : holders_);
-  writer.u8(was_covered_ && infers_cut_over ? 1 : 0);
+  writer.u8(was_covered_ && is_planted("inferred cut over") ? 1 : 0);
   return out;
 }
 
@@ -325,7 +320,7 @@ std::string World::violation() const {
   for (std::uint8_t version = 0; version <= newest(); ++version) {
     if (auto wrong = read_violation(configuration(version)); !wrong.empty()) return wrong;
   }
-  if (infers_cut_over && was_covered_) {
+  if (is_planted("inferred cut over") && was_covered_) {
     Configuration inferred = configuration(1);
     inferred.number = ConfigurationNumber{2};
     inferred.stage = Stage::cut_over;

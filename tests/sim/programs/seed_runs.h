@@ -13,7 +13,7 @@
 
 namespace coterie::sim {
 
-/// The command line that several simulators share: sim_NAME [--first S] [--seeds N] [--small N]
+/// The command line that several simulators share: [--first S] [--seeds N] [--small N]
 /// [--until-failure] [--trace]. Each program may have one further switch.
 struct SeedArguments {
   std::string program;

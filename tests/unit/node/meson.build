@@ -1,4 +1,4 @@
-test('unit node', executable('unit_node',
+unit_node = executable('unit_node',
   'common/cluster_name_test.cc', 'common/identity_test.cc', 'common/ring_view_test.cc', 'common/small_files_test.cc',
   'config/cluster_settings_test.cc', 'config/config_test.cc',
   'control/control_test.cc',
@@ -22,33 +22,18 @@ test('unit node', executable('unit_node',
   'shard/shard_changes_test.cc', 'shard/shard_handoff_test.cc', 'shard/shard_lifecycle_test.cc',
   'shard/shard_parking_test.cc', 'shard/shard_test.cc', 'shard/shutdown_marker_test.cc',
   'shard/shard_sites_test.cc', 'shard/waiting_requests_test.cc',
-  'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
+  'shard/copies/copy_change_test.cc', 'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/vote_pauses_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, packing, sim_env, storage_fakes]), suite: 'unit')
+  dependencies: [unit_main, node, packing, sim_env, storage_fakes])
+test('unit node', unit_node, suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
 test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
 
-# These tests have a program of their own, so that planted bugs can be tried with it. The file with
-# the bug is linked before the library, so it replaces the library's version.
-unit_changes = executable('unit_changes', 'shard/copies/copy_change_test.cc',
-  implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env, storage_fakes])
-test('unit changes', unit_changes, suite: 'unit')
-foreach plant : [
-  ['early fence', '../../../node/shard/copies/copy_fences.cc'],
-  ['kept actor', '../../../node/shard/copies/held_copies.cc'],
-  ['unfenced replica', '../../../node/replica/partition_copy.cc'],
-  ['early delete', '../../../ring/transition/configuration.cc'],
-]
-  name = plant[0].underscorify()
-  test('unit changes see ' + plant[0], executable('unit_changes_' + name, files(plant[1]),
-    link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
-    objects: unit_changes.extract_objects('shard/copies/copy_change_test.cc'),
-    implicit_include_directories: false, override_options: unit_options,
-    dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'planted', should_fail: true)
+foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
+  plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach

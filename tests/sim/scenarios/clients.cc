@@ -13,9 +13,9 @@
 #include "base/limits.h"
 #include "client/core/core.h"
 #include "tests/sim/nodes/cluster.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::clients_scenario {
 namespace {
 
 constexpr Duration answer_bound = 60s;
@@ -174,16 +174,14 @@ class ShortLives {
 };
 
 }  // namespace
-}  // namespace coterie::sim
 
-int main(int count, char** values) {
-  using namespace coterie::sim;
-  const auto arguments = parse_seeds(count, values, "sim_clients");
-  if (!arguments) return 2;
-  const auto done = run_seeds(*arguments, [](std::uint64_t seed, const Story::Line& listen) {
+int run(const SeedArguments& arguments) {
+  const auto done = run_seeds(arguments, [](std::uint64_t seed, const Story::Line& listen) {
     return ShortLives(seed).run(listen);
   });
   std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
               static_cast<unsigned long long>(done.failed));
   return done.failed == 0 ? 0 : 1;
 }
+
+}  // namespace coterie::sim::clients_scenario

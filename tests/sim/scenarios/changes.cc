@@ -7,9 +7,9 @@
 
 #include "tests/sim/beside.h"
 #include "tests/sim/changes.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::changes_scenario {
 namespace {
 
 /// With fewer seeds than this, the program does not check how often each event has happened.
@@ -76,6 +76,8 @@ constexpr std::uint64_t floors_resize_from = 40;
 constexpr Floor floors_resize[] = {
     {"raised", 5}, {"lowered", 5}, {"resizes aborted", 5}, {"register calls judged", 1000}};
 
+}  // namespace
+
 int run(const SeedArguments& arguments) {
   Tally totals;
   const auto run_in = [&totals](auto&& world, const Story::Line& listen) {
@@ -93,10 +95,4 @@ int run(const SeedArguments& arguments) {
              : conclude(done, totals, floors, floors_from);
 }
 
-}  // namespace
-}  // namespace coterie::sim
-
-int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_changes", "--beside");
-  return arguments ? coterie::sim::run(*arguments) : 2;
-}
+}  // namespace coterie::sim::changes_scenario

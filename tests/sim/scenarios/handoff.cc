@@ -10,10 +10,10 @@
 
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/oracles.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 #include "tests/sim/workload.h"
 
-namespace coterie::sim {
+namespace coterie::sim::handoff_scenario {
 namespace {
 
 constexpr Duration whole_bound = 60s;
@@ -168,6 +168,8 @@ class Absences {
   std::uint64_t repaired_ = 0;
 };
 
+}  // namespace
+
 int run(const SeedArguments& arguments) {
   const By by = arguments.has_own ? By::anti_entropy : By::handoff;
   std::uint64_t left = 0;
@@ -191,10 +193,4 @@ int run(const SeedArguments& arguments) {
   return done.failed == 0 && is_at_work && is_alone ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace coterie::sim
-
-int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_handoff", "--anti-entropy");
-  return arguments ? coterie::sim::run(*arguments) : 2;
-}
+}  // namespace coterie::sim::handoff_scenario

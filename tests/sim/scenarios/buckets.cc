@@ -12,9 +12,9 @@
 #include "ring/transition/entries.h"
 #include "storage/records/key.h"
 #include "tests/sim/nodes/cluster.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::buckets_scenario {
 namespace {
 
 bool is_doomed(BytesView key) {
@@ -165,16 +165,14 @@ class Deletions {
 };
 
 }  // namespace
-}  // namespace coterie::sim
 
-int main(int count, char** values) {
-  using namespace coterie::sim;
-  const auto arguments = parse_seeds(count, values, "sim_buckets");
-  if (!arguments) return 2;
-  const auto done = run_seeds(*arguments, [](std::uint64_t seed, const Story::Line& listen) {
+int run(const SeedArguments& arguments) {
+  const auto done = run_seeds(arguments, [](std::uint64_t seed, const Story::Line& listen) {
     return Deletions(seed).run(listen);
   });
   std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
               static_cast<unsigned long long>(done.failed));
   return done.failed == 0 ? 0 : 1;
 }
+
+}  // namespace coterie::sim::buckets_scenario

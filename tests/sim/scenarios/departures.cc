@@ -14,10 +14,10 @@
 #include "ring/plan/plan.h"
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/oracles.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 #include "tests/sim/workload.h"
 
-namespace coterie::sim {
+namespace coterie::sim::departures_scenario {
 namespace {
 
 constexpr Duration whole_bound = 60s;
@@ -198,6 +198,8 @@ class Departures {
   std::uint64_t missed_ = 0;
 };
 
+}  // namespace
+
 int run(const SeedArguments& arguments) {
   std::uint64_t missed = 0;
   const auto done = run_seeds(arguments, [&](std::uint64_t seed, const Story::Line& listen) {
@@ -213,10 +215,4 @@ int run(const SeedArguments& arguments) {
   return done.failed == 0 && missed > 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace coterie::sim
-
-int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_departures");
-  return arguments ? coterie::sim::run(*arguments) : 2;
-}
+}  // namespace coterie::sim::departures_scenario

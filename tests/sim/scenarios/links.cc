@@ -14,9 +14,9 @@
 #include "base/wire/batch.h"
 #include "client/core/core.h"
 #include "tests/sim/nodes/cluster.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::links_scenario {
 namespace {
 
 /// The faults between the first owner and one other node.
@@ -474,16 +474,14 @@ class LinkRun {
 };
 
 }  // namespace
-}  // namespace coterie::sim
 
-int main(int count, char** values) {
-  using namespace coterie::sim;
-  const auto arguments = parse_seeds(count, values, "sim_links");
-  if (!arguments) return 2;
-  const auto done = run_seeds(*arguments, [](std::uint64_t seed, const Story::Line& listen) {
+int run(const SeedArguments& arguments) {
+  const auto done = run_seeds(arguments, [](std::uint64_t seed, const Story::Line& listen) {
     return LinkRun(seed).run(listen);
   });
   std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
               static_cast<unsigned long long>(done.failed));
   return done.failed == 0 ? 0 : 1;
 }
+
+}  // namespace coterie::sim::links_scenario

@@ -10,9 +10,9 @@
 
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/oracles.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::epochs_scenario {
 namespace {
 
 constexpr Duration whole_bound = 60s;
@@ -241,6 +241,8 @@ class Elections {
   Totals totals_;
 };
 
+}  // namespace
+
 int run(const SeedArguments& arguments) {
   Totals totals;
   const auto done = run_seeds(arguments, [&totals](std::uint64_t seed, const Story::Line& listen) {
@@ -268,10 +270,4 @@ int run(const SeedArguments& arguments) {
   return done.failed == 0 && is_at_work ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace coterie::sim
-
-int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_epochs");
-  return arguments ? coterie::sim::run(*arguments) : 2;
-}
+}  // namespace coterie::sim::epochs_scenario

@@ -8,10 +8,10 @@
 #include <optional>
 
 #include "tests/sim/nodes/cluster.h"
-#include "tests/sim/programs/seed_runs.h"
 #include "tests/sim/register_clients.h"
+#include "tests/sim/scenarios/scenarios.h"
 
-namespace coterie::sim {
+namespace coterie::sim::votes_scenario {
 namespace {
 
 class LostVotes {
@@ -100,16 +100,14 @@ class LostVotes {
 };
 
 }  // namespace
-}  // namespace coterie::sim
 
-int main(int count, char** values) {
-  using namespace coterie::sim;
-  const auto arguments = parse_seeds(count, values, "sim_votes");
-  if (!arguments) return 2;
-  const auto done = run_seeds(*arguments, [](std::uint64_t seed, const Story::Line& listen) {
+int run(const SeedArguments& arguments) {
+  const auto done = run_seeds(arguments, [](std::uint64_t seed, const Story::Line& listen) {
     return LostVotes(seed).run(listen);
   });
   std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
               static_cast<unsigned long long>(done.failed));
   return done.failed == 0 ? 0 : 1;
 }
+
+}  // namespace coterie::sim::votes_scenario

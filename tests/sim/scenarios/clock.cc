@@ -12,10 +12,10 @@
 #include "storage/records/record.h"
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/oracles.h"
-#include "tests/sim/programs/seed_runs.h"
+#include "tests/sim/scenarios/scenarios.h"
 #include "tests/sim/workload.h"
 
-namespace coterie::sim {
+namespace coterie::sim::clock_scenario {
 namespace {
 
 constexpr Duration whole_bound = 60s;
@@ -182,6 +182,8 @@ class WrongClock {
   std::uint64_t written_ = 0;
 };
 
+}  // namespace
+
 int run(const SeedArguments& arguments) {
   std::uint64_t clamped = 0;
   std::uint64_t written = 0;
@@ -200,10 +202,4 @@ int run(const SeedArguments& arguments) {
   return done.failed == 0 && clamped > 0 && written > 0 ? 0 : 1;
 }
 
-}  // namespace
-}  // namespace coterie::sim
-
-int main(int count, char** values) {
-  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_clock");
-  return arguments ? coterie::sim::run(*arguments) : 2;
-}
+}  // namespace coterie::sim::clock_scenario
