@@ -63,6 +63,7 @@ endif
 # Each folder may use only the folders that are listed before it.
 subdir('base')
 subdir('ring')
+subdir('redis_formats')
 subdir('client')
 # As a subproject, Coterie builds and installs only the client library.
 if meson.is_subproject()
@@ -107,7 +108,7 @@ commit = declare_dependency(dependencies: version, link_whole: static_library('c
   implicit_include_directories: false, override_options: ['unity=off']))
 
 subdir('base/packing')
-subdir('ring/redis/dump')
+subdir('redis_formats/dump')
 subdir('gossip')
 subdir('storage')
 subdir('node')

@@ -7,13 +7,13 @@ client_lib = static_library('coterie_client',
   'feed/coverage.cc', 'feed/first_read.cc', 'feed/key_reads.cc', 'feed/note_polls.cc', 'feed/reader.cc',
   'feed/register_events.cc', 'feed/register_read.cc', 'feed/work.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
-  dependencies: [base, wire, env, ring, threads])
+  dependencies: [base, wire, env, ring, redis_formats, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,
-                            dependencies: [base, wire, env, ring, threads])
+                            dependencies: [base, wire, env, ring, redis_formats, threads])
 
 # Other programs link this library and include its headers. They find it installed, or by
 # `dependency('coterie')` if Coterie is a subproject of theirs.
-libcoterie = static_library('coterie', link_whole: [client_lib, ring_lib, env_lib, wire_lib, base_lib],
+libcoterie = static_library('coterie', link_whole: [client_lib, redis_formats_lib, ring_lib, env_lib, wire_lib, base_lib],
   install: not meson.is_subproject())
 public_headers_script = find_program('../packaging/public_headers')
 subdir('include/coterie')

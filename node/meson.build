@@ -6,7 +6,7 @@ subdir('transfer')
 tomlplusplus = dependency('tomlplusplus', include_type: 'system')
 nlohmann_json = dependency('nlohmann_json', include_type: 'system')
 cli11 = dependency('CLI11', include_type: 'system')
-node_dependencies = [base, wire, env, ring, gossip, storage, coordinator, replica, transfer]
+node_dependencies = [base, wire, env, ring, redis_formats, gossip, storage, coordinator, replica, transfer]
 node_lib = static_library('coterie_node',
   'common/cluster_name.cc', 'common/identity.cc', 'common/ring_view.cc',
   'common/shared_settings.cc',

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "base/hash.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::client::feed {
 namespace {

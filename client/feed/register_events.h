@@ -5,7 +5,7 @@
 
 #include "base/wire/batch.h"
 #include "client/feed_events.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 /// These functions turn the records of registers into events. They do not set the partition.
 namespace coterie::client::feed {

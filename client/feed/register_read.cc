@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "redis_formats/partition_key.h"
 #include "ring/feeds.h"
-#include "ring/redis/partition_key.h"
 
 namespace coterie::client::feed {
 

@@ -6,9 +6,9 @@
 #include "client/core/core.h"
 #include "client/core/core_access.h"
 #include "client/tool/exit_codes.h"
+#include "redis_formats/partition_key.h"
+#include "redis_formats/records.h"
 #include "ring/bucket.h"
-#include "ring/redis/partition_key.h"
-#include "ring/redis/records.h"
 
 namespace coterie::tool {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/common/ring_view.h"
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 namespace coterie {
 

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/wire/messages_feed.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"
 

@@ -10,7 +10,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "node/accounts/record_access.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie {
 namespace {

@@ -8,7 +8,7 @@
 #include "node/common/port.h"
 #include "node/config/config.h"
 #include "node/registers/functions.h"
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 namespace coterie::redis {
 

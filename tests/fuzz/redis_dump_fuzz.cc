@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "ring/redis/dump/dumped.h"
+#include "redis_formats/dump/dumped.h"
 
 using namespace coterie;
 

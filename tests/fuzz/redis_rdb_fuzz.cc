@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "ring/redis/dump/rdb.h"
+#include "redis_formats/dump/rdb.h"
 
 using namespace coterie;
 

@@ -6,7 +6,7 @@ SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their impl
 MACHINE = (*BASE, "base/env/*")
 RING = (*BASE, "ring/*")
 STORE = ("storage", "storage/records")  # the interface of a store, without the engine
-NODE = (*SEAMS, "ring/*", *STORE, "node/common")
+NODE = (*SEAMS, "ring/*", "redis_formats", *STORE, "node/common")
 SHARD = (*NODE, "node/coordinator/*", "node/peers")
 CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
@@ -14,7 +14,7 @@ ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/conf
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/s3/*", "node/service")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
-SDK = (*MACHINE, "ring/*", "client", "client/core")
+SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
 BENCH = (*SDK, "client/cli", "bench")
 
@@ -31,9 +31,10 @@ ARROWS = {
     "ring": (*BASE, "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
     "ring/plan": (*BASE, "ring", "ring/transition"),
-    "ring/redis": (*BASE, "ring"),
-    "ring/redis/dump": (*BASE, "ring/redis"),
     "ring/transition": (*BASE, "ring"),
+
+    "redis_formats": (*BASE, "ring"),
+    "redis_formats/dump": (*BASE, "redis_formats"),
 
     "gossip": BASE,
     "gossip/encryption": (*BASE, "gossip"),
@@ -57,7 +58,8 @@ ARROWS = {
     "node/admin/health": ADMIN,
     "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),
     "node/admin/metrics": ADMIN,
-    "node/common": (*MACHINE, "base/packing", "ring/*", "gossip", "storage/values"),
+    "node/common": (*MACHINE, "base/packing", "ring/*", "redis_formats", "gossip",
+                    "storage/values"),
     "node/config": (*MACHINE, "base/packing", "ring/*", "node/transfer/anti_entropy"),
     "node/control": (*CONTROL, "base/env/posix"),
     "node/control/epochs": CONTROL,
@@ -71,19 +73,19 @@ ARROWS = {
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
-    "node/feed": (*SEAMS, "ring/*", *STORE),
+    "node/feed": (*SEAMS, "ring/*", "redis_formats", *STORE),
     "node/native": (*SHARD, "node/accounts", "node/control/orders", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
                      "base/packing", "node/native", "node/service/*", "node/shard"),
     "node/redis": (*REDIS, "base/env/posix", "node/registers"),
     "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers",
-                            "node/redis/commands/streams"),
+                            "node/redis/commands/streams", "redis_formats/*"),
     "node/redis/commands/geo": (*RING, "node/redis/commands", "node/redis/formats"),
     "node/redis/commands/streams": (*RING, "node/redis/commands", "node/redis/formats"),
-    "node/redis/formats": (*RING, "storage/records", "node/registers"),
+    "node/redis/formats": (*RING, "storage/records", "node/registers", "redis_formats/*"),
     "node/redis/keyless": (*REDIS, "base/env/posix", "node/service/activity"),
-    "node/redis/lua": (*BASE, "ring/redis", "ring/redis/dump", "node/redis/commands",
+    "node/redis/lua": (*BASE, "redis_formats", "redis_formats/dump", "node/redis/commands",
                        "node/redis/formats"),
     "node/redis/server": REDIS,
     "node/registers": (*RING, "storage/records", "node/registers/transactions"),
@@ -167,7 +169,7 @@ TESTS = "tests"
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
-                "node/s3/documents", "node/s3/formats", "node/s3/index")
+                "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round",)
 

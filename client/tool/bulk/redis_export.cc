@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/base64.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
 namespace {

@@ -10,7 +10,7 @@
 #include "client/results.h"
 #include "client/tool/files/file_record.h"
 #include "client/tool/files/redis_lines.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 namespace coterie::tool {
 

@@ -15,7 +15,7 @@
 #include "client/tool/moving/run_moving.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/base64.h"
 #include "base/hash.h"
 #include "client/tool/files/excerpt.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
 namespace {

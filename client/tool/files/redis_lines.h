@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "client/tool/files/file_record.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 namespace coterie::tool {
 

@@ -10,7 +10,7 @@
 #include <span>
 #include <utility>
 
-#include "ring/redis/dump/rdb.h"
+#include "redis_formats/dump/rdb.h"
 
 namespace coterie::tool {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "client/tool/files/excerpt.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "client/tool/moving/server.h"
-#include "ring/redis/dump/rdb.h"
+#include "redis_formats/dump/rdb.h"
 
 namespace coterie::tool {
 

@@ -22,7 +22,7 @@
 #include "client/tool/moving/library_writer.h"
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/server_keys.h"
-#include "ring/redis/dump/packed_lists.h"
+#include "redis_formats/dump/packed_lists.h"
 
 namespace coterie::tool {
 namespace {

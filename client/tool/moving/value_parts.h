@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "client/tool/moving/server.h"
-#include "ring/redis/dump/dumped.h"
+#include "redis_formats/dump/dumped.h"
 
 namespace coterie::tool {
 

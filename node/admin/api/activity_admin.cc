@@ -16,7 +16,7 @@
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::admin {
 namespace {

@@ -12,7 +12,7 @@
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/versions.h"
 #include "node/admin/health/facts.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"

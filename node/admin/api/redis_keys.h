@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "node/common/ring_view.h"
 #include "node/shard/inspections.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 #include "storage/records/register.h"
 
 /// Finds Redis keys in the owners' copies, so that `explain` can show them as their users know

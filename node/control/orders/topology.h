@@ -10,13 +10,13 @@
 #include "base/address.h"
 #include "base/ids.h"
 #include "node/control/epochs/change_driver.h"
+#include "redis_formats/databases.h"
 #include "ring/bucket.h"
 #include "ring/bucket_entries.h"
 #include "ring/epoch.h"
 #include "ring/plan/plan.h"
 #include "ring/plan/report.h"
 #include "ring/plan/staged.h"
-#include "ring/redis/databases.h"
 
 /// The orders with which operators change the ring, and the answers to them. All types are plain
 /// data. Any node accepts orders. A staged change is stored only on the node that received the

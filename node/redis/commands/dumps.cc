@@ -7,7 +7,7 @@
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/commands/streams/stream.h"
-#include "ring/redis/dump/dumped.h"
+#include "redis_formats/dump/dumped.h"
 
 namespace coterie::redis {
 namespace {

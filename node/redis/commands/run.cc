@@ -5,7 +5,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/formats/request.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {

@@ -13,7 +13,7 @@
 #include "node/redis/commands/permits.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/numbers.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "node/registers/draft.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 /// How Redis keys and their values are laid out in a register (docs/reference/storage-formats.md,
 /// Redis data).

@@ -9,7 +9,7 @@
 #include "node/redis/lua/catalog.h"
 #include "node/redis/lua/script.h"
 #include "node/service/local_client_limits.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {

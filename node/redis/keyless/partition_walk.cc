@@ -10,7 +10,7 @@
 #include "node/coordinator/reads/scan_range.h"
 #include "node/redis/formats/numbers.h"
 #include "node/redis/formats/request.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {

@@ -12,7 +12,7 @@
 #include "node/redis/formats/glob.h"
 #include "node/redis/formats/request.h"
 #include "node/redis/lua/script.h"
-#include "ring/redis/dump/dumped.h"
+#include "redis_formats/dump/dumped.h"
 
 namespace coterie::redis {
 namespace {

@@ -18,7 +18,7 @@
 #include "node/redis/lua/library.h"
 #include "node/redis/lua/registration.h"
 #include "node/redis/lua/values.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::redis::lua {
 namespace {

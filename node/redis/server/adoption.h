@@ -10,7 +10,7 @@
 #include "node/common/alarm.h"
 #include "node/redis/keyless/partition_walk.h"
 #include "node/redis/server/context.h"
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 namespace coterie::redis {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/wire/feature_bits.h"
+#include "redis_formats/partition_key.h"
 #include "ring/bucket_kinds.h"
-#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
 namespace {

@@ -21,7 +21,7 @@
 #include "node/redis/server/pipeline_width.h"
 #include "node/redis/server/shared_homes.h"
 #include "node/service/local_client.h"
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 namespace coterie {
 class Mailbox;

@@ -1,7 +1,7 @@
 #include "tests/sim/feed/writers.h"
 
 #include "node/redis/formats/request.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 namespace coterie::sim {
 

@@ -7,7 +7,7 @@
 
 #include "client/tool/files/text.h"
 #include "client/tool/moving/redis_url.h"
-#include "ring/redis/dump/rdb.h"
+#include "redis_formats/dump/rdb.h"
 
 namespace coterie::tool::moving_test {
 namespace {

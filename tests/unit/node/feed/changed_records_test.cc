@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/wire/messages_feed.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"
 

@@ -8,8 +8,8 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/formats/glob.h"
-#include "ring/redis/dump/dumped.h"
-#include "ring/redis/dump/packed_lists.h"
+#include "redis_formats/dump/dumped.h"
+#include "redis_formats/dump/packed_lists.h"
 #include "tests/unit/redis/commands/session.h"
 
 using namespace coterie;

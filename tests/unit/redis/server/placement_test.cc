@@ -4,7 +4,7 @@
 #include <string>
 
 #include "node/service/change_numbers.h"
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 #include "ring/token.h"
 
 using namespace coterie;

@@ -1,4 +1,4 @@
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 #include <doctest/doctest.h>
 
@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "redis_formats/records.h"
 #include "ring/bucket_entries.h"
 #include "ring/bucket_kinds.h"
-#include "ring/redis/records.h"
 #include "ring/succession.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/ring/epoch_samples.h"

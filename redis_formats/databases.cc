@@ -1,4 +1,4 @@
-#include "ring/redis/databases.h"
+#include "redis_formats/databases.h"
 
 #include <algorithm>
 #include <optional>

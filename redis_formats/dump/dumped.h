@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 namespace coterie::redis {
 

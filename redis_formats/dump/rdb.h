@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "ring/redis/dump/dump_format.h"
-#include "ring/redis/dump/dumped.h"
+#include "redis_formats/dump/dump_format.h"
+#include "redis_formats/dump/dumped.h"
 
 /// RDB files, the snapshots of Redis and Valkey.
 namespace coterie::redis {

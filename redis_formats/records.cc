@@ -1,4 +1,4 @@
-#include "ring/redis/records.h"
+#include "redis_formats/records.h"
 
 #include <bit>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "ring/redis/partition_key.h"
+#include "redis_formats/partition_key.h"
 
 #include <array>
 #include <cstdint>

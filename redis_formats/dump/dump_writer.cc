@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "ring/redis/dump/dump_parts.h"
-#include "ring/redis/dump/dumped.h"
-#include "ring/redis/dump/packed_lists.h"
+#include "redis_formats/dump/dump_parts.h"
+#include "redis_formats/dump/dumped.h"
+#include "redis_formats/dump/packed_lists.h"
 
 namespace coterie::redis {
 namespace dump {

@@ -1,11 +1,11 @@
-#include "ring/redis/dump/rdb.h"
+#include "redis_formats/dump/rdb.h"
 
 #include <algorithm>
 #include <charconv>
 #include <utility>
 
 #include "base/codec.h"
-#include "ring/redis/dump/dump_parts.h"
+#include "redis_formats/dump/dump_parts.h"
 
 namespace coterie::redis {
 namespace {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "ring/redis/dump/dump_format.h"
-#include "ring/redis/dump/dumped.h"
-#include "ring/redis/dump/packed_lists.h"
+#include "redis_formats/dump/dump_format.h"
+#include "redis_formats/dump/dumped.h"
+#include "redis_formats/dump/packed_lists.h"
 
 /// The parts from which both dumps and RDB files are made.
 namespace coterie::redis::dump {

@@ -1,4 +1,4 @@
-#include "ring/redis/dump/packed_lists.h"
+#include "redis_formats/dump/packed_lists.h"
 
 #include <algorithm>
 #include <string>

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "base/bytes.h"
-#include "ring/redis/dump/dump_format.h"
+#include "redis_formats/dump/dump_format.h"
 
 /// The compact lists inside of a dump. Their items are strings or integers.
 namespace coterie::redis::dump {
