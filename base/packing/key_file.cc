@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 namespace coterie {
 namespace {

@@ -11,8 +11,8 @@
 // CLI11 is slow to compile, so only the files that declare options include it.
 #include <CLI/CLI.hpp>
 
-#include "base/base64.h"
 #include "base/env/version.h"
+#include "base/text/base64.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
 #include "client/cli/quorum_option.h"

@@ -12,10 +12,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "base/env/posix/local_proof.h"
 #include "base/limits.h"
 #include "base/local_user.h"
+#include "base/text/base64.h"
 #include "node/accounts/visitor.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/api/users_admin.h"

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/base64.h"
 #include "base/check.h"
+#include "base/text/base64.h"
 #include "node/admin/access.h"
 #include "tests/unit/accounts/bench.h"
 #include "tests/unit/redis/server/rig.h"

@@ -1,7 +1,7 @@
 """What the rules allow. Every exception says why."""
 
 # "storage/*" stands for that folder and all folders in it.
-BASE = ("base", "base/wire")
+BASE = ("base", "base/text", "base/wire")
 SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their implementations
 MACHINE = (*BASE, "base/env/*")
 RING = (*BASE, "ring/*")
@@ -22,7 +22,8 @@ BENCH = (*SDK, "client/cli", "bench")
 ARROWS = {
     "base": (),
     "base/wire": ("base",),
-    "base/packing": ("base",),
+    "base/text": ("base",),
+    "base/packing": ("base", "base/text"),
     "base/env": BASE,
     "base/env/posix": SEAMS,
     "base/env/tls": (*SEAMS, "base/env/posix"),

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "client/admin_tool/commands.h"
 
 namespace coterie::admin_tool {

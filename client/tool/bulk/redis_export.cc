@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {

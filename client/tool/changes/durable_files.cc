@@ -8,8 +8,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "base/base64.h"
 #include "base/hash.h"
+#include "base/text/base64.h"
 #include "base/utf8.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/files/system_calls.h"

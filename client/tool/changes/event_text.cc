@@ -1,6 +1,6 @@
 #include "client/tool/changes/event_text.h"
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
 

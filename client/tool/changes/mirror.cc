@@ -5,7 +5,7 @@
 #include <limits>
 #include <set>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/event_text.h"
 #include "client/tool/changes/limits.h"

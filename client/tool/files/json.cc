@@ -6,7 +6,7 @@
 // nlohmann/json is slow to compile, so few files of this tool include it.
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "base/utf8.h"
 
 namespace coterie::tool {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/base64.h"
 #include "base/hash.h"
+#include "base/text/base64.h"
 #include "client/tool/files/excerpt.h"
 #include "redis_formats/partition_key.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "client/tool/files/tsv.h"
 
 namespace coterie::tool {

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/documents.h"

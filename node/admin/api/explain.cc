@@ -6,8 +6,8 @@
 #include <fmt/chrono.h>
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/versions.h"

@@ -8,8 +8,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/accounts/record_access.h"
 #include "node/admin/api/explain.h"

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "node/admin/api/orders.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "storage/records/key.h"

@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "node/accounts/passwords.h"
 
 namespace coterie::admin {

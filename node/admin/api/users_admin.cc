@@ -8,8 +8,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "node/admin/api/user_orders.h"
 #include "node/admin/routes.h"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/base64.h"
 #include "base/s3_limits.h"
+#include "base/text/base64.h"
 #include "node/s3/index/conditions.h"
 
 namespace coterie::s3 {

@@ -4,7 +4,7 @@
 #include <cstring>
 #include <utility>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 namespace coterie::s3 {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 
 namespace coterie::s3 {
 namespace {

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "base/base64.h"
 #include "base/s3_limits.h"
+#include "base/text/base64.h"
 #include "node/s3/formats/checksums.h"
 
 namespace coterie::s3 {

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "node/s3/documents/arguments.h"
 #include "node/s3/documents/attributes.h"
 #include "node/s3/handlers/handlers.h"

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "base/env/worker.h"
+#include "base/lifeline.h"
 #include "node/s3/formats/body.h"
-#include "node/s3/store/lifeline.h"
 #include "node/s3/store/source.h"
 #include "node/s3/store/upload.h"
 

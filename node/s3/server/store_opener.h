@@ -4,10 +4,10 @@
 #include <optional>
 #include <vector>
 
+#include "base/lifeline.h"
 #include "node/common/alarm.h"
 #include "node/common/ring_view.h"
 #include "node/s3/store/bucket_client.h"
-#include "node/s3/store/lifeline.h"
 
 namespace coterie::s3 {
 

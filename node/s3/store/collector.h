@@ -7,12 +7,12 @@
 #include <optional>
 #include <string>
 
+#include "base/lifeline.h"
 #include "base/log.h"
 #include "node/common/alarm.h"
 #include "node/common/ring_view.h"
 #include "node/s3/store/bucket_client.h"
 #include "node/s3/store/ledger.h"
-#include "node/s3/store/lifeline.h"
 
 namespace coterie::s3 {
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <deque>
 
+#include "base/lifeline.h"
 #include "node/s3/store/bucket_client.h"
-#include "node/s3/store/lifeline.h"
 #include "node/s3/store/source.h"
 
 namespace coterie::s3 {

@@ -3,10 +3,10 @@
 #include <map>
 #include <string>
 
+#include "base/lifeline.h"
 #include "node/common/alarm.h"
 #include "node/s3/store/bucket_client.h"
 #include "node/s3/store/ledger.h"
-#include "node/s3/store/lifeline.h"
 
 namespace coterie {
 class Shard;

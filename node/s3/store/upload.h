@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <deque>
 
+#include "base/lifeline.h"
 #include "node/common/alarm.h"
 #include "node/s3/store/bucket_client.h"
-#include "node/s3/store/lifeline.h"
 #include "node/s3/store/source.h"
 
 namespace coterie::s3 {

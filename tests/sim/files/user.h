@@ -68,7 +68,7 @@ class FileUser {
   std::unique_ptr<s3::Upload> upload_;
   std::unique_ptr<s3::Download> download_;
   Alarm feeding_;
-  s3::Lifeline lifeline_;
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::sim

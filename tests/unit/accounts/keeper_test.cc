@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "node/registers/functions.h"
 #include "tests/unit/accounts/bench.h"
 

@@ -2,9 +2,9 @@
 
 #include <doctest/doctest.h>
 
-#include "base/base64.h"
 #include "base/hash.h"
 #include "base/random.h"
+#include "base/text/base64.h"
 #include "tests/unit/backup/memory_files.h"
 
 namespace coterie::backup::directory_test {

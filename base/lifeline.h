@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-namespace coterie::s3 {
+namespace coterie {
 
 /// Lets an object end while its calls are still under way.
 class Lifeline {
@@ -22,4 +22,4 @@ class Lifeline {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace coterie::s3
+}  // namespace coterie
