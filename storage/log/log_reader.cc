@@ -72,7 +72,7 @@ struct LaterBatch {
 
 /// A replayed batch that no later batch calls synced.
 struct TailBatch {
-  File* file = nullptr;
+  LogSegment* segment = nullptr;
   std::uint64_t offset = 0;
   LogPosition synced_with;  // the batch is synced once this position is
   Bytes bytes;
@@ -190,7 +190,7 @@ class Replayer {
       if (auto done = replay_batch(*header, *payload); !done) return done;
       while (!tail_.empty() && tail_.front().synced_with <= header->synced) tail_.pop_front();
       if (found.is_readable(found.replayed_bytes, header->batch_bytes())) {
-        tail_.push_back({found.segment.file.get(), found.replayed_bytes,
+        tail_.push_back({&found.segment, found.replayed_bytes,
                          std::max(header->first, header->last()),
                          Bytes(rest.substr(0, header->batch_bytes()))});
       }
@@ -312,19 +312,8 @@ class Replayer {
     return all;
   }
 
-  /// After a failed sync, the kernel may keep pages that are not on the disk, and call them clean.
-  /// A further sync would skip them, and a power loss would then cut off all later batches.
-  Result<void> write_tail_again() {
-    for (const TailBatch& batch : tail_) {
-      // The store must open on a full disk, even if the file system needs room to overwrite.
-      auto done = batch.file->write_at(batch.offset, batch.bytes);
-      if (!done && done.error().code != ErrorCode::read_only) return done;
-    }
-    return {};
-  }
-
   Result<void> hand_over(LogEnd& end) {
-    if (auto done = write_tail_again(); !done) return done;
+    for (TailBatch& batch : tail_) batch.segment->tail[batch.offset] = std::move(batch.bytes);
     for (auto* live : live_) {
       // If the previous process was killed, its writes may exist only in the page cache. Sync the
       // segment so that a power failure cannot lose them.

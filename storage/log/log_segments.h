@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -26,6 +27,8 @@ struct LogSegment {
   /// True if the segment may hold values that are plain or have an old key. It is wiped before it
   /// is reused.
   bool is_outdated = false;
+  /// The replayed batches that no later batch calls synced, by their offsets.
+  std::map<std::uint64_t, Bytes> tail = {};
 };
 
 /// Returns the file name of a log segment, such as "segment-00000007".

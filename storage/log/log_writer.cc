@@ -48,7 +48,9 @@ LogWriter::LogWriter(FileSystem& files, Options options, LogEnd end)
 
 Result<void> LogWriter::start(LogPosition table) {
   table_ = table;
-  auto begun = begin();
+  // Overwriting usually works even where the disk has no room for begin().
+  auto begun = write_tail_again();
+  if (begun || begun.error().code == ErrorCode::read_only) begun = begin();
   if (begun) begun = replenish();
   // Open the store even if the disk is full, because its data can still be read.
   if (!begun && begun.error().code != ErrorCode::read_only) return begun;
@@ -62,13 +64,29 @@ Result<void> LogWriter::begin() {
   LogBatch opening;
   opening.bytes.assign(log_format::header_bytes, '\0');
   opening.first = LogPosition{written().value + 1};
-  if (auto done = write_at_end(opening, true); !done) {
+  auto opened = write_tail_again();
+  if (opened) opened = write_at_end(opening, true);
+  if (!opened) {
     spares_.push_front(std::exchange(current_, {}));
-    return done;
+    return opened;
   }
   has_begun_ = true;
   if (auto done = sync(); !done) return std::unexpected(std::move(done).error());
   return recycle(table_);
+}
+
+/// After a failed sync, the kernel may keep pages that are not on the disk, and call them clean.
+/// A further sync would skip them, and a power loss would then cut off all later batches.
+Result<void> LogWriter::write_tail_again() {
+  for (LogSegment& segment : full_) {
+    if (segment.tail.empty()) continue;
+    for (const auto& [offset, bytes] : segment.tail) {
+      if (auto done = segment.file->write_at(offset, bytes); !done) return done;
+    }
+    if (auto done = segment.file->sync(); !done) return done;
+    segment.tail.clear();
+  }
+  return {};
 }
 
 /// Returns the first segment for this run. It avoids reusing the previous run's last segment unless

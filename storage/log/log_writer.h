@@ -116,6 +116,7 @@ class LogWriter {
 
  private:
   [[nodiscard]] Result<void> begin();
+  [[nodiscard]] Result<void> write_tail_again();
   [[nodiscard]] std::uint64_t room_for(const LogBatch& batch) const;
   [[nodiscard]] Result<void> write_at_end(LogBatch& batch, bool is_opening);
   [[nodiscard]] Result<LogSegment> take_first_segment();

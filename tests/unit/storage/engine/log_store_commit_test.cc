@@ -65,12 +65,21 @@ TEST_CASE("a restart after a failed sync leaves no hole for a power loss to open
   rig.open();
   rig.put_synced(1, 1);
   rig.disk.set_sync_fails(true);
-  rig.put(2, 2);
+  for (unsigned version = 2; version < 20; ++version) rig.put(2, version);
   rig.store->request_sync();
   rig.settle();
   rig.kill();
   rig.disk.set_sync_fails(false);
-  rig.open();
+  SUBCASE("with room") {
+    rig.open();
+  }
+  SUBCASE("on a full disk that cannot even overwrite") {
+    rig.disk.set_reserves_nothing(true);
+    rig.open();
+    rig.disk.set_reserves_nothing(false);
+    rig.timers.advance(rig.options.full_retry);
+    rig.settle();
+  }
   rig.put_synced(3, 3);
   Random random(1);
   rig.lose_power(random, 0);
