@@ -239,7 +239,7 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
     ++expired_;  // the sender has stopped waiting for the answer
     return;
   }
-  sender_ = *parts_.connections.peer(connection);
+  asking_ = connection;
   auto answer = row.serve(*this, header.kind, body, {.request_id = header.request_id});
   if (!answer) {
     if (wait_for_epoch(row, connection, header, body)) return;
@@ -303,7 +303,9 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,
                                                  const Envelope& envelope) {
-  const auto wrote = parts_.replicas.write(message, sender_, parts_.clock.wall_now());
+  // Only a fallback needs to know the sender.
+  const NodeId from = message.intended.is_zero() ? NodeId{} : *parts_.connections.peer(asking_);
+  const auto wrote = parts_.replicas.write(message, from, parts_.clock.wall_now());
   if (!wrote) return std::unexpected(wrote.error());
   const wire::ReplicaWriteReply reply{
       .run = parts_.run, .synced = parts_.store.synced().value, .generation = wrote->generation};

@@ -86,7 +86,7 @@ class PeerRequests {
   Parts parts_;
   std::shared_ptr<const RingView> view_;
   WaitingRequests waiting_;
-  NodeId sender_;  // of the request that is being executed
+  ConnectionId asking_;  // of the request that is being executed
   std::uint64_t expired_ = 0;
 };
 

@@ -19,6 +19,10 @@ namespace {
 /// so it gets the maximum value and is never rejected as outdated.
 constexpr Generation of_nothing{UINT64_MAX};
 
+/// This key in `meta` exists if the store has lost data in the first epoch.
+constexpr BytesView forgot_purges_key = "p";
+constexpr EpochNumber epoch_of_birth{.lineage = 1, .number = 1};
+
 /// Returns true if the context of the record names a dot that this copy's actor has not created
 /// yet. This happens if a client made up a context and another fallback accepted it.
 bool names_later_dot(const replica::PartitionCopy& copy, BytesView key, BytesView record) {
@@ -37,16 +41,26 @@ FallbackCopies::FallbackCopies(Store& store, DurableGate& gate, transfer::Record
 void FallbackCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self) {
   epoch_ = std::move(epoch);
   self_ = self;
+  knows_all_purges_ = epoch_->number() == epoch_of_birth && !note_loss();
   std::erase_if(copies_, [this](const auto& entry) { return epoch_->holds(self_, entry.first); });
   for (auto& [partition, copy] : copies_) {
     copy.raise_configuration(epoch_->configuration(partition));
   }
 }
 
+bool FallbackCopies::note_loss() {
+  const auto noted = store_.get(Space::meta, forgot_purges_key);
+  if (!noted || *noted) return true;
+  if (store_.status().damaged.empty()) return false;
+  Write write{
+      .space = Space::meta, .key = Bytes(forgot_purges_key), .value = Bytes(), .frees_room = true};
+  (void)store_.append(std::span(&write, 1));  // a store that refuses this cannot be repaired either
+  return true;
+}
+
 bool FallbackCopies::may_lag(PartitionId partition) const {
-  constexpr EpochNumber first{.lineage = 1, .number = 1};  // no purge comes before this epoch
   const auto asked = asked_in_.find(partition);
-  return epoch_->number() != (asked == asked_in_.end() ? first : asked->second);
+  return asked == asked_in_.end() ? !knows_all_purges_ : asked->second != epoch_->number();
 }
 
 void FallbackCopies::redraw(PartitionId partition) {
@@ -158,8 +172,8 @@ Result<coordinator::LocalScan> FallbackCopies::scan(const wire::ReplicaScan& mes
   return to_coordinator(scan(message), tag, gate_);
 }
 
-/// Stamps the writes of further keys with `purged`, so that the other fallbacks accept them. The
-/// present hints keep their stamps, because that purge may still be waiting for them.
+/// Another fallback has refused a write, because it knows a later purge. New hints get that
+/// generation. Existing hints keep theirs, because the purge may still be waiting for them.
 void FallbackCopies::heard_of_purge(PartitionId partition, Generation purged) {
   const auto at = copies_.find(partition);
   if (at != copies_.end() && at->second.generation() < purged) at->second.raise_generation(purged);

@@ -80,8 +80,10 @@ class FallbackCopies final : public coordinator::LocalReplica {
   /// Returns `unavailable` if this node is leaving the cluster. A leaving node must not act as a
   /// fallback, because the writes that it stores would be lost when it leaves.
   [[nodiscard]] Result<void> check_staying() const;
-  /// Returns true if the partition may have had a purge that did not ask this node: before the node
-  /// joined, or before there was a sloppy bucket.
+  /// Returns true if the store has lost data, and remembers that beyond the repair of its copies.
+  [[nodiscard]] bool note_loss();
+  /// Returns true if the partition may have had a purge that this node does not know: before the
+  /// node joined or lost data, or before there was a sloppy bucket.
   [[nodiscard]] bool may_lag(PartitionId partition) const;
   void redraw(PartitionId partition);
 
@@ -96,6 +98,7 @@ class FallbackCopies final : public coordinator::LocalReplica {
   std::map<PartitionId, replica::PartitionCopy> copies_;
   /// The epoch in which a purge of each partition last asked this node.
   std::map<PartitionId, EpochNumber> asked_in_;
+  bool knows_all_purges_ = false;  // in the first epoch, every purge asks every member
   std::optional<std::string> stopped_;
   // The record of the last write that was minted here. The result of mint() points into this
   // buffer.

@@ -204,8 +204,8 @@ bool RecordHints::outlives_purge(BytesView hint_key, Generation purged) {
   if (!value) return true;
   auto hint = decode_record_hint(*value);
   if (!hint || !hint->may_lag) {
-    // Before that purge, this node had delivered and erased all hints of the partition. The hint
-    // exists again only because a disk was restored from an old state.
+    // An owner had this write before the purge, or the purge waited until this node had delivered
+    // it. Sending it again could bring deleted data back.
     erase(hint_key, Why::outdated);
     return false;
   }

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "node/replica/purge_state.h"
+#include "node/shard/copies/local_replicas.h"
 #include "ring/plan/plan.h"
 #include "storage/fakes/memory_store.h"
 #include "storage/records/key.h"
@@ -296,6 +297,33 @@ TEST_CASE("a write that no owner has stamped outlives a purge that did not ask t
   REQUIRE(world.mint(key, 3));
   CHECK_FALSE(outlives());
   CHECK(world.hints->hints() == 0);
+}
+
+TEST_CASE("a write outlives a purge that the fallback forgot with its data in the first epoch") {
+  World world;
+  world.store.set_damaged({world.scope(world.key(true)).partition});
+  world.start();
+  SUBCASE("at once") {}
+  SUBCASE("after the repair and a restart") {
+    world.store.set_damaged({});
+    world.start();
+  }
+  REQUIRE(world.mint(world.key(), 1));
+  CHECK(world.hints->outlives_purge(world.only_hint(), Generation{9}));
+}
+
+TEST_CASE("a purge waits for the hints that an owner keeps from its time as a fallback") {
+  World world;
+  const Bytes key = world.key();
+  REQUIRE(world.mint(key, 1));
+  Random random(1);
+  LocalReplicas owner(world.store, world.gate, {}, 0, random);
+  owner.set_epoch(world.epoch, world.owner(key, 1), ShardIndex{0}, 1);
+  while (owner.hints().has_work()) REQUIRE(owner.hints().work(now));
+  const wire::PurgeRaise raise{.scope = world.scope(key, 5)};
+  CHECK_FALSE(owner.raise(raise));
+  owner.hints().erase(world.only_hint(), transfer::RecordHints::Why::held);
+  CHECK(owner.raise(raise));
 }
 
 TEST_CASE("a fallback that hears of a purge stamps new hints with it, and no older one") {
