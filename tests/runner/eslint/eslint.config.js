@@ -1,0 +1,11 @@
+import js from "@eslint/js";
+import globals from "globals";
+
+const consoleFiles = "node/admin/console/**";
+
+export default [
+  js.configs.recommended,
+  { ignores: [consoleFiles], languageOptions: { globals: globals.node } },
+  // The tests of the console hand functions to the browser.
+  { files: [consoleFiles, "tests/console/**"], languageOptions: { globals: globals.browser } },
+];
