@@ -31,10 +31,29 @@ endforeach
 subdir('sim')
 subdir('explore')
 subdir('fuzz')
+
+# The folders add rows: [name, file, options]. The options are:
+#   needs     targets besides coterie-node, coterie and cluster-admin
+#   suites    `asan` and `tsan`: the full check also runs it with that sanitizer; `alone`: nothing runs beside it
+#   priority  a long test has a high one, so that it begins early
+#   sanitize  false if it cannot run with sanitizers
+process_tests = []
 subdir('process')
 subdir('clients')
 subdir('s3')
 subdir('console')
+# Debian's Python comes first, because another one on the PATH lacks Debian's modules.
+debian_python = find_program('/usr/bin/python3', 'python3')
+foreach row : process_tests
+  options = row[2]
+  if options.get('sanitize', true) or get_option('b_sanitize') == 'none'
+    test('process ' + row[0], debian_python, args: ['-B', row[1]],
+      env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
+      depends: [coterie_node, coterie_tool, cluster_admin, options.get('needs', [])],
+      suite: ['process', options.get('suites', [])], priority: options.get('priority', 0), timeout: 600,
+      is_parallel: options.get('suites', []) not in ['alone'])
+  endif
+endforeach
 
 foreach row : get_option('planted_bugs') ? plants : []
   test(row[0] + ' sees ' + row[1], row[2], args: row[3], env: {'COTERIE_PLANT': row[1]},

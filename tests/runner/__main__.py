@@ -6,13 +6,13 @@ import os
 import signal
 import sys
 
-from . import stages
+from . import seconds, stages
 from .programs import PROGRAMS, Interrupted
 from .tally import Tally
 
 USAGE = """
 examples:
-  ./check                    unit tests, short simulations, some process tests, house rules
+  ./check                    the main unit tests, short simulations, two process tests, house rules
   ./check --quick            unit tests and house rules only, for a tight loop
   ./check --full             everything that has to pass before a change is landed, as CI runs it
   ./check --stage tsan       one stage; can be given several times
@@ -55,9 +55,12 @@ def main():
     tally = Tally()
     PROGRAMS.end_on(signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
     try:
-        stages.run(options, tally)
+        stages.Run(options, tally).all_stages()
     except Interrupted:
         tally.fail("check", "interrupted")
+    finally:
+        PROGRAMS.end_all()
+    seconds.save()
     lock.close()
     tally.print_failures()
     if tally.total() == 0:

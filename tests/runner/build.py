@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 
+from . import seconds
 from .programs import run_limited
 
 SYMBOLIZER = "/usr/lib/llvm-19/bin/llvm-symbolizer"
@@ -21,7 +22,6 @@ class Test:
     env: dict
     workdir: str
     timeout: int
-    parallel: bool
     priority: int
     suites: list
     depends: list
@@ -38,13 +38,13 @@ class Test:
 
 
 class Build:
-    def __init__(self, name, compiler, options, slowness, together=True):
+    def __init__(self, name, compiler, options, slowness=1, together=True):
         self.name = name
         self.directory = os.path.join("build-check", name)
         self.compiler = compiler
         self.options = options
         self.together = together  # several files compiled as one
-        self.slowness = slowness  # a test's timeout is multiplied by it
+        self.slowness = slowness  # tests multiply their deadlines by it
 
     def environment(self):
         """Returns the environment for this build, without the user's settings for other builds."""
@@ -59,7 +59,10 @@ class Build:
         env["CCACHE_NOHASHDIR"] = "1"
         if self.compiler != "g++":
             env["CXX_LD"] = "gold"  # links programs with sanitizers faster
-        env["ASAN_OPTIONS"] = "abort_on_error=1:detect_stack_use_after_return=1"
+        env["COTERIE_TEST_SLOWNESS"] = str(self.slowness)
+        # ASan keeps a stack for each allocation. Short stacks save time.
+        env["ASAN_OPTIONS"] = \
+            "abort_on_error=1:detect_stack_use_after_return=1:malloc_context_size=8"
         env["UBSAN_OPTIONS"] = "halt_on_error=1:abort_on_error=1:print_stacktrace=1"
         env["TSAN_OPTIONS"] = "halt_on_error=1:abort_on_error=1:second_deadlock_stack=1"
         if os.path.exists(SYMBOLIZER):
@@ -95,7 +98,9 @@ class Build:
         return self.run(["ninja", "-C", self.directory, f"-j{jobs}", "-k0", *targets])
 
     def run(self, command):
-        output, exit_code, _ = run_limited(command, self.environment(), ".")
+        output, exit_code, _ = run_limited(command, self.environment(), ".", yields=True,
+                                           name=f"{self.name}: {command[0]} in all")
+        seconds.take_compilations(self.name, pathlib.Path(self.directory, "compile-seconds"))
         return errors_first(output) if exit_code else None
 
     def introspect(self, what):
@@ -105,8 +110,8 @@ class Build:
 
     def tests(self):
         return [Test(name=test["name"], command=test["cmd"], env=test["env"],
-                     workdir=test["workdir"] or ".", timeout=test["timeout"] * self.slowness,
-                     parallel=test["is_parallel"], priority=test["priority"],
+                     workdir=test["workdir"] or ".", timeout=test["timeout"],
+                     priority=test["priority"],
                      depends=test["depends"], build=self,
                      suites=[suite.split(":")[-1] for suite in test["suite"]])
                 for test in self.introspect("tests")]
@@ -114,9 +119,13 @@ class Build:
     def targets_of(self, tests):
         """Returns what ninja has to build before these tests can run."""
         needed = {target for test in tests for target in test.depends}
+        return self.targets(lambda target: target["id"] in needed)
+
+    def targets(self, is_wanted):
+        """Returns ninja's names of the wanted targets."""
         top = os.path.realpath(self.directory)
         return sorted({os.path.relpath(os.path.realpath(file), top)
-                       for target in self.introspect("targets") if target["id"] in needed
+                       for target in self.introspect("targets") if is_wanted(target)
                        for file in target["filename"]})
 
 

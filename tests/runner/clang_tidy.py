@@ -1,4 +1,4 @@
-"""Runs clang-tidy on the C++ files that changed.
+"""Runs clang-tidy on the C++ files that changed, and on a few others.
 
 Most of its time goes into the headers of libraries. So the sources of one target are joined into
 one text, a bundle, and share that work. They are joined and not included, because several checks
@@ -29,9 +29,9 @@ def check(build, options, tally, may_advance=True):
         tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
         return
     names = lint_mark.sources_for(changed, files(".cc"))
-    if not names:
-        say(f"  no C++ code changed since the commit in {lint_mark.MARK}")
-        return
+    sample = lint_mark.sample()
+    say(f"  clang-tidy checks {len(names)} changed files, and again {', '.join(sample)}")
+    names = sorted({*names, *sample})
     flags = {name: flags_of(sources[name]) for name in names if name in sources}
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = pool.map(lambda bundle: check_bundle(build, bundle, flags.get(bundle[0])),
@@ -43,7 +43,7 @@ def check(build, options, tally, may_advance=True):
     clean = len(names) - sum(len(bundle) for bundle, _ in bad)
     if clean:
         tally.ok("house: clang-tidy", f"{clean} of {len(names)} files are clean")
-    if may_advance and not bad and lint_mark.advance():
+    if changed and may_advance and not bad and lint_mark.advance():
         say(f"  {lint_mark.MARK} now names this commit. Commit it, to spare the next run the work.")
 
 
@@ -85,7 +85,8 @@ def check_bundle(build, names, flags):
     if key and os.path.exists(stamp) and lint_mark.read(stamp) == key:
         return []
     command = [*TIDY, path, "--", "-working-directory", directory, *flags, "-Wno-shadow"]
-    output, exit_code, _ = run_limited(command, build.environment(), ".", LIMIT_S * 2)
+    output, exit_code, _ = run_limited(command, build.environment(), ".", LIMIT_S * 2,
+                                       f"house: clang-tidy from {names[0]}", yields=True)
     if exit_code == 0:
         with open(stamp, "w", encoding="utf-8") as file:
             file.write(key)

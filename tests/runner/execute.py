@@ -1,53 +1,52 @@
 """Runs tests, several at once, each with its time limit, and counts them."""
 
 import concurrent.futures
+import pathlib
 import re
+import tempfile
 
 from .counting import count, count_planted, describe
 from .programs import run_limited
-from .tally import say
 
-NO_LIMIT_S = 3600  # for a test that Meson gives no time limit
+# A test shares the cores with others, so it gets more time than Meson would give it.
+LIMIT_FACTOR = 3
+LEAST_LIMIT_S = 900
 # A test prints such a line for a run that must be the same in every build, with any compiler.
 TRACE = re.compile(r"^TRACE (\S+) ([0-9a-f]+)$", re.M)
 
 
-SLOWEST = 5
+class Lanes:
+    """Process tests mostly wait, and depend on real clocks. They have a pool of their own, which
+    goes on from one stage into the next. Compilers and the other tests yield to them."""
 
+    def __init__(self, jobs, tally):
+        self.jobs = jobs
+        self.tally = tally
+        self.traces = {}
+        self.pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
+        self.begun = []
 
-def run_all(tests, jobs, tally, scale, traces, meanwhile=lambda: None):
-    """Runs all tests. Process tests start several peers, mostly wait, and depend on real clocks.
-    So two of them run beside the other tests, which only compute and yield to them. Tests that are
-    not `is_parallel` run one by one. The suite `alone` runs before all others.
+    def begin(self, tests, scale):
+        """Begins these process tests. Only those of the suite `alone` have ended at the return."""
+        for test in tests:
+            if "alone" in test.suites:
+                self.wait()
+                self.run(test, scale)
+        self.begun += [self.pool.submit(self.run, test, scale)
+                       for test in in_order(tests) if "alone" not in test.suites]
 
-    `meanwhile` is called when a core has no test left to compute. It can use the time in which the
-    last process tests wait."""
-    spent = []
+    def wait(self):
+        """Waits for all process tests."""
+        for future in self.begun:
+            future.result()
 
-    def report_all(running):
-        for future in concurrent.futures.as_completed(running):
-            test, output, exit_code, seconds = future.result()
-            spent.append((seconds, test.name))
-            report(tally, traces, test, output, exit_code, seconds)
+    def compute(self, tests, scale):
+        """Runs tests that keep one core busy each, and waits for them."""
+        with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
+            list(pool.map(lambda test: self.run(test, scale), in_order(tests)))
 
-    pool = concurrent.futures.ThreadPoolExecutor
-    with pool(jobs) as computing, pool(1) as one_by_one, pool(1) as waiting:
-        def lane(test):
-            if not test.parallel:
-                return one_by_one
-            return waiting if test.kind == "process" else computing
-
-        tests = in_order(tests)
-        report_all([one_by_one.submit(run_one, test, scale)
-                    for test in tests if "alone" in test.suites])
-        running = [lane(test).submit(run_one, test, scale)
-                   for test in tests if "alone" not in test.suites]
-        other_work = computing.submit(meanwhile)
-        report_all(running)
-        other_work.result()
-    slowest = sorted(spent, reverse=True)[:SLOWEST]
-    if slowest:
-        say("  slowest: " + ", ".join(f"{name} {seconds:.0f} s" for seconds, name in slowest))
+    def run(self, test, scale):
+        report(self.tally, self.traces, test, *run_one(test, scale))
 
 
 def in_order(tests):
@@ -57,15 +56,23 @@ def in_order(tests):
 
 
 def run_one(test, scale):
+    """Returns the output, the exit code and the seconds. A report of a sanitizer is a failure, even
+    if it comes from a node that the test does not miss."""
     env = test.build.environment() | test.env | {"COTERIE_TEST_SCALE": scale}
-    limit_s = test.timeout if test.timeout > 0 else NO_LIMIT_S
-    output, exit_code, seconds = run_limited(command_of(test), env, test.workdir, limit_s)
-    return test, output, exit_code, seconds
+    limit_s = max(LEAST_LIMIT_S, test.timeout * LIMIT_FACTOR * test.build.slowness)
+    with tempfile.TemporaryDirectory(prefix="coterie-reports-") as folder:
+        if test.kind == "process":
+            for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
+                env[name] += f":log_path={folder}/report"
+        output, exit_code, seconds = run_limited(
+            command_of(test), env, test.workdir, limit_s, f"{test.build.name}: {test.name}",
+            yields=test.kind != "process" and "tsan" not in test.suites)
+        reports = [line for path in sorted(pathlib.Path(folder).iterdir())
+                   for line in path.read_text(errors="replace").splitlines()]
+    return output + "\n".join(reports[:55]), exit_code or int(bool(reports)), seconds
 
 
 def command_of(test):
-    if test.kind != "process":
-        return ["nice", "-n", "19", *test.command]
     # Python's unittest prints the reason for a skip only if it is verbose.
     return [*test.command, "-v"] if test.command[-1].endswith("_test.py") else test.command
 

@@ -65,5 +65,6 @@ def fuzz(test, runs, seed):
     command = [program, f"-runs={runs}", f"-seed={seed}", "-timeout=20", "-rss_limit_mb=2048",
                "-print_final_stats=1", f"-artifact_prefix={artifacts}", work, corpus]
     env = test.build.environment() | test.env
-    output, exit_code, seconds = run_limited(command, env, ".", LIMIT_S)
+    output, exit_code, seconds = run_limited(command, env, ".", LIMIT_S,
+                                             f"{test.build.name}: {test.name}", yields=True)
     return output, exit_code, seconds, f"{program} {artifacts}<the input named above>"

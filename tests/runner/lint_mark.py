@@ -9,6 +9,9 @@ import subprocess
 from tests.tidy import cpp
 
 MARK = "tests/runner/linted_commit"
+# Files from before this commit were never demanded to be clean.
+FIRST_MARK = "1ae2dedb"
+SAMPLE_FILES = 4
 CPP = ("*.cc", "*.h")
 
 
@@ -86,6 +89,16 @@ def sources_for(changed, sources):
         if not chosen.intersection(users):
             chosen.add(own if own in users else users[0] if users else header)
     return sorted(chosen)
+
+
+def sample(first_mark=FIRST_MARK):
+    """Returns a few sources that the mark calls clean, in case it is wrong. Each commit gets the
+    next ones, unless it only moves marks."""
+    added = git("diff", "-z", "--name-only", "-M", "-l0", "--diff-filter=A", first_mark,
+                read(MARK).strip(), "--", "*.cc")
+    names = [name for name in added.split("\0") if os.path.exists(name)]
+    turn = int(git("rev-list", "--count", "HEAD", "--", ".", ":!*_commit"))
+    return sorted({names[(turn * SAMPLE_FILES + at) % len(names)] for at in range(SAMPLE_FILES)})
 
 
 def advance():

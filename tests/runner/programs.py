@@ -1,12 +1,17 @@
 """Programs that the runner starts: each with a time limit, and all of them ended on Ctrl-C."""
 
+import concurrent.futures
 import contextlib
 import os
+import pathlib
 import signal
 import subprocess
 import threading
 import time
 
+from . import seconds
+
+NICENESS = "12"
 GRACE_S = 10  # between being asked to end and being killed
 
 
@@ -24,10 +29,13 @@ class Programs:
         self._running = set()
         self._is_ending = False
 
-    def run(self, command, env, workdir, limit_s=None):
+    def run(self, command, env, workdir, limit_s=None, name=None, yields=False):
         """Runs a program. Returns its output, exit code and seconds. Kills it and its children
-        if it takes longer than its limit."""
+        if it takes longer than its limit. Its times are recorded under `name`. A program that
+        `yields` gets a core mainly when no other program wants it."""
         began = time.monotonic()
+        if yields:
+            command = ["nice", "-n", NICENESS, *command]
         with self._lock:
             if self._is_ending:
                 raise Interrupted
@@ -36,15 +44,18 @@ class Programs:
                                        stderr=subprocess.STDOUT, start_new_session=True)
             self._running.add(process)
         try:
-            output, _ = process.communicate(timeout=limit_s)
-        except subprocess.TimeoutExpired:
-            output = end(process) + f"\nkilled: it ran longer than its limit of {limit_s} s"
+            if yields:
+                lower_session(process)
+            output, cpu_seconds = finish(process, limit_s)
         finally:
             with self._lock:
                 self._running.discard(process)
         if self._is_ending:
             raise Interrupted  # its output is useless now
-        return output, process.returncode, time.monotonic() - began
+        spent = time.monotonic() - began
+        if name:
+            seconds.record(name, spent, cpu_seconds)
+        return output, process.returncode, spent
 
     def end_on(self, *signals):
         """Lets these signals end the run. Every run() then raises Interrupted."""
@@ -65,14 +76,39 @@ class Programs:
                 time.sleep(0.05)
 
 
-def end(process):
-    """Asks a program to end, which makes doctest name the test case; kills it if it does not."""
-    send(process, signal.SIGTERM)
-    try:
-        return process.communicate(timeout=GRACE_S)[0]
-    except subprocess.TimeoutExpired:
-        send(process, signal.SIGKILL)
-        return process.communicate()[0]
+def lower_session(process):
+    """Linux may share the cores equally between sessions. `nice` then counts only within one."""
+    for _ in range(10):
+        try:
+            pathlib.Path(f"/proc/{process.pid}/autogroup").write_text(NICENESS)
+            return
+        except BlockingIOError:  # a user may do this ten times a second
+            time.sleep(0.1)
+        except OSError:
+            return
+
+
+def finish(process, limit_s):
+    """Waits for a program. Returns its output, and the CPU seconds of it and its children."""
+    has_ended = threading.Event()
+
+    def end_if_late():
+        if has_ended.wait(limit_s):
+            return ""
+        send(process, signal.SIGTERM)  # this makes doctest name the test case
+        if not has_ended.wait(GRACE_S):
+            send(process, signal.SIGKILL)
+        return f"\nkilled: it ran longer than its limit of {limit_s} s"
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, process.stdout:
+        note = pool.submit(end_if_late)
+        try:
+            output = process.stdout.read()
+            _, status, usage = os.wait4(process.pid, 0)
+        finally:
+            has_ended.set()
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return output + note.result(), usage.ru_utime + usage.ru_stime
 
 
 def send(process, number):

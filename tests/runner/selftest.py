@@ -11,10 +11,10 @@ import tempfile
 import types
 import unittest
 
-from . import clang_tidy, lint_mark
-from .build import make_units_relative
+from . import clang_tidy, lint_mark, occasional, script_lint, seconds, stages
+from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
-from .execute import command_of
+from .execute import Lanes, command_of
 from .programs import Interrupted, Programs, run_limited
 from .tally import Tally
 
@@ -123,6 +123,36 @@ class Ending(unittest.TestCase):
         self.assertNotEqual(exit_code, 0)
 
 
+class Running(unittest.TestCase):
+    def failures_of(self, script):
+        lanes = Lanes(1, Tally())
+        test = Test("process x", ["sh", "-c", script], {}, ".", 1, 0, [], [], Build("b", "g++", []))
+        with contextlib.redirect_stdout(io.StringIO()):
+            lanes.begin([test], "small")
+            lanes.wait()
+        return lanes.tally.failed
+
+    def test_a_report_of_a_sanitizer_fails_a_test_that_passes(self):
+        self.assertEqual(self.failures_of("true"), 0)
+        self.assertEqual(self.failures_of('echo race > "${TSAN_OPTIONS##*log_path=}.1"'), 1)
+
+    def test_the_cpu_of_children_is_recorded(self):
+        self.failures_of(
+            f"{sys.executable} -c 'import time\nwhile time.process_time() < 0.2: pass'; true")
+        cpu_seconds, _, name = seconds.rows[-1]
+        self.assertEqual(name, "b: process x")
+        self.assertGreater(cpu_seconds, 0.15)
+
+    def test_a_run_names_what_it_left_out(self):
+        said = stages.left_out({"unit s3", "unit gossip", "sim x sees y"}, ["first", "style"])
+        for words in ("--full", "unit tests: gossip, s3", "1 tests with planted", "stage tsan"):
+            self.assertIn(words, said)
+
+    def test_the_paths_of_occasional_tests_exist(self):
+        for paths in occasional.TESTS.values():
+            self.assertEqual([path for path in paths if not os.path.exists(path)], [])
+
+
 class Units(unittest.TestCase):
     def test_two_checkouts_get_the_same_unity_files(self):
         for _ in range(2):
@@ -189,6 +219,42 @@ class LintMark(unittest.TestCase):
 
     def test_files_that_no_source_reaches_are_checked_too(self):
         self.assertEqual(lint_mark.sources_for({"a.h", "new.cc"}, []), ["a.h", "new.cc"])
+
+    def test_the_samples_go_round_all_files_that_the_mark_calls_clean(self):
+        first = lint_mark.read(lint_mark.MARK).strip()
+        texts = {f"n{at}.cc": f"int n{at};\n" for at in range(2 * lint_mark.SAMPLE_FILES)}
+        self.commit(texts)
+        lint_mark.advance()
+        one = lint_mark.sample(first)
+        self.commit({})
+        self.assertEqual(lint_mark.sample(first), one)
+        self.commit({"README.md": "text\n"})
+        self.assertEqual(sorted(one + lint_mark.sample(first)), sorted(texts))
+
+    def test_an_occasional_test_is_due_from_a_change_until_it_has_passed(self):
+        def due():
+            changes = occasional.Changes(is_long=False)
+            return changes.is_due("process bench"), changes.reach("micro")
+
+        self.commit({occasional.MARK: "1" * 40, "micro/m.cc": '#include "b.h"\n'})
+        self.assertEqual(due(), (True, True))
+        tested = occasional.clean_head()
+        self.assertTrue(occasional.advance(tested))
+        self.assertEqual(due(), (False, False))
+        self.assertTrue(occasional.Changes(is_long=True).is_due("process bench"))
+        self.write({"bench/new": "\n"})
+        self.assertEqual(due(), (True, False))
+        self.assertFalse(occasional.advance(tested))
+        self.commit({"a.h": "long a;\n"})
+        self.assertEqual(due(), (True, True))
+        self.assertFalse(occasional.advance(tested))
+
+    def test_only_new_scripts_are_linted(self):
+        old = {"old": "#!/bin/sh\n", "old.js": "\n"}
+        new = {"new": "#!/usr/bin/env bash\n", "new.js": "\n", "other": "#!/usr/bin/fish\n"}
+        self.commit(old)
+        self.write(new)
+        self.assertEqual(script_lint.new_scripts([*old, *new], "HEAD"), (["new"], ["new.js"]))
 
     def test_a_mark_outside_the_history_is_refused(self):
         self.write({lint_mark.MARK: "1" * 40})

@@ -1,17 +1,13 @@
 """The stages of ./check, and what each of them has to run."""
 
 import os
+import textwrap
 import time
 
-from . import clang_tidy, fuzzing, lint, python_lint
+from . import clang_tidy, fuzzing, lint, occasional, python_lint, script_lint, seconds
 from .build import Build
-from .execute import run_all
+from .execute import Lanes
 from .tally import say
-
-# Tests with threads, for the thread sanitizer.
-THREADED = ("unit base", "unit env", "unit admin", "unit storage threads", "unit node threads",
-            "unit client threads")
-
 
 # The first check runs only these tests, because they show most for the time that they take to
 # compile.
@@ -19,71 +15,8 @@ FIRST_TESTS = ("unit base", "unit wire", "unit ring", "unit storage", "unit coor
                "unit registers", "unit replica", "unit transfer", "unit node", "unit redis",
                "unit redis port", "sim cluster", "sim cluster registers", "sim cluster corpus",
                "process lifecycle", "process crash")
-
-
-def chosen_stages(options):
-    if options.stage:
-        return options.stage
-    if options.quick:
-        return ["quick", "style"]
-    if options.full or options.long:
-        return ["release", "sanitizers", "tsan", "house"]
-    return ["first", "style"]
-
-
-def run(options, tally):
-    traces = {}
-    spent = []
-    for name in chosen_stages(options):
-        say(f"stage {name}: {STAGES[name].__doc__.splitlines()[0]}")
-        began = time.monotonic()
-        before = tally.total()
-        STAGES[name](options, tally, traces)
-        if tally.total() == before:
-            tally.fail(name, "the stage ran nothing")
-        spent.append((name, time.monotonic() - began))
-        say(f"stage {name}: {spent[-1][1]:.0f} s\n")
-    say("seconds: " + ", ".join(f"{name} {seconds:.0f}" for name, seconds in spent))
-
-
-def quick(options, tally, traces):
-    """g++, optimized: unit tests"""
-    build = release_build(options)
-    tests = prepare(build, lambda test: test.kind == "unit", options, tally, ["unit"])
-    run_all(tests, options.jobs, tally, "small", traces)
-
-
-def first(options, tally, traces):
-    """g++, optimized: the main unit tests, short simulations, some process tests"""
-    build = release_build(options)
-    tests = prepare(build, lambda test: test.name in FIRST_TESTS, options, tally, FIRST_TESTS)
-    run_all(tests, options.jobs, tally, "small", traces)
-
-
-def release(options, tally, traces):
-    """g++, optimized: all tests"""
-    build = release_build(options)
-    tests = prepare(build, lambda test: True, options, tally, ["unit", "sim", "process", "fuzz"],
-                    everything=True)
-    run_all(tests, options.jobs, tally, "long" if options.long else "normal", traces,
-            meanwhile=lambda: build_ahead(options))
-
-
-def build_ahead(options):
-    """Compiles for the stages with sanitizers. If that fails, those stages report it later."""
-    os.nice(19)  # on Linux, this slows only the calling thread and the programs that it starts
-    for name, plan in (("sanitizers", sanitizers_plan), ("tsan", tsan_plan)):
-        if name in chosen_stages(options):
-            say(f"  building for the stage {name} meanwhile")
-            compiled(*plan(options), options, everything=options.long)
-
-
-def release_build(options):
-    # g++ collects its garbage only above 768 MiB, which saves time and does not change the code.
-    return Build("release", "g++",
-                 [*COARSE, "-Dcpp_args=--param=ggc-min-heapsize=786432"],
-                 slowness=3, together=not options.long)
-
+# Without sanitizers, these unit tests try many more cases.
+SCALED_TESTS = ("unit gossip", "unit explore")
 
 # -O3 would take a fifth longer.
 COARSE = ["-Doptimization=2", "-Ddebug=false"]
@@ -95,102 +28,196 @@ ASAN = ["-Db_sanitize=address,undefined", f"-Dcpp_args={LINES} -fno-sanitize=obj
 ASAN_FASTER = [ASAN[0], ASAN[1] + ",null"]
 
 
-def sanitizers(options, tally, traces):
-    """clang-19 with ASan, UBSan and libFuzzer: unit tests, fuzzing, a little simulation"""
-    tests = prepare(*sanitizers_plan(options), options, tally, sanitized_kinds(options),
-                    everything=options.long)
-    run_all([test for test in tests if test.kind != "fuzz"], options.jobs, tally,
-            "normal" if options.long else "small", traces)
-    fuzzing.run([test for test in tests if test.kind == "fuzz"], options, tally)
+def chosen_stages(options):
+    if options.stage:
+        return options.stage
+    if options.quick:
+        return ["quick", "style"]
+    if options.full or options.long:
+        return ["release", "tsan", "sanitizers", "house"]
+    return ["first", "style"]
 
 
-def sanitized_kinds(options):
-    return ["unit", "fuzz", "sim"] + (["process"] if options.long else [])
+class Run:
+    """The state that the stages of one run share."""
+
+    def __init__(self, options, tally):
+        self.options = options
+        self.tally = tally
+        self.lanes = Lanes(options.jobs, tally)
+        self.known = set()  # names of tests
+        self.chosen = set()
+
+    def all_stages(self):
+        began, head = time.monotonic(), occasional.clean_head()
+        stages = chosen_stages(self.options)
+        for name in stages:
+            say(f"stage {name}, after {time.monotonic() - began:.0f} s: {STAGES[name].__doc__}")
+            STAGES[name](self)
+        self.lanes.wait()
+        say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
+        say(left_out(self.known - self.chosen, stages))
+        if "release" in stages and not self.tally.failed and occasional.advance(head):
+            say(f"{occasional.MARK} now names this commit. Commit it, to spare the next run work.")
+
+    def choose(self, build, is_chosen, required):
+        """Configures the build, and returns its chosen tests. There has to be a test for each name
+        in `required`, such as "unit" or "unit env"."""
+        if not self.has_built(build, build.configure(self.options.jobs)):
+            return []
+        known = build.tests()
+        tests = [test for test in known if is_chosen(test)]
+        for name in required:
+            if not any((test.name + " ").startswith(name + " ") for test in tests):
+                self.tally.fail(f"{build.name}: {name}", "there is no such test in this build")
+        self.known |= {test.name for test in known}
+        self.chosen |= {test.name for test in tests}
+        return tests
+
+    def test(self, build, tests, scale):
+        """Builds and runs the tests. The process tests begin first, and go on after the return."""
+        real = [test for test in tests if test.kind == "process"]
+        others = [test for test in tests if test.kind != "process"]
+        if real and self.compile(build, build.targets_of(real)):
+            self.lanes.begin(real, scale)
+        if others and self.compile(build, build.targets_of(others)):
+            self.lanes.compute(others, scale)
+
+    def compile(self, build, targets):
+        return self.has_built(build, build.compile(targets, self.options.jobs))
+
+    def has_built(self, build, problem):
+        if problem is not None:
+            self.tally.fail(f"{build.name}: build", "it failed", problem,
+                            f"ninja -C {build.directory}")
+        return problem is None
 
 
-def sanitizers_plan(options):
-    """Returns the build of the stage, and a function that chooses its tests."""
+def left_out(names, stages):
+    """Returns a text that says which tests and checks a run has left out."""
+    planted = {name for name in names if " sees " in name}
+    lines = []
+    for kind in ("unit", "sim", "process", "fuzz"):
+        subjects = sorted(name.removeprefix(kind + " ") for name in names - planted
+                          if name.startswith(kind + " "))
+        if subjects:
+            lines.append(f"{kind} tests: {', '.join(subjects)}")
+    if planted:
+        lines.append(f"{len(planted)} tests with planted bugs")
+    lacking = [name for name in ("tsan", "sanitizers", "house") if name not in stages]
+    lines += [f"stage {name}: {STAGES[name].__doc__}" for name in lacking]
+    if not lines:
+        return "No test was left out."
+    head = "Left out; see ./check --full:" if lacking or "release" not in stages else \
+        "Left out, because their code has not changed; see ./check --long:"
+    return "\n".join([head, *(textwrap.fill(line, 100, initial_indent="  ",
+                                            subsequent_indent="    ") for line in lines)])
+
+
+def quick(run):
+    """g++, optimized: unit tests"""
+    build = release_build(run.options)
+    run.test(build, run.choose(build, lambda test: test.kind == "unit", ["unit"]), "small")
+
+
+def first(run):
+    """g++, optimized: the main unit tests, short simulations, some process tests"""
+    build = release_build(run.options)
+    run.test(build, run.choose(build, lambda test: test.name in FIRST_TESTS, FIRST_TESTS), "small")
+
+
+def process(run):
+    """g++, optimized: all process tests"""
+    build = release_build(run.options)
+    run.test(build, run.choose(build, lambda test: test.kind == "process", ["process"]), "normal")
+
+
+def release(run):
+    """g++, optimized: process tests, simulations, explorers, planted bugs, the main unit tests"""
+    build = release_build(run.options)
+    changes = occasional.Changes(run.options.long)
+
+    def is_chosen(test):
+        if test.kind == "process":
+            return changes.is_due(test.name)
+        if test.kind == "sim" or "planted" in test.suites or test.name.startswith(SCALED_TESTS):
+            return True
+        # The stage with sanitizers runs the others. Here they only show that g++ agrees.
+        folder = os.path.relpath(os.path.dirname(os.path.realpath(test.command[0])),
+                                 os.path.realpath(build.directory))
+        return test.name in (*FIRST_TESTS, "unit bench") or changes.reach(folder)
+
+    tests = run.choose(build, is_chosen, ["unit", "sim", "process"])
+    run.test(build, tests, "long" if run.options.long else "normal")
+    if tests and changes.reach("bench/micro"):
+        run.compile(build, build.targets(lambda target: target["name"].endswith("_bench")))
+
+
+def release_build(options):
+    # g++ collects its garbage only above 768 MiB, which saves time and does not change the code.
+    return Build("release", "g++", [*COARSE, "-Dcpp_args=--param=ggc-min-heapsize=786432"],
+                 together=not options.long)
+
+
+def sanitizers(run):
+    """ASan and UBSan: unit tests, S3 and Redis, fuzzing, short simulations"""
+    is_long = run.options.long
     build = Build("sanitizers", "clang++-19",
-                  [*COARSE, *(ASAN if options.long else ASAN_FASTER), "-Dfuzz=true"], slowness=8,
-                  together=not options.long)
+                  [*COARSE, *(ASAN if is_long else ASAN_FASTER), "-Dfuzz=true"], slowness=3,
+                  together=not is_long)
 
-    def chosen(test):
+    def is_chosen(test):
+        if is_long or test.kind == "fuzz" or "asan" in test.suites:
+            return True
         # The release stage runs the planted bugs ten times as fast, so they are left out here.
         # The bench stores no data of users, and takes a minute to compile.
-        is_slow = ("planted" in test.suites and test.kind != "fuzz") or test.name == "unit bench"
-        return test.kind in sanitized_kinds(options) and (options.long or not is_slow)
+        return test.kind != "process" and "planted" not in test.suites and test.name != "unit bench"
 
-    return build, chosen
-
-
-def tsan(options, tally, traces):
-    """clang-19 with TSan: unit tests that have threads, and one process test"""
-    tests = prepare(*tsan_plan(options), options, tally, [*THREADED, "process"],
-                    everything=options.long)
-    run_all(tests, options.jobs, tally, "normal" if options.long else "small", traces)
+    tests = run.choose(build, is_chosen,
+                       ["unit", "fuzz", "sim", "process s3", "process redis_port"])
+    fuzzers = [test for test in tests if test.kind == "fuzz"]
+    run.test(build, [test for test in tests if test not in fuzzers],
+             "normal" if is_long else "small")
+    if fuzzers and run.compile(build, build.targets_of(fuzzers)):
+        fuzzing.run(fuzzers, run.options, run.tally)
 
 
-def tsan_plan(options):
-    """Returns the build of the stage, and a function that chooses its tests."""
+def tsan(run):
+    """TSan: unit tests that have threads, S3 and Redis"""
+    is_long = run.options.long
     # With so few tests, optimizing would take longer than it saves.
-    speed = COARSE if options.long else ["-Doptimization=0", "-Ddebug=false"]
-    build = Build("tsan", "clang++-19",
-                  [*speed, "-Db_sanitize=thread", f"-Dcpp_args={LINES}"], slowness=10,
-                  together=not options.long)
+    speed = COARSE if is_long else ["-Doptimization=0", "-Ddebug=false"]
+    build = Build("tsan", "clang++-19", [*speed, "-Db_sanitize=thread", f"-Dcpp_args={LINES}"],
+                  slowness=5, together=not is_long)
 
-    def chosen(test):
-        if options.long:
-            return test.kind in ("unit", "process")
-        return test.name in THREADED or (test.kind == "process" and "tsan" in test.suites)
+    def is_chosen(test):
+        return "tsan" in test.suites or (is_long and test.kind in ("unit", "process"))
 
-    return build, chosen
+    run.test(build, run.choose(build, is_chosen, ["unit", "process s3", "process redis_port"]),
+             "normal" if is_long else "small")
 
 
-def style(options, tally, traces):
+def style(run):
     """house rules, clang-format, flake8, mypy"""
-    lint.house_rules(tally)
-    lint.clang_format(tally)
+    lint.house_rules(run.tally)
+    lint.clang_format(run.tally)
     names = [name for name in lint.files("") if python_lint.is_python(name)]
-    python_lint.flake8(names, tally)
-    python_lint.mypy(names, tally)
+    python_lint.flake8(names, run.tally)
+    python_lint.mypy(names, run.tally)
 
 
-def house(options, tally, traces):
-    """the same, and headers, clang-tidy"""
-    style(options, tally, traces)
+def house(run):
+    """style, shellcheck, eslint, headers alone, clang-tidy"""
+    style(run)
+    script_lint.check(lint.files(""), run.tally)
     # Only the compile commands of this build are used. Nothing is built with them.
-    build = Build("house", "clang++-19", ["-Dbuildtype=debugoptimized", "-Dfuzz=true"], slowness=1,
+    build = Build("house", "clang++-19", ["-Dbuildtype=debugoptimized", "-Dfuzz=true"],
                   together=False)
-    if (problem := build.configure(options.jobs)) is not None:
-        tally.fail("house: meson setup", "the build cannot be made", problem)
-        return
-    lint.everything_is_compiled(build, tally)
-    clang_tidy.check(build, options, tally, may_advance=lint.headers(build, options, tally))
+    if run.has_built(build, build.configure(run.options.jobs)):
+        lint.everything_is_compiled(build, run.tally)
+        clang_tidy.check(build, run.options, run.tally,
+                         may_advance=lint.headers(build, run.options, run.tally))
 
 
-STAGES = {"quick": quick, "first": first, "release": release, "sanitizers": sanitizers,
-          "tsan": tsan, "style": style, "house": house}
-
-
-def prepare(build, chosen, options, tally, required, everything=False):
-    """Builds and returns the chosen tests. If the build fails, counts that and returns none.
-
-    There has to be a test for each name in `required`, such as "unit" or "unit env"."""
-    began = time.monotonic()
-    tests, problem = compiled(build, chosen, options, everything)
-    if problem is not None:
-        tally.fail(f"{build.name}: build", "it failed", problem, f"ninja -C {build.directory}")
-        return []
-    say(f"  built in {time.monotonic() - began:.0f} s")
-    for name in required:
-        if not any((test.name + " ").startswith(name + " ") for test in tests):
-            tally.fail(f"{build.name}: {name}", "there is no such test in this build")
-    return tests
-
-
-def compiled(build, chosen, options, everything):
-    """Returns the chosen tests, and the output of Meson or the compiler if it failed."""
-    if (problem := build.configure(options.jobs)) is not None:
-        return [], problem
-    tests = [test for test in build.tests() if chosen(test)]
-    return tests, build.compile([] if everything else build.targets_of(tests), options.jobs)
+STAGES = {stage.__name__: stage
+          for stage in (quick, first, process, release, tsan, sanitizers, style, house)}

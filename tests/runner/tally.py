@@ -2,6 +2,7 @@
 
 import dataclasses
 import re
+import threading
 
 # The lines in which unittest names a failed case and its exception.
 CAUSE = re.compile(r"^(?:FAIL: |ERROR: |[\w.]*Error: ).{,200}", re.M)
@@ -16,20 +17,24 @@ class Counts:
 
 class Tally:
     def __init__(self):
+        self.lock = threading.Lock()
         self.passed = 0
         self.failed = 0
         self.skipped = 0
         self.failures = []  # (name, how to run it again, the lines that tell why)
 
     def ok(self, name, note=""):
-        self.passed += 1
-        say(f"  ok    {name}{note and f' ({note})'}")
+        self.add(name, Counts(passed=1), note)
 
     def fail(self, name, why, output="", again=""):
         """Counts one failed test that has no finer count."""
         self.add(name, Counts(failed=1), why, output, again)
 
     def add(self, name, counts, note="", output="", again=""):
+        with self.lock:
+            self.add_locked(name, counts, note, output, again)
+
+    def add_locked(self, name, counts, note, output, again):
         self.passed += counts.passed
         self.failed += counts.failed
         self.skipped += len(counts.skips)
@@ -70,4 +75,4 @@ def tail(output, lines=60):
 
 
 def say(line):
-    print(line, flush=True)
+    print(line + "\n", end="", flush=True)  # one write, because several threads print

@@ -31,4 +31,4 @@ test('unit admin', executable('unit_admin',
     '-DCOTERIE_METRIC_NAMES="' + meson.current_source_dir() / 'metric_names.txt' + '"',
     '-DCOTERIE_LIMITS_HEADER="' + meson.project_source_root() / 'base/limits.h' + '"'],
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, admin, admin_tool, nlohmann_json]), suite: 'unit')
+  dependencies: [unit_main, admin, admin_tool, nlohmann_json]), suite: ['unit', 'tsan'])

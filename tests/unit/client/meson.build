@@ -14,4 +14,4 @@ test('unit client', executable('unit_client',
 # This test has threads, for the thread sanitizer.
 test('unit client threads', executable('unit_client_threads', 'client_test.cc',
   link_with: client_fakes, implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, client, ring]))
+  dependencies: [unit_main, client, ring]), suite: 'tsan')

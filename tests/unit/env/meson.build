@@ -7,4 +7,4 @@ test('unit env', executable('unit_env',
   'loop_contract_test.cc', 'names_test.cc', 'posix_file_test.cc', 'sim_file_test.cc', 'sim_world_test.cc', 'transport_contract_test.cc', 'uv_loop_test.cc',
   'uv_sockets_test.cc', 'tls_sockets_test.cc', 'tls_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, sim_env, tls_files]))
+  dependencies: [unit_main, sim_env, tls_files]), suite: 'tsan')

@@ -32,7 +32,7 @@ test('unit node', unit_node, suite: 'unit')
 # This test has threads, for the thread sanitizer.
 test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
+  dependencies: [unit_main, node, sim_env, storage_fakes]), suite: ['unit', 'tsan'])
 
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]

@@ -20,7 +20,7 @@ test('unit storage', unit_storage, timeout: 600, priority: 60)
 test('unit storage threads', executable('unit_storage_threads', 'forgetful_disk.cc',
   'engine/log_store_threads_test.cc', 'rig.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, storage_fakes, lmdb, env]))
+  dependencies: [unit_main, storage_fakes, lmdb, env]), suite: 'tsan')
 
 foreach bug, file : {'no fdatasync': 'log_store_crash', 'unsynced values': 'value_crash', 'reused values': 'value_crash'}
   plants += [['unit storage', bug, unit_storage, ['--abort-after=1', '--source-file=*/' + file + '_test.cc']]]
