@@ -89,6 +89,7 @@ TEST_CASE("a further change of the same coordinator takes one round of messages"
 
 TEST_CASE("further changes take one round however many registers there are") {
   World world;
+  for (const auto& node : world.nodes) node->may_crash = false;
   constexpr std::uint64_t keys = 2000;
   std::size_t prepares = 0;
   for (std::uint64_t number = 1; number <= 2 * keys; ++number) {

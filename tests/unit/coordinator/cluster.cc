@@ -36,7 +36,7 @@ void Node::set_options(const coordinator::Options& options) {
 }
 
 void Node::sync() {
-  durable_ = records;
+  if (may_crash) durable_ = records;
   for (Message& message : std::exchange(answers_, {})) cluster_.queue.push_back(std::move(message));
   for (const Tag tag : std::exchange(waiting_, {})) {
     coordinator_->on_local_durable(tag, cluster_.now);
@@ -80,7 +80,7 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
     if (cluster_.on_mint) cluster_.on_mint(index_, minted->dot, minted->timestamp, put.put);
   }
   scratch_ = *record(put.key);
-  if (is_durable_at_once) durable_ = records;
+  if (is_durable_at_once && may_crash) durable_ = records;
   return LocalMinted{.record = scratch_,
                      .context = minted->context,
                      .generation = copy.generation(),
@@ -98,7 +98,7 @@ Result<void> Node::merge_here(BytesView key, BytesView record, bool is_repair) {
   CHECK_FALSE(merged->forgot_own_dot);
   if (merged->outcome == replica::MergeOutcome::take_incoming) records[Bytes(key)] = record;
   if (merged->outcome == replica::MergeOutcome::take_merged) records[Bytes(key)] = merged->record;
-  if (is_durable_at_once) durable_ = records;
+  if (is_durable_at_once && may_crash) durable_ = records;
   return {};
 }
 
@@ -511,7 +511,7 @@ Result<PromiseAnswer> Node::promise_here(const wire::ReplicaScope& scope, BytesV
                                          .coordinator = attempt.coordinator});
   if (!promise) return std::unexpected(promise.error());
   if (promise->is_granted) records[Bytes(key)] = promise->record;
-  if (is_durable_at_once) durable_ = records;
+  if (is_durable_at_once && may_crash) durable_ = records;
   return PromiseAnswer{.is_granted = promise->is_granted,
                        .promised = promise->promised.counter,
                        .record = promise->record};
@@ -524,7 +524,7 @@ Result<void> Node::accept_here(const wire::ReplicaScope& scope, BytesView key, B
   if (!taken) return std::unexpected(taken.error());
   if (taken->outcome == replica::MergeOutcome::take_incoming) records[Bytes(key)] = record;
   if (taken->outcome == replica::MergeOutcome::take_merged) records[Bytes(key)] = taken->record;
-  if (is_durable_at_once) durable_ = records;
+  if (is_durable_at_once && may_crash) durable_ = records;
   coordinator_->on_register_changed(key);
   return {};
 }

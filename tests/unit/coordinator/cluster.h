@@ -140,6 +140,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   bool is_written_at_once = false;     // if set, writes with interval durability count at once
   std::optional<Error> local_error;    // if set, every local request fails with it
   std::optional<Error> accept_error;   // if set, this node accepts no registers
+  bool may_crash = true;               // if so, each sync copies all records
   std::optional<Error> replica_error;  // if set, every request of a peer fails with it
   bool is_disk_full = false;           // if set, this node votes only with `uses_reserve`
   std::set<std::size_t> cut_from;      // nodes to which this one cannot send

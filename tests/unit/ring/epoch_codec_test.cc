@@ -217,10 +217,12 @@ TEST_CASE("flipped bits under a right checksum are refused, or another epoch's o
 }
 
 TEST_CASE("bytes mangled at random under a right checksum are refused or canonical") {
+  std::vector<Bytes> bodies;
+  while (bodies.size() < 10) bodies.push_back(body_of(*Epoch::make(drawn_contents(bodies.size()))));
   for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
     CAPTURE(seed);
     Random random(seed);
-    Bytes body = body_of(*Epoch::make(drawn_contents(seed % 10)));
+    Bytes body = bodies[seed % bodies.size()];
     for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
       const std::size_t place = random.below(random.chance(0.5) ? 80 : body.size());
       if (random.chance(0.2)) {
