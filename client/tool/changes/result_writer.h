@@ -12,8 +12,8 @@
 
 namespace coterie::tool {
 
-/// Keeps the rows of a query as records under one partition key. docs/guides/changes.md has their
-/// format. It also says what happens to a row that the query no longer returns.
+/// Keeps the rows of a query as records under one partition key. docs/guides/live-analysis.md has
+/// their format. It also says what happens to a row that the query no longer returns.
 class ResultWriter {
  public:
   struct Place {

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "client/feed_events.h"
 
-/// How records are written as Kafka's messages (docs/guides/changes.md).
+/// How records are written as Kafka's messages (docs/guides/kafka.md).
 namespace coterie::tool {
 
 struct KafkaMessage {
