@@ -17,10 +17,10 @@ SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file_
 LOCAL = "build/cluster-admin local "
 
 
-def typed_commands(begin="## A first session by hand", end="\n## "):
-    """Returns the indented lines of a section."""
+def typed_commands():
+    """Returns the indented lines of the first session."""
     with open(os.path.join(SOURCE, "README.md"), encoding="utf-8") as page:
-        section = page.read().partition(begin)[2].partition(end)[0]
+        section = page.read().partition("## A first session by hand")[2].partition("\n## ")[0]
     return "\n".join(re.findall(r"^    (.*)$", section, re.MULTILINE))
 
 
@@ -48,19 +48,16 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(code, 0, shown + started)
         self.assertEqual(started.count(" alive "), 4, shown + started)
 
-    @unittest.skipUnless(shutil.which("rclone"), "rclone is missing; `tests/setup full` has it")
-    def test_the_lines_for_files_work_as_typed(self):
-        shutil.copytree(os.path.join(SOURCE, "docs"), self.directory + "/docs")
-        lines = typed_commands("So do S3 clients", "**Pick it**").replace("/tmp/manual", "manual")
-        code, shown = self.shell("set -e; unset AWS_CA_BUNDLE\n"
-                                 "export AWS_EC2_METADATA_DISABLED=true RCLONE_CONFIG=/dev/null\n"
-                                 f"{lines}\ndiff -r docs manual")
-        self.assertEqual(code, 0, shown)
-
+    @unittest.skipUnless(shutil.which("rclone") and shutil.which("redis-cli"),
+                         "rclone or redis-cli is missing; `tests/setup full` has them")
     def test_it_works_as_typed_on_both_days(self):
-        session = typed_commands()
+        shutil.copytree(os.path.join(SOURCE, "docs"), self.directory + "/docs")
+        session = ("unset AWS_CA_BUNDLE\n"
+                   "export AWS_EC2_METADATA_DISABLED=true RCLONE_CONFIG=/dev/null\n"
+                   + typed_commands().replace("/tmp/manual", "manual"))
         self.assertIn("coterie put greeting hello", session)
-        code, first = self.shell(session)
+        code, first = self.shell(f"set -e\n{session}\ndiff -r docs manual")
+        self.assertIn("jasmine-tea", first)
         self.assertEqual(code, 0, first)
         self.assertEqual(first.count("hello"), 2, first)
         self.assert_all_four_run(first)
