@@ -24,13 +24,12 @@ namespace coterie::tool {
 /// Runs the `lock` or `elect` command. If the command starts a child program, the result may be
 /// that program's exit code.
 [[nodiscard]] Exit run_with_lock(const Arguments& arguments);
-[[nodiscard]] Exit run_import(const Arguments& arguments, client::Client& client);
+[[nodiscard]] Exit run_import_or_compare(const Arguments& arguments, client::Client& client);
 /// Returns true for `import --follow` and `import kafka://`, which run_collect() runs.
 [[nodiscard]] bool is_collecting(const Arguments& arguments);
 [[nodiscard]] Exit run_collect(Arguments arguments);
 /// Runs `import --dry-run`, which does not contact the cluster.
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
-[[nodiscard]] Exit run_compare(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);
 
 /// Prints an error on standard error. With --json, also prints it as JSON on standard output.

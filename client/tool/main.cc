@@ -60,11 +60,10 @@ Exit run(Arguments arguments) {
     case Command::elect:
       break;
     case Command::import:
-      return run_import(arguments, *client);
+    case Command::compare:
+      return run_import_or_compare(arguments, *client);
     case Command::export_:
       return run_export(arguments, *client);
-    case Command::compare:
-      return run_compare(arguments, *client);
   }
   return Exit::usage;
 }

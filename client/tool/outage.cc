@@ -4,7 +4,6 @@
 #include <thread>
 
 #include "base/env/posix/system.h"
-#include "client/core/lock_rules.h"
 
 namespace coterie::tool {
 
@@ -14,7 +13,7 @@ Result<void> Outage::failed(const std::string& why) {
   if (patience_.is_interrupted()) {
     return fail(ErrorCode::unavailable, "interrupted while waiting for " + subject_ + ": " + why);
   }
-  if (patience_.retry_for && now - *since_ >= *patience_.retry_for) {
+  if (!patience_.lasts(now - *since_)) {
     return fail(ErrorCode::unavailable,
                 "gave up waiting for " + subject_ + " after --retry-for: " + why);
   }
@@ -32,17 +31,25 @@ void Outage::end() {
   since_ = shown_ = std::nullopt;
 }
 
-Result<void> Outage::insist(const std::function<Result<void>()>& attempt) {
+Result<void> Outage::insist(const std::function<Result<void>()>& attempt,
+                            const IsPassing& is_passing) {
   for (const Instant began = SystemClock().now();;) {
     auto done = attempt();
     if (done) end();
-    if (done || !client::may_pass(done.error())) return done;
+    if (done || !is_passing(done.error())) return done;
     const bool is_first = !since_;
     if (auto waits = failed(done.error().message); !waits) return waits;
     if (is_first) since_ = began;
     std::this_thread::sleep_for(outage_retry_pause);
     if (patience_.is_interrupted()) return failed(done.error().message);
   }
+}
+
+Result<void> Outage::fail_over(const std::function<Result<void>()>& attempt,
+                               const IsPassing& is_passing) {
+  if (auto done = attempt(); done || !is_passing(done.error())) return done;
+  since_ = SystemClock().now();
+  return insist(attempt, is_passing);
 }
 
 Result<void> Outage::wait_for_file(const Error& error) {

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/instant.h"
+#include "client/core/lock_rules.h"
 #include "client/tool/interruption.h"
 
 namespace coterie::tool {
@@ -24,6 +25,7 @@ inline constexpr std::chrono::seconds outage_new_cause_pause{15};
 struct Patience {
   /// For a command that waits for ever, and that a signal terminates at once.
   Patience() = default;
+  explicit Patience(Duration time) : retry_for(time) {}
   /// A command that follows its input waits for ever. Other commands wait for `retry_for_s`.
   Patience(const Interruption& signals, bool follows, std::int64_t retry_for_s)
       : interruption(&signals) {
@@ -33,6 +35,10 @@ struct Patience {
     return interruption != nullptr && interruption->signal() != 0;
   }
   [[nodiscard]] bool follows() const { return !retry_for; }
+  /// Returns true if work that has failed for this long may be tried again.
+  [[nodiscard]] bool lasts(Duration waited = {}) const {
+    return !is_interrupted() && (!retry_for || waited < *retry_for);
+  }
 
   const Interruption* interruption = nullptr;
   std::optional<Duration> retry_for;
@@ -41,6 +47,8 @@ struct Patience {
 /// Tells the user that a server or a file is unavailable, and that it is back.
 class Outage {
  public:
+  using IsPassing = std::function<bool(const Error&)>;
+
   /// `subject` is what the command waits for, such as "the cluster".
   Outage(std::string subject, const Patience& patience)
       : subject_(std::move(subject)), patience_(patience) {}
@@ -51,7 +59,12 @@ class Outage {
   void end();
   /// Repeats a request while its error is passing and the patience lasts. Unless --retry-for is 0,
   /// there is always a second attempt, however long the first one took.
-  [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt);
+  [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt,
+                                    const IsPassing& is_passing = client::may_pass);
+  /// Like insist(), for work whose second attempt usually finds another node. That attempt follows
+  /// at once and without a message, and the first does not count for --retry-for.
+  [[nodiscard]] Result<void> fail_over(const std::function<Result<void>()>& attempt,
+                                       const IsPassing& is_passing);
   /// Repeats work on a file while it fails with an error `io` that has `retry_after_ms`. Only a
   /// command that follows does this. Other commands get the first error.
   template <class Attempt>

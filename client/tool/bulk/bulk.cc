@@ -59,11 +59,6 @@ Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progres
   return run;
 }
 
-RecordFlow::Options flow_options(const Arguments& arguments) {
-  return {.in_flight = arguments.in_flight,
-          .retry_for = std::chrono::seconds(arguments.retry_for_s)};
-}
-
 Exit take_redis_data(const Arguments& arguments, std::optional<ByteSource> file,
                      client::Client* client) {
   if (arguments.command == Command::import) {
@@ -188,26 +183,29 @@ Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
 
 }  // namespace
 
-Exit run_import(const Arguments& arguments, client::Client& client) {
-  const Summary summary = Summary::of_import();
+Exit run_import_or_compare(const Arguments& arguments, client::Client& client) {
+  const bool imports = arguments.command == Command::import;
+  const Summary summary = imports ? Summary::of_import() : Summary::of_compare();
   auto opened = open_file(arguments, summary, &client);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
-  if (auto fine = check_ids(file.collections(), arguments.bucket, client); !fine) {
-    return complain(arguments, fine.error());
+  if (imports) {
+    const auto fine = check_ids(file.collections(), arguments.bucket, client);
+    if (!fine) return complain(arguments, fine.error());
   }
   const SystemClock clock;
   ClientCalls calls(client, {.r = arguments.r}, {.w = arguments.w});
-  Import import(
-      {.bucket = arguments.bucket,
-       .overwrite = arguments.overwrite,
-       .flow = flow_options(arguments)},
-      calls, [&file] { return file.next(); }, clock);
-  Progress progress(arguments.progress, "acknowledged", clock.now());
-  const std::uint64_t total = records_left(file);
-  const Run run = drive(import.flow(), client, total, progress, clock);
-  explain_stop(arguments, import.flow(), run, file);
-  return report(arguments, import.flow(), run, file, summary);
+  const Patience patience{std::chrono::seconds(arguments.retry_for_s)};
+  const BulkOptions options{.bucket = arguments.bucket,
+                            .overwrite = arguments.overwrite,
+                            .flow = {.in_flight = arguments.in_flight, .patience = patience}};
+  const auto next = [&file] { return file.next(); };
+  RecordFlow flow = imports ? import_flow(options, calls, next, clock)
+                            : compare_flow(options, calls, next, clock);
+  Progress progress(arguments.progress, imports ? "acknowledged" : "compared", clock.now());
+  const Run run = drive(flow, client, records_left(file), progress, clock);
+  explain_stop(arguments, flow, run, file);
+  return report(arguments, flow, run, file, summary);
 }
 
 Exit run_dry_import(const Arguments& arguments) {
@@ -225,22 +223,6 @@ Exit run_dry_import(const Arguments& arguments) {
   std::fprintf(stderr, "coterie: %s records would be written", grouped(total).c_str());
   std::fprintf(stderr, shown < total ? "; these are the first %s\n" : "\n", grouped(shown).c_str());
   return file.problems().count > 0 ? Exit::usage : Exit::success;
-}
-
-Exit run_compare(const Arguments& arguments, client::Client& client) {
-  const Summary summary = Summary::of_compare();
-  auto opened = open_file(arguments, summary, &client);
-  if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
-  auto& file = std::get<RecordFile>(opened);
-  const SystemClock clock;
-  ClientCalls calls(client, {.r = arguments.r}, {});
-  Compare compare(
-      arguments.bucket, flow_options(arguments), calls, [&file] { return file.next(); }, clock);
-  Progress progress(arguments.progress, "compared", clock.now());
-  const std::uint64_t total = records_left(file);
-  const Run run = drive(compare.flow(), client, total, progress, clock);
-  explain_stop(arguments, compare.flow(), run, file);
-  return report(arguments, compare.flow(), run, file, summary);
 }
 
 }  // namespace coterie::tool

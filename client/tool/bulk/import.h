@@ -7,51 +7,21 @@
 
 namespace coterie::tool {
 
-/// Writes the records of a file to the cluster. If it is unknown whether a write was executed, the
-/// import reads the key. If the value is there, the write counts as acknowledged. Otherwise the
-/// import writes the record again.
-class Import {
- public:
-  struct Options {
-    std::string bucket = "default";
-    /// If true, the import reads each key first, so that its write replaces the existing values. If
-    /// false, the writes replace nothing.
-    bool overwrite = false;
-    RecordFlow::Options flow;
-  };
-
-  Import(const Options& options, RecordCalls& calls,
-         std::function<Result<std::optional<FileRecord>>()> source, const Clock& clock);
-
-  [[nodiscard]] RecordFlow& flow() { return flow_; }
-
- private:
-  void perform(RecordFlow::Job& job);
-  void write(RecordFlow::Job& job);
-  void read(RecordFlow::Job& job);
-  void on_read(RecordFlow::Job& job, Result<client::GetResult> result);
-
-  Options options_;
-  RecordCalls& calls_;
-  RecordFlow flow_;
+struct BulkOptions {
+  std::string bucket = "default";
+  /// If true, an import reads each key first, so that its write replaces the existing values. If
+  /// false, the writes replace nothing.
+  bool overwrite = false;
+  RecordFlow::Options flow;
 };
 
-/// Reads each key of a file from the cluster, and compares the stored value with the file's value
-/// byte for byte.
-class Compare {
- public:
-  Compare(std::string bucket, const RecordFlow::Options& options, RecordCalls& calls,
-          std::function<Result<std::optional<FileRecord>>()> source, const Clock& clock);
+/// Returns a flow that writes the records of a file to the cluster.
+[[nodiscard]] RecordFlow import_flow(BulkOptions options, RecordCalls& calls,
+                                     RecordFlow::Source source, const Clock& clock);
 
-  [[nodiscard]] RecordFlow& flow() { return flow_; }
-
- private:
-  void perform(RecordFlow::Job& job);
-  void on_read(RecordFlow::Job& job, Result<client::GetResult> result);
-
-  std::string bucket_;
-  RecordCalls& calls_;
-  RecordFlow flow_;
-};
+/// Returns a flow that compares the records of a file with those in the cluster, byte for byte. If
+/// a key has concurrent values, each of them must equal the value in the file.
+[[nodiscard]] RecordFlow compare_flow(const BulkOptions& options, RecordCalls& calls,
+                                      RecordFlow::Source source, const Clock& clock);
 
 }  // namespace coterie::tool

@@ -14,7 +14,8 @@ namespace coterie::tool {
 class RecordCalls {
  public:
   virtual ~RecordCalls() = default;
-  virtual void get(client::Key key, client::Callback<client::GetResult> done) = 0;
+  /// With `asks_all`, every owner must answer.
+  virtual void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) = 0;
   /// Sends a put or a delete. `time_to_live` says how long the value lives; zero means the bucket's
   /// default.
   virtual void write(client::Write write, std::chrono::milliseconds time_to_live,
@@ -27,8 +28,9 @@ class ClientCalls final : public RecordCalls {
  public:
   ClientCalls(client::Client& client, client::GetOptions get, client::PutOptions put)
       : client_(client), get_(std::move(get)), put_(put) {}
-  void get(client::Key key, client::Callback<client::GetResult> done) override {
-    client_.get(std::move(key), get_, std::move(done));
+  void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
+    client_.get(std::move(key), asks_all ? client::GetOptions{.r = {client::Quorum::all}} : get_,
+                std::move(done));
   }
   void write(client::Write write, std::chrono::milliseconds time_to_live,
              client::Callback<client::PutResult> done) override {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/limits.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::tool {
 namespace {
@@ -24,11 +24,11 @@ Result<void> RecordFlow::step() {
   while (!later_.empty() && (is_stopped_ || later_.begin()->first <= parts_.clock.now())) {
     const std::uint64_t id = later_.begin()->second;
     later_.erase(later_.begin());
-    Job& due = *job(id);
+    Job& due = jobs_.at(id);
     if (is_stopped_) {
       give_up(due);
-    } else {
-      perform(due);
+    } else if (!end_if_expired(due)) {
+      parts_.perform(*this, due);
     }
   }
   if (fatal_) return std::unexpected(*fatal_);
@@ -53,7 +53,7 @@ void RecordFlow::begin(FileRecord record) {
     queue.push_back(id);
     if (queue.size() > 1) return;
   }
-  perform(made);
+  if (!end_if_expired(made)) parts_.perform(*this, made);
 }
 
 void RecordFlow::stop() {
@@ -61,29 +61,20 @@ void RecordFlow::stop() {
   is_at_end_ = true;
 }
 
-void RecordFlow::perform(Job& job) {
-  const FileRecord& record = job.record;
-  if (const auto expires_ms = std::max(record.expires_ms, record.owner_expires_ms)) {
-    const auto left = WallTime(std::chrono::milliseconds(expires_ms)) - parts_.clock.wall_now();
-    if (left <= 0ms) {
-      ++tally_.expired;
-      return end(job);
-    }
-    if (record.expires_ms != 0) job.time_to_live = std::min(left, limits::time_to_live_most);
-  }
-  parts_.perform(job);
-}
-
-RecordFlow::Job* RecordFlow::job(std::uint64_t id) {
-  const auto found = jobs_.find(id);
-  return found == jobs_.end() ? nullptr : &found->second;
+bool RecordFlow::end_if_expired(Job& job) {
+  const std::chrono::milliseconds expires(
+      std::max(job.record.expires_ms, job.record.owner_expires_ms));
+  if (expires == 0ms || WallTime(expires) > parts_.clock.wall_now()) return false;
+  ++tally_.expired;
+  end(job);
+  return true;
 }
 
 void RecordFlow::good(Job& job, std::size_t siblings) {
   ++tally_.good;
   last_answer_ = parts_.clock.now();
   if (siblings > 1) ++tally_.siblings;
-  if (job.is_in_doubt) ++tally_.settled;
+  if (job.write.is_in_doubt) ++tally_.settled;
   end(job);
 }
 
@@ -111,9 +102,8 @@ void RecordFlow::failed(Job& job, const Error& error) {
     stop();
     return give_up(job);
   }
-  // `expired` means only that this request took too long, so another try may succeed.
-  const bool may_pass = retryable(error.code) || error.code == ErrorCode::expired;
-  if (may_pass && !is_stopped_ && now - job.first_failure < options_.retry_for) {
+  const bool may_pass = client::may_pass(error);
+  if (may_pass && !is_stopped_ && options_.patience.lasts(now - job.first_failure)) {
     const Duration doubled = pause_least * (1U << std::min(job.failures - 1, 10U));
     const Duration pause = std::max<Duration>(std::min(doubled, pause_most),
                                               std::chrono::milliseconds(error.retry_after_ms));
@@ -123,16 +113,16 @@ void RecordFlow::failed(Job& job, const Error& error) {
   complain(job.record.key + ": " + error.message);
   if (may_pass) {
     const bool is_hopeless =
-        options_.retry_for > 0s && last_answer_.value_or(job.first_failure) <= job.first_failure;
+        options_.patience.lasts() && last_answer_.value_or(job.first_failure) <= job.first_failure;
     if (is_hopeless) stop();
     return give_up(job);
   }
-  ++(job.is_in_doubt ? tally_.unknown : tally_.failed);
+  ++(job.write.is_in_doubt ? tally_.unknown : tally_.failed);
   end(job);
 }
 
 void RecordFlow::give_up(Job& job) {
-  ++(job.is_in_doubt ? tally_.unknown : tally_.failed);
+  ++(job.write.is_in_doubt ? tally_.unknown : tally_.failed);
   first_given_up_ = std::min(first_given_up_.value_or(job.id), job.id);
   if (++given_up_ >= options_.in_flight) stop();
   end(job);

@@ -15,7 +15,9 @@
 #include "base/error.h"
 #include "base/instant.h"
 #include "client/results.h"
+#include "client/tool/bulk/record_writer.h"
 #include "client/tool/files/file_record.h"
+#include "client/tool/outage.h"
 
 namespace coterie::tool {
 
@@ -47,7 +49,7 @@ struct Tally {
   }
 };
 
-/// Reads records from an input and processes many of them concurrently, for `Import` and `Compare`.
+/// Reads records from an input and processes many of them concurrently, for `import` and `compare`.
 /// The work on one record is a `Job`. The caller must keep calling step() and polling the client
 /// until is_done() returns true.
 class RecordFlow {
@@ -55,14 +57,8 @@ class RecordFlow {
   struct Job {
     std::uint64_t id = 0;
     FileRecord record;
-    /// The time until the record expires, or 0 if it never expires.
-    std::chrono::milliseconds time_to_live{0};
-    /// The next request for this record: the first write, a read of the key, or a write with the
-    /// context from that read. The values are those of `Step` in import.cc.
-    int step = 0;
-    client::Context context;
-    /// True if an earlier write of this record may have been executed.
-    bool is_in_doubt = false;
+    client::Sibling value;  // an import moves the record's value here, for `write`
+    RecordWrite write;
     std::uint32_t failures = 0;
     Instant first_failure;
   };
@@ -73,17 +69,18 @@ class RecordFlow {
     /// While the cluster is down, every record would wait this long. So the whole flow stops if:
     /// - no record has succeeded for this long, or
     /// - `in_flight` records have failed in spite of their retries.
-    Duration retry_for = std::chrono::seconds(60);
+    Patience patience = Patience(std::chrono::seconds(60));
     /// If true, records with the same key are processed one after another, in the order of the
     /// input.
     bool keeps_order = false;
   };
+  /// Returns the next record, or nullopt at the end. It is not called again after an error.
+  using Source = std::function<Result<std::optional<FileRecord>>()>;
   struct Parts {
-    /// Returns the next record, or nullopt at the end. It is not called again after an error.
-    std::function<Result<std::optional<FileRecord>>()> source;
-    /// Starts the next request of a job. When the request ends, its callback must report the
-    /// outcome with good(), different() or failed(), or start a further request with go_on().
-    std::function<void(Job&)> perform;
+    Source source;
+    /// Starts an attempt, which must report its outcome with good(), different() or failed(). The
+    /// job keeps its address until it ends.
+    std::function<void(RecordFlow&, Job&)> perform;
     const Clock& clock;
   };
 
@@ -107,20 +104,16 @@ class RecordFlow {
   }
   [[nodiscard]] const Tally& tally() const { return tally_; }
 
-  /// Returns a job in progress, or nullptr if it has ended.
-  [[nodiscard]] Job* job(std::uint64_t id);
-  /// Starts the next request of a job at once.
-  void go_on(Job& job) { perform(job); }
+  /// Returns true if the job's record has expired. The job has then ended.
+  [[nodiscard]] bool end_if_expired(Job& job);
   /// Ends a job that succeeded. `siblings` is the number of values that the key has after a write.
   void good(Job& job, std::size_t siblings = 1);
   void different(Job& job, std::uint64_t Tally::*kind, const std::string& why);
   /// Handles a job's error. If the error may be temporary, the job is retried for up to
-  /// Options::retry_for. Otherwise the job fails.
+  /// Options::patience. Otherwise the job fails.
   void failed(Job& job, const Error& error);
 
  private:
-  /// Starts the job's next request, or ends the job if its record has expired.
-  void perform(Job& job);
   void begin(FileRecord record);
   void give_up(Job& job);
   void end(Job& job);

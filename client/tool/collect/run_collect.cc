@@ -5,9 +5,9 @@
 
 #include "base/env/posix/system.h"
 #include "client/tool/bulk/summary.h"
-#include "client/tool/collect/item_writer.h"
 #include "client/tool/collect/rejects.h"
 #include "client/tool/collect/sources.h"
+#include "client/tool/collect/store_items.h"
 #include "client/tool/commands.h"
 #include "client/tool/connect.h"
 #include "client/tool/files/system_calls.h"
@@ -105,7 +105,6 @@ struct Collector {
   client::Client& client;
   Source& source;
   Rejects& rejects;
-  ItemWriter writer{arguments, client, patience};
   Tally tally{};
 
   Result<void> run() {
@@ -141,7 +140,7 @@ struct Collector {
   }
 
   Result<void> store(std::vector<Item>& items) {
-    const auto stored = writer.store(items);
+    const auto stored = store_items(items, arguments, client, patience);
     const auto rest = stored ? std::nullopt : source.abandon();
     if (rest) items.insert(items.end(), rest->begin(), rest->end());
     for (Item& item : items) {

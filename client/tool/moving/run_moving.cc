@@ -160,7 +160,7 @@ class Origin {
 Result<Server::Options> redis_ports_of(const Arguments& arguments, const client::Client& client) {
   Server::Options out{.tls = arguments.access.loaded_tls,
                       .account = arguments.access.account,
-                      .retry_for = std::chrono::seconds(arguments.retry_for_s)};
+                      .patience = Patience(std::chrono::seconds(arguments.retry_for_s))};
   std::vector<Address> local;
   for (const client::Client::RedisNode& node : client.redis_nodes()) {
     auto address = Address::parse(node.redis_address);
@@ -336,8 +336,8 @@ Exit import_keys(const Arguments& arguments, Origin& origin, const client::Clien
   auto options = redis_ports_of(arguments, client);
   if (!options) return complain(arguments, options.error());
   const Interruption interruption;
-  options->is_stopped = [&interruption] { return interruption.signal() != 0; };
-  options->waits_out_doubt = arguments.retry_for_s > 0;
+  options->patience.interruption = &interruption;
+  options->waits_out_doubt = true;
   Server cluster(*std::move(options));
   if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
   const auto target = check_databases(arguments, origin, cluster, client);

@@ -253,7 +253,9 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
   }
   // This node may be the one that is cut off, so the next try goes to another one.
   if (!outcome) link_.reset();
-  if (is_in_doubt && options_.waits_out_doubt && !is_stopped()) wait_out_doubt(outcome.error());
+  if (is_in_doubt && options_.waits_out_doubt && options_.patience.lasts()) {
+    wait_out_doubt(outcome.error());
+  }
   return outcome;
 }
 
@@ -285,15 +287,10 @@ Result<Answer> Server::ask(const Words& command) {
 }
 
 Result<void> Server::repeat(const std::function<Result<void>()>& work) const {
-  const SystemClock clock;
-  Result<void> outcome = work();
-  const Instant end = clock.now() + options_.retry_for;
-  while (!outcome && outcome.error().code == ErrorCode::unavailable && clock.now() < end &&
-         !is_stopped()) {
-    std::this_thread::sleep_for(200ms);
-    outcome = work();
-  }
-  return outcome;
+  return Outage("the cluster", options_.patience).fail_over(work, [this](const Error& error) {
+    // Without patience, exchange() has not waited for commands in doubt, so none may be repeated.
+    return error.code == ErrorCode::unavailable && options_.patience.lasts();
+  });
 }
 
 std::uint64_t wall_ms() {

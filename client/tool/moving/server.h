@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/instant.h"
 #include "client/options.h"
+#include "client/tool/outage.h"
 
 namespace coterie {
 class Tls;
@@ -53,11 +54,9 @@ class Server {
     std::vector<std::string> node_ids = {};
     std::shared_ptr<Tls> tls = {};
     client::Account account = {};
-    Duration retry_for = {};
-    /// If true, a command whose outcome is unknown fails only when it can no longer run.
+    Patience patience = Patience(Duration());
+    /// If true, a command whose outcome is unknown is repeated only when it can no longer run.
     bool waits_out_doubt = false;
-    /// If this returns true, nothing is tried again.
-    std::function<bool()> is_stopped = [] { return false; };
   };
 
   explicit Server(Options options);
@@ -76,10 +75,10 @@ class Server {
   [[nodiscard]] Result<Answer> ask(const Words& command);
   /// Sends the commands together, and never repeats them.
   [[nodiscard]] Result<std::vector<Answer>> ask_once(std::span<const Words> commands);
-  /// Calls `work` again while it fails with `unavailable`, for about Options::retry_for.
+  /// Calls `work` again if it fails with `unavailable`, while the patience lasts.
   [[nodiscard]] Result<void> repeat(const std::function<Result<void>()>& work) const;
 
-  [[nodiscard]] bool is_stopped() const { return options_.is_stopped(); }
+  [[nodiscard]] bool is_stopped() const { return options_.patience.is_interrupted(); }
 
  private:
   class Link;

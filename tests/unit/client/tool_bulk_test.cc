@@ -32,14 +32,16 @@ class FakeStore final : public RecordCalls {
   };
   std::deque<Fate> fates;
   std::size_t gets = 0;
+  std::size_t gets_from_all = 0;
   std::size_t writes = 0;
   std::size_t blind_writes = 0;
   std::map<Bytes, std::chrono::milliseconds> times_to_live;
   bool has_old_nodes = false;
 
   [[nodiscard]] bool replaces_in_doubt() const override { return !has_old_nodes; }
-  void get(client::Key key, client::Callback<client::GetResult> done) override {
+  void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
     ++gets;
+    if (asks_all) ++gets_from_all;
     calls_.push_back([this, key, done = std::move(done), fate = next()]() mutable {
       if (fate.code) return done(fail(*fate.code, "said by the test"));
       client::GetResult result{.context = client::Context::from_bytes("seen")};
@@ -116,10 +118,11 @@ struct Fixture {
 TEST_CASE("import writes every record blindly, a bounded number at once") {
   Fixture fixture;
   fixture.add(1000);
-  Import import({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
-  CHECK(import.flow().tally().good == 1000);
-  CHECK(import.flow().tally().ended() == 1000);
+  auto flow =
+      import_flow({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  CHECK(flow.tally().good == 1000);
+  CHECK(flow.tally().ended() == 1000);
   CHECK(fixture.most == 32);
   CHECK(fixture.store.blind_writes == 1000);
   CHECK(fixture.store.gets == 0);
@@ -128,26 +131,32 @@ TEST_CASE("import writes every record blindly, a bounded number at once") {
 TEST_CASE("a write of unknown outcome is repeated, and leaves one value") {
   Fixture fixture;
   fixture.add(1);
-  Import import({}, fixture.store, fixture.source(), fixture.time);
+  auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
   SUBCASE("it had been done") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
-    fixture.run(import.flow());
+    fixture.run(flow);
     CHECK(fixture.store.writes == 2);
   }
   SUBCASE("it had been done, and older nodes cannot replace it") {
     fixture.store.has_old_nodes = true;
     fixture.store.fates = {{ErrorCode::unknown_outcome, true}};
-    fixture.run(import.flow());
+    fixture.run(flow);
     CHECK(fixture.store.writes == 1);
+  }
+  SUBCASE("it had been done on older nodes, and one owner is away") {
+    fixture.store.has_old_nodes = true;
+    fixture.store.fates = {{ErrorCode::unknown_outcome, true}, {ErrorCode::unavailable}};
+    fixture.run(flow);
+    CHECK(fixture.store.gets == 2);
   }
   SUBCASE("it was done after the read, in a linearizable bucket") {
     fixture.store.fates = {{ErrorCode::unknown_outcome}, {}, {ErrorCode::condition_failed}};
-    fixture.run(import.flow());
+    fixture.run(flow);
     CHECK(fixture.store.gets == 2);
   }
   SUBCASE("it had not") {
     fixture.store.fates = {{ErrorCode::unknown_outcome, false}};
-    fixture.run(import.flow());
+    fixture.run(flow);
     CHECK(fixture.store.writes == 2);
     // The second write replaces the value that the import has read.
     CHECK(fixture.store.blind_writes == 1);
@@ -157,56 +166,59 @@ TEST_CASE("a write of unknown outcome is repeated, and leaves one value") {
                            {ErrorCode::unavailable},
                            {},
                            {ErrorCode::unknown_outcome, true}};
-    fixture.run(import.flow());
+    fixture.run(flow);
     CHECK(fixture.store.writes == 3);
   }
   CHECK(fixture.store.data["k0"] == std::vector<Bytes>{"v0"});
-  CHECK(import.flow().tally().good == 1);
-  CHECK(import.flow().tally().settled == 1);
+  CHECK(flow.tally().good == 1);
+  CHECK(flow.tally().settled == 1);
+  CHECK(fixture.store.gets_from_all == (fixture.store.has_old_nodes ? 1 : 0));
 }
 
 TEST_CASE("a write of unknown outcome leaves the other values of its key") {
   Fixture fixture;
   fixture.records = {{.key = "k", .value = "a"}, {.key = "k", .value = "b"}};
   fixture.store.fates = {{}, {ErrorCode::unknown_outcome, false}};
-  Import import({}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
+  auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
   CHECK(fixture.store.data["k"] == std::vector<Bytes>{"a", "b"});
-  CHECK(import.flow().tally().good == 2);
+  CHECK(flow.tally().good == 2);
 }
 
 TEST_CASE("what passes is tried again for a time, what does not is not") {
   Fixture fixture;
   fixture.add(1);
   SUBCASE("unavailable for a while") {
-    Import import({}, fixture.store, fixture.source(), fixture.time);
+    auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
     for (int i = 0; i < 20; ++i) fixture.store.fates.push_back({ErrorCode::unavailable});
-    fixture.run(import.flow());
-    CHECK(import.flow().tally().good == 1);
+    fixture.run(flow);
+    CHECK(flow.tally().good == 1);
     CHECK(fixture.store.writes == 21);
   }
   SUBCASE("unavailable for too long") {
-    Import import({.flow = {.retry_for = 5s}}, fixture.store, fixture.source(), fixture.time);
+    auto flow = import_flow({.flow = {.patience = Patience(5s)}}, fixture.store, fixture.source(),
+                            fixture.time);
     for (int i = 0; i < 1000; ++i) fixture.store.fates.push_back({ErrorCode::overloaded});
     const Instant begun = fixture.time.now();
-    fixture.run(import.flow());
-    CHECK(import.flow().tally().failed == 1);
+    fixture.run(flow);
+    CHECK(flow.tally().failed == 1);
     CHECK(fixture.time.now() - begun < 7s);
-    CHECK(import.flow().tally().complaints.size() == 1);
+    CHECK(flow.tally().complaints.size() == 1);
   }
   SUBCASE("in doubt for too long") {
-    Import import({.flow = {.retry_for = 5s}}, fixture.store, fixture.source(), fixture.time);
+    auto flow = import_flow({.flow = {.patience = Patience(5s)}}, fixture.store, fixture.source(),
+                            fixture.time);
     fixture.store.fates.push_back({ErrorCode::unknown_outcome, false});
     for (int i = 0; i < 1000; ++i) fixture.store.fates.push_back({ErrorCode::unavailable});
-    fixture.run(import.flow());
-    CHECK(import.flow().tally().unknown == 1);
-    CHECK(import.flow().tally().failed == 0);
+    fixture.run(flow);
+    CHECK(flow.tally().unknown == 1);
+    CHECK(flow.tally().failed == 0);
   }
   SUBCASE("refused for good") {
-    Import import({}, fixture.store, fixture.source(), fixture.time);
+    auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
     fixture.store.fates = {{ErrorCode::too_large}};
-    fixture.run(import.flow());
-    CHECK(import.flow().tally().failed == 1);
+    fixture.run(flow);
+    CHECK(flow.tally().failed == 1);
     CHECK(fixture.store.writes == 1);
   }
 }
@@ -218,22 +230,22 @@ TEST_CASE("import counts what it puts beside other values") {
   fixture.store.data["k2"] = {"other"};
   // The outcome of the last write is unknown, so the import reads the key.
   fixture.store.fates = {{}, {}, {ErrorCode::unknown_outcome, true}};
-  Import import({}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
-  CHECK(import.flow().tally().good == 3);
-  CHECK(import.flow().tally().siblings == 2);
+  auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  CHECK(flow.tally().good == 3);
+  CHECK(flow.tally().siblings == 2);
 }
 
 TEST_CASE("import --overwrite replaces what is there") {
   Fixture fixture;
   fixture.add(3);
   fixture.store.data["k1"] = {"old", "older"};
-  Import import({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
+  auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
   CHECK(fixture.store.gets == 3);
   CHECK(fixture.store.blind_writes == 0);
   CHECK(fixture.store.data["k1"] == std::vector<Bytes>{"v1"});
-  CHECK(import.flow().tally().siblings == 0);
+  CHECK(flow.tally().siblings == 0);
 }
 
 TEST_CASE("import --overwrite leaves the last value of a key that stands there several times") {
@@ -243,9 +255,9 @@ TEST_CASE("import --overwrite leaves the last value of a key that stands there s
   }
   // The first write fails. By the time of its second try, all other writes could have ended.
   fixture.store.fates = {{ErrorCode::unavailable}};
-  Import import({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
-  CHECK(import.flow().tally().good == 6);
+  auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  CHECK(flow.tally().good == 6);
   CHECK(fixture.store.data ==
         std::map<Bytes, std::vector<Bytes>>{{"k0", {"3"}}, {"k1", {"4"}}, {"k2", {"5"}}});
 }
@@ -255,7 +267,7 @@ TEST_CASE("an import into a cluster that is down ends after the time to retry") 
   fixture.add(1000);
   fixture.store.fates.assign(1000000, {ErrorCode::unavailable});
   const Instant begun = fixture.time.now();
-  Import::Options options{.flow = {.in_flight = 32, .retry_for = 60s}};
+  BulkOptions options{.flow = {.in_flight = 32, .patience = Patience(60s)}};
   SUBCASE("different keys") {}
   SUBCASE("one key, whose records wait for each other") {
     options.overwrite = true;
@@ -265,36 +277,37 @@ TEST_CASE("an import into a cluster that is down ends after the time to retry") 
     for (int i = 0; i < 100; ++i) fixture.store.fates.push_front({});
   }
   const std::size_t good = fixture.store.fates.size() - 1000000;
-  Import import(options, fixture.store, fixture.source(), fixture.time);
-  fixture.run(import.flow());
+  auto flow = import_flow(options, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
   CHECK(fixture.time.now() - begun < 65s);
-  CHECK(import.flow().is_stopped());
-  CHECK(import.flow().tally().good == good);
-  CHECK(import.flow().settled_records() == good);
-  CHECK(import.flow().tally().read == good + 32);
+  CHECK(flow.is_stopped());
+  CHECK(flow.tally().good == good);
+  CHECK(flow.settled_records() == good);
+  CHECK(flow.tally().read == good + 32);
 }
 
 TEST_CASE("an import that is stopped waits for what is under way and says where it was") {
   Fixture fixture;
   fixture.add(1000);
-  Import import({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
+  auto flow =
+      import_flow({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
   fixture.store.fates.assign(64, {});
   SUBCASE("all answers are good") {}
   SUBCASE("one is not, and is not tried again") {
     fixture.store.fates[40] = {ErrorCode::unavailable};
   }
   const bool is_good = !fixture.store.fates[40].code;
-  REQUIRE(import.flow().step());
+  REQUIRE(flow.step());
   fixture.store.answer_all();
-  REQUIRE(import.flow().step());
-  import.flow().stop();
-  CHECK_FALSE(import.flow().is_done());
+  REQUIRE(flow.step());
+  flow.stop();
+  CHECK_FALSE(flow.is_done());
   fixture.store.answer_all();
-  REQUIRE(import.flow().step());
-  CHECK(import.flow().is_done());
-  CHECK(import.flow().tally().read == 64);
-  CHECK(import.flow().tally().good == (is_good ? 64 : 63));
-  CHECK(import.flow().settled_records() == (is_good ? 64 : 40));
+  REQUIRE(flow.step());
+  CHECK(flow.is_done());
+  CHECK(flow.tally().read == 64);
+  CHECK(flow.tally().good == (is_good ? 64 : 63));
+  CHECK(flow.settled_records() == (is_good ? 64 : 40));
 }
 
 TEST_CASE("a value that expires is imported with the time that is left, or not at all") {
@@ -307,66 +320,81 @@ TEST_CASE("a value that expires is imported with the time that is left, or not a
   fixture.records[2].expires_ms = now_ms + 40;  // this record expires before its second try
   fixture.store.fates = {{}, {ErrorCode::unavailable}};
   SUBCASE("import") {
-    Import import({}, fixture.store, fixture.source(), fixture.time);
-    fixture.run(import.flow());
-    CHECK(import.flow().tally().good == 2);
-    CHECK(import.flow().tally().expired == 2);
+    auto flow = import_flow({}, fixture.store, fixture.source(), fixture.time);
+    fixture.run(flow);
+    CHECK(flow.tally().good == 2);
+    CHECK(flow.tally().expired == 2);
     CHECK(fixture.store.times_to_live ==
           std::map<Bytes, std::chrono::milliseconds>{{"k1", 5000ms}, {"k3", 0ms}});
   }
   SUBCASE("compare") {
-    Compare compare("words", {}, fixture.store, fixture.source(), fixture.time);
-    fixture.run(compare.flow());
-    CHECK(compare.flow().tally().missing == 2);
-    CHECK(compare.flow().tally().expired == 2);
+    auto flow = compare_flow({}, fixture.store, fixture.source(), fixture.time);
+    fixture.run(flow);
+    CHECK(flow.tally().missing == 2);
+    CHECK(flow.tally().expired == 2);
   }
+}
+
+TEST_CASE("a value that expires while its key is read replaces nothing") {
+  Fixture fixture;
+  fixture.add(1);
+  fixture.records[0].expires_ms =
+      static_cast<std::uint64_t>(fixture.time.wall_now().time_since_epoch().count()) + 10;
+  auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
+  REQUIRE(flow.step());
+  fixture.time.pass(10ms);
+  fixture.run(flow);
+  CHECK(flow.tally().expired == 1);
+  CHECK(fixture.store.writes == 0);
 }
 
 TEST_CASE("a source that fails stops the import, and what is under way ends") {
   Fixture fixture;
   int given = 0;
-  Import import(
+  auto flow = import_flow(
       {}, fixture.store,
       [&given]() -> Result<std::optional<FileRecord>> {
         if (given == 5) return fail(ErrorCode::io, "cannot be read");
         return FileRecord{.key = "k" + std::to_string(given++), .sort_key = {}, .value = {}};
       },
       fixture.time);
-  CHECK_FALSE(import.flow().step());
-  CHECK_FALSE(import.flow().is_done());
+  CHECK_FALSE(flow.step());
+  CHECK_FALSE(flow.is_done());
   fixture.store.answer_all();
-  CHECK(import.flow().step());
-  CHECK(import.flow().is_done());
-  CHECK(import.flow().tally().good == 5);
+  CHECK(flow.step());
+  CHECK(flow.is_done());
+  CHECK(flow.tally().good == 5);
 }
 
 TEST_CASE("a bucket that is not there ends the import at once") {
   Fixture fixture;
   fixture.add(1000);
-  Import import({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
+  auto flow =
+      import_flow({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
   fixture.store.fates.assign(1000, {ErrorCode::unknown_bucket});
-  REQUIRE(import.flow().step());
+  REQUIRE(flow.step());
   fixture.store.answer_all();
-  const auto stepped = import.flow().step();
+  const auto stepped = flow.step();
   REQUIRE_FALSE(stepped);
   CHECK(stepped.error().code == ErrorCode::unknown_bucket);
-  CHECK(import.flow().is_done());
-  CHECK(import.flow().tally().failed == 32);
-  CHECK(import.flow().tally().complaints.empty());
+  CHECK(flow.is_done());
+  CHECK(flow.tally().failed == 32);
+  CHECK(flow.tally().complaints.empty());
 }
 
 TEST_CASE("an import stops when its user is refused, and can be continued") {
   Fixture fixture;
   fixture.add(1000);
-  Import import({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
+  auto flow =
+      import_flow({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
   fixture.store.fates.assign(1000, {ErrorCode::unauthenticated});
-  REQUIRE(import.flow().step());
+  REQUIRE(flow.step());
   fixture.store.answer_all();
-  const auto stepped = import.flow().step();
+  const auto stepped = flow.step();
   REQUIRE_FALSE(stepped);
   CHECK(stepped.error().code == ErrorCode::unauthenticated);
-  CHECK(import.flow().is_done());
-  CHECK(import.flow().settled_records() == 0);
+  CHECK(flow.is_done());
+  CHECK(flow.settled_records() == 0);
 }
 
 TEST_CASE("compare tells equal, different, missing and unreadable apart") {
@@ -378,9 +406,9 @@ TEST_CASE("compare tells equal, different, missing and unreadable apart") {
   data["k3"] = {"v3", "v3"};     // siblings with the same value
   data["k4"] = {"v4", "other"};  // siblings with different values
   fixture.store.fates = {{}, {}, {}, {}, {}, {ErrorCode::corrupt}};
-  Compare compare("words", {}, fixture.store, fixture.source(), fixture.time);
-  fixture.run(compare.flow());
-  const Tally& tally = compare.flow().tally();
+  auto flow = compare_flow({}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  const Tally& tally = flow.tally();
   CHECK(tally.good == 2);
   CHECK(tally.different == 2);
   CHECK(tally.missing == 1);

@@ -31,4 +31,17 @@ TEST_CASE("without patience, no attempt is repeated") {
   CHECK(attempts_within({}) == 1);
 }
 
+TEST_CASE("a failover repeats only what the caller calls passing") {
+  for (const bool passes : {false, true}) {
+    int attempts = 0;
+    const auto attempt = [&attempts]() -> Result<void> {
+      ++attempts;
+      return fail(ErrorCode::unavailable, "too few owners");
+    };
+    Outage outage("the cluster", Patience(Duration()));
+    CHECK_FALSE(outage.fail_over(attempt, [passes](const Error&) { return passes; }).has_value());
+    CHECK(attempts == (passes ? 2 : 1));
+  }
+}
+
 }  // namespace coterie::tool

@@ -1,0 +1,56 @@
+#include "client/tool/bulk/record_writer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie::tool {
+
+void RecordWriter::attempt(RecordWrite& write) {
+  if (!write.overwrites && !write.is_in_doubt) return send(write, {}, write.values);
+  // A write in doubt may be on one owner only. If the read missed it, older nodes would keep it.
+  read(write, write.is_in_doubt && !calls_.replaces_in_doubt());
+}
+
+void RecordWriter::read(RecordWrite& write, bool asks_all) {
+  calls_.get(write.key, asks_all, [this, &write, asks_all](Result<client::GetResult> found) {
+    if (!found && asks_all) return read(write, false);
+    if (!found) return std::exchange(write.done, {})(std::unexpected(found.error()));
+    if (!std::exchange(write.goes_on, {})(*found)) return;
+    // A write in doubt is repeated even if the read shows its value. The value may come from
+    // another write, and only a repetition keeps a hidden attempt from coming back.
+    const auto is_own = [&write](const client::Sibling& stored) {
+      return std::ranges::count(write.values, stored.value, &client::Sibling::value) > 0;
+    };
+    const bool replaces = write.overwrites || std::ranges::all_of(found->siblings, is_own);
+    send(write, replaces ? std::move(found->context) : client::Context(), write.values);
+  });
+}
+
+/// Writes the last value, and then those before it as its siblings. So a bucket that keeps only one
+/// value ends with the first.
+void RecordWriter::send(RecordWrite& write, client::Context context,
+                        std::span<const client::Sibling> values) {
+  using std::chrono::milliseconds;
+  if (values.empty() && context.is_empty()) return std::exchange(write.done, {})({});
+  milliseconds time_to_live{0};
+  if (!values.empty() && values.back().expires_ms != 0) {
+    const auto left = WallTime(milliseconds(values.back().expires_ms)) - clock_.wall_now();
+    time_to_live = std::clamp<milliseconds>(left, milliseconds(1), limits::time_to_live_most);
+  }
+  const auto on_answer = [this, &write, count = values.size()](Result<client::PutResult> written) {
+    if (!written && client::in_doubt(written.error())) write.is_in_doubt = true;
+    if (!written || count <= 1) return std::exchange(write.done, {})(std::move(written));
+    const bool is_linearizable = written->revision != 0;
+    send(write, is_linearizable ? written->context : client::Context(),
+         write.values.first(count - 1));
+  };
+  calls_.write(values.empty()
+                   ? client::Write::remove(write.key, std::move(context))
+                   : client::Write::put(write.key, values.back().value, std::move(context)),
+               time_to_live, on_answer);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <span>
+
+#include "base/env/clock.h"
+#include "client/tool/bulk/record_calls.h"
+
+namespace coterie::tool {
+
+/// The write of one record. Set both functions before each attempt. They may destroy the object
+/// when they end the attempt.
+struct RecordWrite {
+  client::Key key{};
+  std::span<const client::Sibling> values{};  // none for a delete
+  bool overwrites = true;                     // if false, the key keeps its other values
+  /// Sees what a read has found. If it returns false, the attempt ends without a call of `done`.
+  std::move_only_function<bool(const client::GetResult&)> goes_on{};
+  client::Callback<client::PutResult> done{};
+  bool is_in_doubt = false;  // true if an earlier attempt may have been executed
+};
+
+/// Writes records so that a failed attempt can be repeated. The caller decides when to do so.
+class RecordWriter {
+ public:
+  RecordWriter(RecordCalls& calls, const Clock& clock) : calls_(calls), clock_(clock) {}
+
+  /// Starts an attempt. It reads the key first only if the write overwrites or is in doubt.
+  void attempt(RecordWrite& write);
+
+ private:
+  void read(RecordWrite& write, bool asks_all);
+  void send(RecordWrite& write, client::Context context, std::span<const client::Sibling> values);
+
+  RecordCalls& calls_;
+  const Clock& clock_;
+};
+
+}  // namespace coterie::tool
