@@ -4,12 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "base/lifeline.h"
 #include "base/wire/codec.h"
 #include "base/wire/feed_limits.h"
 #include "client/core/core.h"
@@ -67,13 +67,11 @@ class Work {
                    .target = route.target,
                    .frame = std::move(frame),
                    .done = nullptr};
-    call.done = [this, alive = std::weak_ptr(alive_),
-                 then = std::move(then)](Result<Bytes> body) mutable {
-      if (alive.expired()) return;
+    call.done = lifeline_.guard([this, then = std::move(then)](Result<Bytes> body) mutable {
       note_answer(body);
       then(body ? wire::decode<Reply>(*body) : std::unexpected(body.error()));
       wake_();
-    };
+    });
     core_.send(std::move(call), route.deadline);
   }
   /// Returns how many reads may be under way, judged by the sizes of recent answers.
@@ -96,12 +94,12 @@ class Work {
   ClientCore& core_;
   Bucket bucket_;
   std::function<void()> wake_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   std::optional<Error> refusal_;
   std::vector<FeedEvent> events_;
   std::size_t event_bytes_ = 0;
   std::size_t large_answer_bytes_ = limits::feed_answer_bytes / 16;
   Memory delivered_;
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::client::feed

@@ -66,9 +66,7 @@ bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
 
 bool ParkedFrames::park(Request request, Serve serve) {
   const std::uint64_t id = ++last_id_;
-  auto done = [this, id, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) this->serve(id, true);
-  };
+  auto done = lifeline_.guard([this, id] { this->serve(id, true); });
   if (!has_room(request.whose, request.bytes) ||
       !store_.fetch(std::move(request.wanted), request.until, std::move(done))) {
     ++refused_;

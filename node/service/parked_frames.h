@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "base/limits.h"
 #include "storage/store.h"
 
@@ -94,9 +95,7 @@ class ParkedFrames {
   std::array<Held, 3> held_;
   std::size_t bytes_ = 0;
   std::uint64_t refused_ = 0;
-  /// Callbacks from the store hold weak pointers to this value, so that they can tell whether this
-  /// object still exists.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

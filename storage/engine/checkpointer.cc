@@ -12,11 +12,9 @@ Checkpointer::Checkpointer(Table& table, Worker& worker, Timers& timers, const O
       worker_(worker),
       timers_(timers),
       options_(options),
-      on_progress_(std::move(on_progress)),
-      alive_(std::make_shared<bool>(true)) {}
+      on_progress_(std::move(on_progress)) {}
 
 Checkpointer::~Checkpointer() {
-  *alive_ = false;
   if (retry_timer_) timers_.cancel(*retry_timer_);
 }
 
@@ -73,13 +71,12 @@ void Checkpointer::submit(std::shared_ptr<CheckpointParts> parts) {
         // Free the checkpoint's memory on the worker thread, so that the event loop is not delayed.
         if (job->is_done) job->parts.reset();
       },
-      [this, alive = alive_, job]() {
-        if (!*alive) return;
+      lifeline_.guard([this, job]() {
         if (job->is_done) return finish(job->result);
         progress_ = job->parts->progress();
         submit(std::move(job->parts));
         on_progress_();
-      });
+      }));
 }
 
 void Checkpointer::finish(const Result<void>& result) {

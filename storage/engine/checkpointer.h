@@ -8,6 +8,7 @@
 #include "base/env/worker.h"
 #include "base/error.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "storage/engine/checkpoint_parts.h"
 #include "storage/table/table.h"
 
@@ -90,7 +91,7 @@ class Checkpointer {
   LogPosition synced_;
   LogPosition committed_;
   std::uint64_t checkpoints_ = 0;
-  std::shared_ptr<bool> alive_;
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -18,7 +18,6 @@ Compactor::Compactor(Parts parts)
     : parts_(std::move(parts)), timer_(parts_.timers, [this] { try_to_begin(); }) {}
 
 Compactor::~Compactor() {
-  *alive_ = false;
   if (status_.state == Compaction::State::running) *turn_ = false;
 }
 
@@ -51,14 +50,13 @@ void Compactor::submit_step() {
         if (is_cancelled) return table.cancel_compaction();
         *result = table.compact_step();
       },
-      [this, alive = alive_, result] {
-        if (!*alive) return;
+      lifeline_.guard([this, result] {
         // The table can close its old file only when the loop no longer reads it.
         parts_.table.end_read();
         if (!*result || **result >= 1) return end(*result);
         status_.progress = **result;
         submit_step();
-      });
+      }));
 }
 
 void Compactor::end(const Result<double>& result) {

@@ -5,6 +5,7 @@
 
 #include "base/env/timers.h"
 #include "base/env/worker.h"
+#include "base/lifeline.h"
 #include "storage/single_timer.h"
 #include "storage/store.h"
 #include "storage/table/table.h"
@@ -48,7 +49,7 @@ class Compactor {
   CompactionTurn turn_;
   bool is_cancelled_ = false;
   SingleTimer timer_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -12,11 +12,10 @@ void TableRoom::update(std::uint64_t overlay_bytes) {
   is_asking_ = true;
   worker_.submit([&table = table_, bytes = asked_bytes_,
                   is_at_rest = overlay_bytes == 0] { table.set_aside(bytes, is_at_rest); },
-                 [this, alive = alive_] {
-                   if (!*alive) return;
+                 lifeline_.guard([this] {
                    is_asking_ = false;
                    update(overlay_bytes_);
-                 });
+                 }));
 }
 
 }  // namespace coterie

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 
 #include "base/env/worker.h"
+#include "base/lifeline.h"
 #include "storage/table/table.h"
 
 namespace coterie {
@@ -15,7 +15,6 @@ class TableRoom {
   /// Does nothing if `delete_room_bytes` is 0.
   TableRoom(Table& table, Worker& checkpoint, std::uint64_t delete_room_bytes)
       : table_(table), worker_(checkpoint), delete_room_bytes_(delete_room_bytes) {}
-  ~TableRoom() { *alive_ = false; }
   TableRoom(const TableRoom&) = delete;
   TableRoom& operator=(const TableRoom&) = delete;
 
@@ -31,7 +30,7 @@ class TableRoom {
   std::uint64_t overlay_bytes_ = 0;
   std::uint64_t asked_bytes_ = 0;
   bool is_asking_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -25,12 +25,11 @@ void TreeDeepening::step() {
 void TreeDeepening::fetch(Wanted page) {
   constexpr Duration patience = limits::request_deadline_default;
   patience_.start(patience);
-  (void)pages_->fetch({std::move(page)}, clock_.now() + patience, [this, alive = alive_]() {
-    if (!*alive) return;
+  (void)pages_->fetch({std::move(page)}, clock_.now() + patience, lifeline_.guard([this]() {
     patience_.cancel();
     pause_.cancel();
     deepen();
-  });
+  }));
 }
 
 void TreeDeepening::deepen() {

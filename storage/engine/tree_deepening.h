@@ -1,9 +1,8 @@
 #pragma once
 
-#include <memory>
-
 #include "base/env/clock.h"
 #include "base/env/timers.h"
+#include "base/lifeline.h"
 #include "base/limits.h"
 #include "storage/engine/shard_trees.h"
 #include "storage/single_timer.h"
@@ -20,7 +19,6 @@ class TreeDeepening {
   /// disk in advance. If `pages` is null, nothing is loaded in advance.
   TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PrefetchPool* pages, const Clock& clock,
                 Timers& timers);
-  ~TreeDeepening() { *alive_ = false; }
   TreeDeepening(const TreeDeepening&) = delete;
   TreeDeepening& operator=(const TreeDeepening&) = delete;
 
@@ -41,7 +39,7 @@ class TreeDeepening {
   SingleTimer pause_;  // the pause between batches of records
   // Retries the rebuild of a tree if the worker threads do not load the next records in time.
   SingleTimer patience_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

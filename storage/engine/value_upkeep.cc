@@ -37,7 +37,7 @@ Result<void> ValueUpkeep::open(std::optional<ValueFiles::Note> new_format,
 }
 
 void ValueUpkeep::stop() {
-  *alive_ = false;
+  lifeline_.cut();
   timer_.cancel();
 }
 
@@ -48,7 +48,8 @@ Encryption ValueUpkeep::encryption() const {
 
 void ValueUpkeep::wake() {
   may_have_dead_ = dead_bytes() > 0;
-  if (!*alive_ || is_busy_ || (!may_have_dead_ && phase_ == Resealer::Phase::done)) return;
+  if (lifeline_.is_cut() || is_busy_ || (!may_have_dead_ && phase_ == Resealer::Phase::done))
+    return;
   timer_.start(Duration::zero());
 }
 
@@ -59,8 +60,7 @@ void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<v
   auto result = std::make_shared<Result<T>>();
   parts_.checkpoint.submit(
       [shared = shared_, work = std::move(work), result] { *result = work(*shared); },
-      [this, alive = alive_, then = std::move(then), result] {
-        if (!*alive) return;
+      lifeline_.guard([this, then = std::move(then), result] {
         is_busy_ = false;
         trouble_ = *result ? "" : result->error().message;
         if (*result) {
@@ -74,7 +74,7 @@ void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<v
           timer_.start(retry_);
         }
         hooks_.on_step();
-      });
+      }));
 }
 
 void ValueUpkeep::step() {

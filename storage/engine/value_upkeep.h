@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "base/lifeline.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/single_timer.h"
 #include "storage/values/resealer.h"
@@ -89,7 +90,7 @@ class ValueUpkeep {
   std::string trouble_;
   std::string compaction_failure_;
   SingleTimer timer_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -56,7 +56,6 @@ Committer::Committer(std::unique_ptr<LogWriter> writer, Worker& worker, const Cl
       sync_wanted_(last) {}
 
 Committer::~Committer() {
-  *alive_ = false;
   if (sync_timer_) timers_.cancel(*sync_timer_);
 }
 
@@ -178,9 +177,7 @@ void Committer::sync_there() {
 
 void Committer::submit(const std::shared_ptr<Job>& job) {
   worker_.submit([writer = writer_, job]() { job->run(*writer); },
-                 [this, alive = alive_, job]() {
-                   if (*alive) finish(*job);
-                 });
+                 lifeline_.guard([this, job]() { finish(*job); }));
 }
 
 void Committer::finish(Job& job) {

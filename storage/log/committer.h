@@ -13,6 +13,7 @@
 #include "base/env/worker.h"
 #include "base/error.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "storage/log/log_batches.h"
 #include "storage/log/log_writer.h"
 #include "storage/log/segment_upkeep.h"
@@ -119,7 +120,7 @@ class Committer {
   std::optional<TimerId> sync_timer_;
   std::optional<Error> failure_;
   std::uint64_t syncs_ = 0;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -37,7 +37,7 @@ SegmentUpkeep::SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, 
 }
 
 void SegmentUpkeep::stop() {
-  *alive_ = false;
+  lifeline_.cut();
   for (auto* timer : {&retry_timer_, &fill_timer_}) {
     if (*timer) timers_.cancel(**timer);
     timer->reset();
@@ -59,9 +59,7 @@ void SegmentUpkeep::replenish() {
 
 void SegmentUpkeep::submit(const std::shared_ptr<Job>& job) {
   worker_.submit([writer = writer_, job]() { job->run(*writer); },
-                 [this, alive = alive_, job]() {
-                   if (*alive) finish(*job);
-                 });
+                 lifeline_.guard([this, job]() { finish(*job); }));
 }
 
 void SegmentUpkeep::finish(const Job& job) {
@@ -75,7 +73,7 @@ void SegmentUpkeep::finish(const Job& job) {
 /// Fills new spare segments with zeros, in small chunks, so that log syncs are only delayed
 /// briefly.
 void SegmentUpkeep::fill_later() {
-  if (fill_timer_ || !*alive_) return;
+  if (fill_timer_ || lifeline_.is_cut()) return;
   fill_timer_ = timers_.start(options_.fill_pause, [this]() {
     fill_timer_.reset();
     auto job = std::make_shared<Job>();

@@ -10,6 +10,7 @@
 #include "base/env/worker.h"
 #include "base/error.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "storage/log/log_writer.h"
 #include "storage/store.h"
 
@@ -87,7 +88,7 @@ class SegmentUpkeep {
   std::optional<Error> full_;
   std::optional<TimerId> retry_timer_;
   std::optional<TimerId> fill_timer_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

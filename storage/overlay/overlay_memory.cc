@@ -9,9 +9,7 @@ void OverlayMemory::prepare_next(const Overlay& active) {
   if (!spares_->is_empty()) return;
   is_preparing_ = true;
   worker_.submit([spares = spares_]() { spares->add_touched(); },
-                 [this, alive = alive_]() {
-                   if (*alive) is_preparing_ = false;
-                 });
+                 lifeline_.guard([this]() { is_preparing_ = false; }));
 }
 
 void OverlayMemory::release(std::function<void()> then) {

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/env/worker.h"
+#include "base/lifeline.h"
 #include "storage/overlay/arena.h"
 #include "storage/overlay/overlay.h"
 
@@ -14,7 +15,6 @@ namespace coterie {
 class OverlayMemory {
  public:
   explicit OverlayMemory(Worker& checkpoint) : worker_(checkpoint) {}
-  ~OverlayMemory() { *alive_ = false; }
   OverlayMemory(const OverlayMemory&) = delete;
   OverlayMemory& operator=(const OverlayMemory&) = delete;
 
@@ -32,7 +32,7 @@ class OverlayMemory {
   Worker& worker_;
   const std::shared_ptr<SpareBlocks> spares_ = std::make_shared<SpareBlocks>();
   bool is_preparing_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie

@@ -300,6 +300,14 @@ def check_instead_of_assert(tree):
             yield f"{where}: check() of base/check.h stays on in every build; assert does not"
 
 
+@rule
+def lifetimes_have_one_guard(tree):
+    for file in tree.cpp():
+        if not is_test(file.path) and file.path != "base/lifeline.h":
+            for where, word in matches(file, file.code, r"\b(?:shared|weak)_ptr<bool>"):
+                yield f"{where}: {word}: guard callbacks with Lifeline of base/lifeline.h"
+
+
 # These patterns are written so that they do not match this file.
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 ELSEWHERE = re.compile(

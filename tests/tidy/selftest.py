@@ -95,6 +95,7 @@ BAD = {
     "headers_stay_light": [("ring/a.h", "#pragma once\n#include <nlohmann/json.hpp>\n")],
     "headers_open_no_namespace": [("ring/a.h", "#pragma once\nusing namespace std;\n")],
     "check_instead_of_assert": [("ring/a.cc", "void f() { assert(true); }\n")],
+    "lifetimes_have_one_guard": [("ring/a.cc", "std::shared_ptr<bool> alive_;\n")],
     "nothing_is_left_unfinished": [
         ("ring/a.cc", f"// {UNDONE}: later\n"), ("docs/a.md", "FIX" + "ME\n"),
         ("check", "# XX" + "X\n")],

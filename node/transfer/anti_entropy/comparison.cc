@@ -83,16 +83,14 @@ bool Comparison::step() {
 /// ends with its last request.
 template <class Reply, class Message, class Take>
 void Comparison::ask(PartitionId partition, const Message& message, Take take) {
-  const std::weak_ptr<bool> alive = alive_;
   const bool is_asked = env_.others.ask(
       other_, message,
-      [this, alive, partition, take = std::move(take)](Result<Reply> reply) mutable {
-        if (alive.expired()) return;
+      lifeline_.guard([this, partition, take = std::move(take)](Result<Reply> reply) mutable {
         --in_flight_;
         if (!reply) return finish(partition, std::unexpected(reply.error()));
         take(*reply);
         finish(partition);
-      });
+      }));
   if (is_asked) {
     ++in_flight_;
   } else {
@@ -109,14 +107,12 @@ void Comparison::ask_roots() {
                              .configuration = scope_of(partition).configuration,
                              .hash = tree == nullptr ? 0 : tree->root().hash});
   }
-  const std::weak_ptr<bool> alive = alive_;
   const auto fail_all = [this](const Error& error) {
     const auto partitions = partitions_;
     for (const auto partition : partitions) finish(partition, std::unexpected(error));
   };
-  const bool is_asked =
-      env_.others.ask(other_, message, [this, alive, fail_all](Result<wire::TreeRootsReply> reply) {
-        if (alive.expired()) return;
+  const bool is_asked = env_.others.ask(
+      other_, message, lifeline_.guard([this, fail_all](Result<wire::TreeRootsReply> reply) {
         --in_flight_;
         if (!reply) return fail_all(reply.error());
         if (reply->states.size() != partitions_.size()) {
@@ -124,7 +120,7 @@ void Comparison::ask_roots() {
                            .message = "the other owner did not answer for every partition"});
         }
         take(*reply);
-      });
+      }));
   if (is_asked) {
     ++in_flight_;
   } else {

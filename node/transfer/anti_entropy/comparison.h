@@ -4,13 +4,13 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <variant>
 #include <vector>
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/lifeline.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "node/transfer/anti_entropy/range_contents.h"
 #include "storage/records/key.h"
@@ -126,9 +126,7 @@ class Comparison {
   std::size_t in_flight_ = 0;
   std::map<PartitionId, Open> open_;
   std::deque<Item> items_;
-  /// Callbacks hold a weak pointer to this flag, so that they can ignore replies that arrive after
-  /// this object is destroyed.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::transfer

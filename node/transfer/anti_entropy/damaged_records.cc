@@ -48,14 +48,12 @@ bool DamagedRecords::step(Instant now) {
                                                  .configuration = copy->configuration(),
                                                  .generation = copy->generation()},
                                        .wanted = {{.key = gathered_->key.second}}};
-    const std::weak_ptr<bool> alive = alive_;
     for (const auto node : env_.owners(next->first)) {
       const bool is_asked = env_.others.ask(
-          node, message, [this, alive, node](Result<wire::ReplicaRecordsReply> reply) {
-            if (alive.expired()) return;
+          node, message, lifeline_.guard([this, node](Result<wire::ReplicaRecordsReply> reply) {
             if (reply) take(node, *reply);
             if (--gathered_->unanswered == 0) conclude(now_);
-          });
+          }));
       if (is_asked) ++gathered_->unanswered;
     }
   }

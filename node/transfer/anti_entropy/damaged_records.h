@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 
 namespace coterie::transfer {
@@ -90,8 +91,7 @@ class DamagedRecords {
   Instant now_;
   std::uint64_t refilled_ = 0;
   std::unique_ptr<Gathered> gathered_;
-  /// Lets callbacks detect that this object has been destroyed, so that they ignore late replies.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::transfer

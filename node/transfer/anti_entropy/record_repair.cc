@@ -90,18 +90,16 @@ void RecordRepair::ask(std::vector<Suspect> suspects) {
     message.wanted.push_back({.digest = *digest});
   }
   if (asked.empty()) return;
-  const std::weak_ptr<bool> alive = alive_;
   // Share the keys with the callback instead of moving them into it. If ask() cannot send the
   // request, the callback never runs, and this function still needs the keys.
   auto kept = std::make_shared<std::vector<Suspect>>(std::move(asked));
   for (std::size_t i = 0; i < kept->size(); ++i) message.wanted[i].key = (*kept)[i].key;
   const bool is_asked = env_.others.ask(
-      other_, message, [this, alive, kept](Result<wire::ReplicaRecordsReply> reply) {
-        if (alive.expired()) return;
+      other_, message, lifeline_.guard([this, kept](Result<wire::ReplicaRecordsReply> reply) {
         --questions_;
         if (reply) return take(std::move(*kept), *reply);
         for (auto& suspect : *kept) try_again(std::move(suspect), reply.error());
-      });
+      }));
   if (is_asked) {
     ++questions_;
     return;
@@ -173,16 +171,15 @@ void RecordRepair::push(Push push) {
                              // One owner's record is not enough to replace a damaged record.
                              .is_repair = false};
   message.scope.generation = push.generation;
-  const std::weak_ptr<bool> alive = alive_;
   const Suspect suspect = push.suspect;
   const bool is_asked = env_.others.ask(
       other_, message,
-      [this, alive, suspect, is_pulled = push.is_pulled](Result<wire::ReplicaWriteReply> reply) {
-        if (alive.expired()) return;
-        --pushing_;
-        if (!reply) return try_again(suspect, reply.error());
-        finish(suspect, RepairedKey::Outcome::repaired, is_pulled, true);
-      });
+      lifeline_.guard(
+          [this, suspect, is_pulled = push.is_pulled](Result<wire::ReplicaWriteReply> reply) {
+            --pushing_;
+            if (!reply) return try_again(suspect, reply.error());
+            finish(suspect, RepairedKey::Outcome::repaired, is_pulled, true);
+          }));
   if (is_asked) {
     ++pushing_;
   } else {

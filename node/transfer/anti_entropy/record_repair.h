@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "base/lifeline.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "storage/store.h"
 
@@ -103,8 +104,7 @@ class RecordRepair {
   std::size_t open_ = 0;       // the number of keys that are being repaired
   std::size_t questions_ = 0;  // comparison requests in flight
   std::size_t pushing_ = 0;    // records sent but not yet acknowledged
-  /// Lets callbacks detect that this object was destroyed, so that they ignore late answers.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::transfer

@@ -54,7 +54,6 @@ Scrub::Scrub(const Environment& environment, const Options& options)
                 options.schedule.bytes_a_second / burst_part) {}
 
 Scrub::~Scrub() {
-  *alive_ = false;
   env_.timers.cancel(timer_);
 }
 
@@ -211,16 +210,15 @@ bool Scrub::fetch_turn() {
   const Instant now = env_.clock.now();
   const Instant until = now + limits::request_deadline_default;
   const auto partition = range_of(PartitionId{state_.walk->next}, env_.copies.partitions());
+  auto go_on = lifeline_.guard([this, until] {
+    // If the scrub has stopped waiting for this read, wake_at_ has changed.
+    if (wake_at_ == until && state_.walk) take_turn();
+  });
   const bool is_coming = env_.store.fetch({{.key = leaf_->next,
                                             .to = partition.to,
                                             .records = std::numeric_limits<std::size_t>::max(),
                                             .bytes = turn_bytes()}},
-                                          until, [this, until, alive = alive_] {
-                                            // Do nothing if the scrub has stopped waiting for this
-                                            // read. wake_at_ has then changed.
-                                            const bool is_next = *alive && wake_at_ == until;
-                                            if (is_next && state_.walk) take_turn();
-                                          });
+                                          until, std::move(go_on));
   wake_at(is_coming ? until : now + yield_pause);
   return true;
 }

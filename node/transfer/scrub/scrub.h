@@ -2,13 +2,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/env/clock.h"
 #include "base/env/timers.h"
+#include "base/lifeline.h"
 #include "base/log.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "node/transfer/scrub/scrub_state.h"
@@ -139,7 +139,7 @@ class Scrub {
   std::string last_trouble_;
   TimerId timer_;
   std::optional<Instant> wake_at_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::transfer
