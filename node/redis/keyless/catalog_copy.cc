@@ -75,11 +75,10 @@ void CatalogCopy::send(Bytes arguments, Instant due, Then then) {
       if (context_.clock.now() >= due) {
         return then(fail(ErrorCode::unavailable, "the databases of this node are still loading"));
       }
-      context_.timers.start(
-          catalog_look, [this, alive = std::weak_ptr(broadcasts_), due, kept = std::move(arguments),
-                         later = std::move(then)]() mutable {
-            if (!alive.expired()) send(std::move(kept), due, std::move(later));
-          });
+      context_.timers.start(catalog_look, lifeline_.guard([this, due, kept = std::move(arguments),
+                                                           later = std::move(then)]() mutable {
+        send(std::move(kept), due, std::move(later));
+      }));
       return;
     }
     const auto database = context_.database(number);

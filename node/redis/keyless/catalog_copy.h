@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/lifeline.h"
 #include "node/common/alarm.h"
 #include "node/redis/formats/request.h"
 #include "node/redis/keyless/broadcasts.h"
@@ -87,6 +88,7 @@ class CatalogCopy final : public Extension {
   std::optional<std::pair<Instant, Error>> outage_;  // the last time that the owners did not answer
   Alarm alarm_;
   Bytes rewritten_;
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::redis
