@@ -3,21 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 
 #include "base/limits.h"
+#include "base/text/text.h"
 
 namespace coterie::bench {
 namespace {
 
 constexpr std::size_t noise_bytes = 1U << 16;
-
-std::optional<std::size_t> parse_size(std::string_view text) {
-  std::size_t size = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return size;
-}
 
 }  // namespace
 
@@ -61,8 +54,8 @@ Result<Mix> ycsb(std::string_view letter) {
 
 Result<ValueSizes> parse_value_sizes(std::string_view text) {
   const auto dash = text.find('-');
-  const auto least = parse_size(text.substr(0, dash));
-  const auto most = dash == std::string_view::npos ? least : parse_size(text.substr(dash + 1));
+  const auto least = whole_number(text.substr(0, dash));
+  const auto most = dash == std::string_view::npos ? least : whole_number(text.substr(dash + 1));
   if (!least || !most) {
     return fail(ErrorCode::invalid_argument,
                 "\"" + std::string(text) + "\" is no size of values; write 100 or 100-1000");

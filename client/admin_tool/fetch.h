@@ -43,7 +43,4 @@ struct Fetched {
 [[nodiscard]] Result<Fetched> post_patiently(const tool::Access& access, const Address& door,
                                              const std::string& path, const std::string& document);
 
-/// Percent-encodes text for use as a URL query parameter value.
-[[nodiscard]] std::string percent_encoded(std::string_view text);
-
 }  // namespace coterie::admin_tool

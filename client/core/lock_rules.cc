@@ -1,8 +1,9 @@
 #include "client/core/lock_rules.h"
 
-#include <charconv>
 #include <string>
 #include <system_error>
+
+#include "base/text/text.h"
 
 namespace coterie::client {
 
@@ -11,16 +12,13 @@ Bytes encode(const Lease& lease) {
 }
 
 std::optional<Lease> decode_lease(BytesView text) {
-  std::int64_t time_to_live = 0;
-  std::uint64_t id = 0;
-  const char* end = text.data() + text.size();
-  const auto first = std::from_chars(text.data(), end, time_to_live);
-  const bool is_time =
-      first.ec == std::errc() && time_to_live > 0 && time_to_live <= lock_time_to_live_most.count();
-  if (!is_time || first.ptr == end || *first.ptr != ' ') return std::nullopt;
-  const auto second = std::from_chars(first.ptr + 1, end, id);
-  if (second.ec != std::errc() || second.ptr != end) return std::nullopt;
-  return Lease{.time_to_live = std::chrono::milliseconds(time_to_live), .id = id};
+  const auto [first, second] = cut_at(text, ' ');
+  const auto time_to_live =
+      std::chrono::milliseconds(whole_number<std::int64_t>(first).value_or(0));
+  const auto id = whole_number(second);
+  if (!id || time_to_live.count() <= 0 || time_to_live > lock_time_to_live_most)
+    return std::nullopt;
+  return Lease{.time_to_live = time_to_live, .id = *id};
 }
 
 bool holds_other_data(const Found& lock, const Found& lease) {

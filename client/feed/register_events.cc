@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/codec.h"
+#include "base/text/text.h"
 
 namespace coterie::client::feed {
 namespace {
@@ -15,14 +16,6 @@ Bytes score_text(BytesView stored) {
   std::array<char, 32> text{};
   char* end = text.data() + text.size();
   return {text.data(), std::to_chars(text.data(), end, redis::decode_score(stored)).ptr};
-}
-
-Bytes hex_digits(BytesView bytes) {
-  Bytes out;
-  for (const char byte : bytes) {
-    for (const int shift : {4, 0}) out += "0123456789abcdef"[byte >> shift & 15];
-  }
-  return out;
 }
 
 std::vector<std::pair<Bytes, Bytes>> fields_of_entry(BytesView stored) {
@@ -78,7 +71,7 @@ std::optional<FeedEvent> element_event(const Collection& collection, BytesView e
   FeedEvent out = plain_event(collection.key, {}, shown);
   out.redis_type = redis::name_of(collection.type);
   if (collection.type == Type::list) {
-    out.sort_key = hex_digits(element_key);
+    out.sort_key = hex_of(element_key);
   } else if (collection.type == Type::stream) {
     ByteReader reader(element_key);
     if (reader.u8() != redis::stream_entry_mark) return std::nullopt;

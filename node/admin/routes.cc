@@ -1,11 +1,11 @@
 #include "node/admin/routes.h"
 
-#include <charconv>
 #include <chrono>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "base/text/text.h"
 #include "base/utf8.h"
 #include "node/admin/api/activity_admin.h"
 #include "node/admin/api/change_documents.h"
@@ -108,16 +108,14 @@ HttpAnswer ring(const NodeStatus& status, const HttpRequest& request, const Sour
   if (status.view == nullptr) return refusal(forming(status));
   const auto asked = request.parameters.find("partition");
   if (asked == request.parameters.end()) return {.body = ring_document(status, std::nullopt)};
-  const std::string& text = asked->second;
   const std::uint32_t partitions = status.view->epoch->partitions();
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size() || number >= partitions) {
+  const auto number = whole_number<std::uint32_t>(asked->second);
+  if (!number || *number >= partitions) {
     return refusal(
         {.code = ErrorCode::invalid_argument,
          .message = "partition should be a number from 0 to " + std::to_string(partitions - 1)});
   }
-  return {.body = ring_document(status, PartitionId{number})};
+  return {.body = ring_document(status, PartitionId{*number})};
 }
 
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {

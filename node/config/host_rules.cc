@@ -6,16 +6,10 @@
 #include <array>
 #include <utility>
 
+#include "base/text/text.h"
+
 namespace coterie {
 namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return out;
-}
 
 bool is_ip_address(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> bytes{};
@@ -32,10 +26,10 @@ std::string shown(std::string_view header) {
 }  // namespace
 
 std::string host_of(std::string_view text) {
-  if (text.starts_with('[')) return lower(text.substr(1, text.find(']') - 1));
+  if (text.starts_with('[')) return lower_case(text.substr(1, text.find(']') - 1));
   text = text.substr(0, text.find(':'));
   if (text.ends_with('.')) text.remove_suffix(1);
-  return lower(text);
+  return lower_case(text);
 }
 
 HostRules::HostRules(std::vector<std::string> names) : names_(std::move(names)) {

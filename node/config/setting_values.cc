@@ -7,6 +7,7 @@
 #include "base/host.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/text/text.h"
 #include "ring/epoch_check.h"
 #include "ring/node_names.h"
 
@@ -17,19 +18,10 @@ bool is_graphic(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
+constexpr std::string_view setting_blanks = " \t\r\n";
 
 void add_texts(std::string_view list, std::vector<std::string>& out) {
-  for (;;) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    if (const auto text = trimmed(list.substr(0, end)); !text.empty()) out.emplace_back(text);
-    if (end == list.size()) return;
-    list.remove_prefix(end + 1);
-  }
+  for (const auto text : pieces_of(list, ',', setting_blanks)) out.emplace_back(text);
 }
 
 std::optional<std::vector<std::string>> list(const SettingValue& value) {
@@ -107,7 +99,7 @@ Result<std::optional<Address>> optional_address(const SettingValue& value) {
 Result<std::string> host(const SettingValue& value) {
   const auto* text = std::get_if<std::string>(&value);
   if (text == nullptr) return should_be("a name or an IP address in quotes, without a port");
-  std::string_view host = trimmed(*text);
+  std::string_view host = trimmed(*text, setting_blanks);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (!host.empty() && !is_numeric_host(host) && !is_host_name(host)) {
     return should_be("a name or an IP address without a port, as in \"db1.example.org\"");

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/env/posix/file_descriptor.h"
+#include "base/text/text.h"
 
 namespace coterie {
 namespace {
@@ -19,10 +20,7 @@ namespace {
 using ProofBytes = std::array<unsigned char, 32>;
 
 std::string proof_digits(const ProofBytes& bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  for (const unsigned byte : bytes) out += {digits[byte / 16], digits[byte % 16]};
-  return out;
+  return hex_of({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 std::string proof_path(const std::string& directory, std::string_view password) {

@@ -1,8 +1,8 @@
-#include <charconv>
 #include <cstdint>
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/text.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/waiting.h"
 #include "client/admin_tool/views/repair_views.h"
@@ -36,13 +36,9 @@ std::expected<Json, int> order_of(const Options& options, const Members& members
     order["member"] = *id;
   }
   if (!own.partition.empty()) {
-    std::uint32_t number = 0;
-    const auto* end = own.partition.data() + own.partition.size();
-    const auto [at, error] = std::from_chars(own.partition.data(), end, number);
-    if (error != std::errc{} || at != end) {
-      return std::unexpected(usage_error(options, "--partition must be a number"));
-    }
-    order["partition"] = number;
+    const auto number = whole_number<std::uint32_t>(own.partition);
+    if (!number) return std::unexpected(usage_error(options, "--partition must be a number"));
+    order["partition"] = *number;
   }
   if (!own.bucket.empty()) order["bucket"] = own.bucket;
   return order;

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/text/base64.h"
+#include "base/text/text.h"
 #include "client/admin_tool/commands.h"
 
 namespace coterie::admin_tool {

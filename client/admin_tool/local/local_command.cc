@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <string>
@@ -8,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/text.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/local/local_cluster.h"
 #include "client/admin_tool/local/local_readiness.h"
@@ -31,10 +31,8 @@ struct LocalOptions {
 
 /// Parses a number from 1 to local_nodes_most. Returns 0 for any other text.
 std::size_t local_number(std::string_view text) {
-  std::size_t value = 0;
-  const char* end = text.data() + text.size();
-  const bool is_number = std::from_chars(text.data(), end, value).ptr == end;
-  return is_number && value <= local_nodes_most ? value : 0;
+  const std::size_t value = whole_number(text).value_or(0);
+  return value <= local_nodes_most ? value : 0;
 }
 
 /// Returns the site of each node that --sites asks for.

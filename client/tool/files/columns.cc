@@ -3,12 +3,12 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <set>
 #include <string_view>
 #include <utility>
 
+#include "base/text/text.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/json_record.h"
 #include "client/tool/files/redis_lines.h"
@@ -21,17 +21,8 @@ constexpr const char* key_help =
     "the value; without --value, the value is the whole row, as JSON";
 
 std::optional<std::size_t> number_of(const std::string& column) {
-  std::size_t number = 0;
-  const char* end = column.data() + column.size();
-  const auto [rest, error] = std::from_chars(column.data(), end, number);
-  if (error != std::errc() || rest != end || number == 0) return std::nullopt;
-  return number;
-}
-
-std::string trimmed(const std::string& text) {
-  const std::size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
+  const auto number = whole_number<std::size_t>(column);
+  return number == 0U ? std::nullopt : number;
 }
 
 std::string fields_of(std::size_t number) {
@@ -54,7 +45,7 @@ std::unexpected<Error> wrong_columns(const std::string& what) {
 
 Result<Columns> Columns::choose(const FileChoice& choice, Format format, const Row& first) {
   Columns out;
-  for (const auto& field : first.fields) out.names_.push_back(trimmed(field));
+  for (const auto& field : first.fields) out.names_.emplace_back(trimmed(field));
   const auto is_name = [](const std::optional<std::string>& column) {
     return column && !number_of(*column);
   };

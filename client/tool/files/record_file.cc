@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <iterator>
 #include <string_view>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/text/text.h"
 #include "base/utf8.h"
 #include "client/tool/files/columns.h"
 #include "client/tool/files/csv_rows.h"
@@ -28,9 +28,7 @@ constexpr std::uint64_t records_after_title = 100;
 
 /// Guesses the format from the file extension, ignoring a final ".gz".
 std::optional<Format> format_of(std::string path) {
-  std::ranges::transform(path, path.begin(), [](unsigned char letter) {
-    return static_cast<char>(std::tolower(letter));
-  });
+  path = lower_case(path);
   if (path.ends_with(".gz")) path.resize(path.size() - 3);
   constexpr std::array<std::pair<std::string_view, Format>, 6> endings = {{
       {".jsonl", Format::json_lines},

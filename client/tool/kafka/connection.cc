@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/env/posix/secret_file.h"
+#include "base/text/text.h"
 
 namespace coterie::tool {
 namespace {
@@ -27,9 +28,7 @@ bool is_topic_name(std::string_view name) {
 }
 
 std::string without_blanks(const std::string& text) {
-  const std::size_t begin = text.find_first_not_of(" \t\r");
-  if (begin == std::string::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t\r") - begin + 1);
+  return std::string(trimmed(text, " \t\r"));
 }
 
 Result<void> set_properties(rd_kafka_conf_t* conf, const KafkaConnection::Properties& properties) {

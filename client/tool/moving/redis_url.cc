@@ -1,8 +1,9 @@
 #include "client/tool/moving/redis_url.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
+
+#include "base/text/text.h"
 
 namespace coterie::tool {
 namespace {
@@ -11,12 +12,10 @@ namespace {
 std::string without_percent_codes(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    std::uint8_t byte = 0;
-    const bool is_code =
-        text.size() >= 3 && text[0] == '%' &&
-        std::from_chars(&text[1], text.data() + 3, byte, 16).ptr == text.data() + 3;
-    out += is_code ? static_cast<char>(byte) : text[0];
-    text.remove_prefix(is_code ? 3 : 1);
+    const auto byte =
+        text.size() >= 3 && text[0] == '%' ? whole_number(text.substr(1, 2), 16) : std::nullopt;
+    out += byte ? static_cast<char>(*byte) : text[0];
+    text.remove_prefix(byte ? 3 : 1);
   }
   return out;
 }
@@ -57,8 +56,8 @@ Result<RedisUrl> parse_redis_url(std::string_view text) {
   out.address = *address;
   text.remove_prefix(std::min(host.size() + 1, text.size()));
   if (text.empty()) return out;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), out.database.emplace());
-  if (error != std::errc() || end != text.end()) return malformed;
+  out.database = whole_number<std::uint32_t>(text);
+  if (!out.database) return malformed;
   return out;
 }
 

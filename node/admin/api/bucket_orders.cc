@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <sstream>
 #include <string_view>
 
 #include "base/backup_limits.h"
 #include "base/limits.h"
+#include "base/text/text.h"
 #include "node/config/settings.h"
 
 namespace coterie::admin {
@@ -23,9 +23,7 @@ std::unexpected<Error> wrong(std::string words) {
 SettingValue value_of(std::string_view key, const std::string& text) {
   if (key == "name") return text;
   if (text == "true" || text == "false") return text == "true";
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc{} && end == text.data() + text.size()) return number;
+  if (const auto number = whole_number<std::int64_t>(text)) return *number;
   return text;
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -11,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/text.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/orders.h"
@@ -245,14 +245,13 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
 
 Result<topology::Order> committed(const Order& order) {
   const std::string text = field(order, "hash");
-  std::uint64_t hash = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), hash, 16);
-  if (text.size() != 16 || error != std::errc{} || end != text.data() + text.size()) {
+  const auto hash = whole_number(text, 16);
+  if (text.size() != 16 || !hash) {
     return wrong_order("\"hash\" should be the 16 hexadecimal digits that `plan` shows");
   }
   const auto force = flag_in(order, "force");
   if (!force) return std::unexpected(force.error());
-  return topology::Commit{.hash = hash, .is_forced = *force};
+  return topology::Commit{.hash = *hash, .is_forced = *force};
 }
 
 Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {

@@ -10,6 +10,7 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
 #include "node/config/settings.h"
+#include "node/service/activity/report.h"
 #include "ring/sites.h"
 
 namespace coterie::admin {
@@ -34,13 +35,6 @@ std::string text_of(const Json& json) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-double milliseconds(Duration duration) {
-  // Round down to whole microseconds; further digits would only be noise.
-  return static_cast<double>(
-             std::chrono::duration_cast<std::chrono::microseconds>(duration).count()) /
-         1000.0;
-}
-
 Json epoch_of(EpochNumber number) {
   return {{"lineage", number.lineage}, {"number", number.number}};
 }
@@ -56,9 +50,9 @@ Json node_name_of(const NodeStatus& status, NodeId node) {
 
 Json latency_of(const Histogram& histogram) {
   return {{"count", histogram.count()},
-          {"p50_ms", milliseconds(histogram.at(0.5))},
-          {"p99_ms", milliseconds(histogram.at(0.99))},
-          {"greatest_ms", milliseconds(histogram.greatest())}};
+          {"p50_ms", activity::in_ms(histogram.at(0.5))},
+          {"p99_ms", activity::in_ms(histogram.at(0.99))},
+          {"greatest_ms", activity::in_ms(histogram.greatest())}};
 }
 
 const char* name(StoreState state) {
@@ -74,10 +68,11 @@ const char* name(StoreState state) {
 }
 
 Json clock_of(const ClockStatus& clock) {
-  return {{"ahead_ms", milliseconds(clock.ahead)},
-          {"clamped_by_ms", milliseconds(clock.clamped_by)},
-          {"disputed_by_ms", clock.disputed_by ? Json(milliseconds(*clock.disputed_by)) : Json()},
-          {"compared_with", clock.peers.size()}};
+  return {
+      {"ahead_ms", activity::in_ms(clock.ahead)},
+      {"clamped_by_ms", activity::in_ms(clock.clamped_by)},
+      {"disputed_by_ms", clock.disputed_by ? Json(activity::in_ms(*clock.disputed_by)) : Json()},
+      {"compared_with", clock.peers.size()}};
 }
 
 /// Describes the deleted and expired records that have not been purged yet, and which absent nodes
@@ -307,8 +302,8 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
   const auto& clocks = status.clock.peers;
   if (const auto read = std::ranges::find(clocks, peer.node, &ClockStatus::Peer::node);
       read != clocks.end()) {
-    out["clock_ahead_ms"] = milliseconds(read->ahead);
-    out["clock_error_ms"] = milliseconds(read->error);
+    out["clock_ahead_ms"] = activity::in_ms(read->ahead);
+    out["clock_error_ms"] = activity::in_ms(read->error);
   }
   return out;
 }

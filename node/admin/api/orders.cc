@@ -1,9 +1,10 @@
 #include "node/admin/api/orders.h"
 
-#include <charconv>
 #include <utility>
 
 #include <nlohmann/json.hpp>
+
+#include "base/text/text.h"
 
 namespace coterie::admin {
 namespace {
@@ -55,10 +56,7 @@ Result<bool> flag_in(const Order& order, const std::string& name) {
 }
 
 Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
-  const std::string text = field(order, name);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc{} && end == text.data() + text.size()) return number;
+  if (const auto number = whole_number(field(order, name))) return *number;
   return malformed_order("\"" + name + "\" should be a whole number");
 }
 

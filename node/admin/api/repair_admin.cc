@@ -1,13 +1,13 @@
 #include "node/admin/api/repair_admin.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "base/text/base64.h"
+#include "base/text/text.h"
 #include "node/admin/api/orders.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "storage/records/key.h"
@@ -99,11 +99,8 @@ Result<RepairScope> scope_of(const Order& order, const Epoch& epoch) {
     return fail(ErrorCode::invalid_argument, "the cluster has no such member");
   }
   if (order.contains("partition")) {
-    const std::string text = field(order, "partition");
-    std::uint32_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    const bool is_number = error == std::errc{} && end == text.data() + text.size();
-    if (is_number && number < epoch.partitions()) return PartitionId{number};
+    const auto number = whole_number<std::uint32_t>(field(order, "partition"));
+    if (number && *number < epoch.partitions()) return PartitionId{*number};
     return fail(ErrorCode::invalid_argument,
                 "partition should be a number from 0 to " + std::to_string(epoch.partitions() - 1));
   }

@@ -1,11 +1,11 @@
 #include "node/admin/api/user_orders.h"
 
 #include <algorithm>
-#include <cctype>
 #include <functional>
 #include <utility>
 
 #include "base/text/base64.h"
+#include "base/text/text.h"
 #include "node/accounts/passwords.h"
 
 namespace coterie::admin {
@@ -88,8 +88,7 @@ Result<void> create(const Order& order, UserTable& table) {
 
 Result<void> create_key(const Order& /*order*/, User& user) {
   // Some programs insist on the lengths that Amazon's keys have.
-  std::string id = "CK" + accounts::random_secret().substr(0, 18);
-  for (char& c : id) c = static_cast<char>(std::toupper(c));
+  const std::string id = "CK" + upper_case(accounts::random_secret().substr(0, 18));
   user.access_keys.push_back({.id = id, .secret = accounts::random_secret().substr(0, 40)});
   return {};
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cctype>
 #include <cerrno>
 #include <chrono>
 #include <condition_variable>
@@ -22,6 +21,7 @@
 #include "base/env/tls/tls.h"
 #include "base/env/uv/uv_byte_streams.h"
 #include "base/limits.h"
+#include "base/text/text.h"
 #include "base/tls_limits.h"
 #include "node/accounts/password_checks.h"
 #include "node/admin/api/documents.h"
@@ -167,12 +167,7 @@ HttpRequest request_of(const httplib::Request& request) {
   for (const auto& [name, value] : request.params) out.parameters.emplace(name, value);
   out.is_post = request.method == "POST";
   if (out.is_post) out.content_type = request.get_header_value("Content-Type");
-  for (const auto& [name, value] : request.headers) {
-    std::string small = name;
-    std::ranges::transform(small, small.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    out.headers.emplace(std::move(small), value);
-  }
+  for (const auto& [name, value] : request.headers) out.headers.emplace(lower_case(name), value);
   const Remote& remote = current_visitor().remote;
   out.from = remote.from;
   out.is_encrypted = remote.is_encrypted;

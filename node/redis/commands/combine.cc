@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
@@ -147,7 +148,7 @@ void combine_sets(Invocation& call, Combination combination, Delivery delivery) 
   const bool existed = call.data.remove(call.words[1]);
   Members destination(call.data.open(call.words[1], Type::set), Type::set);
   for (const Scored& member : result) destination.put(member.name);
-  call.notify_result(EventClass::set, in_lower_case(call.words[0]), call.words[1], existed);
+  call.notify_result(EventClass::set, lower_case(call.words[0]), call.words[1], existed);
   call.reply.count(result.size());
 }
 

@@ -5,14 +5,11 @@
 #include <map>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
 namespace {
-
-char lower(char each) {
-  return each >= 'A' && each <= 'Z' ? static_cast<char>(each - 'A' + 'a') : each;
-}
 
 // Redis quotes at most this many bytes of an unknown command in its error message.
 constexpr std::size_t shown_bytes = 128;
@@ -25,7 +22,7 @@ void Invocation::fail(BytesView error) {
 }
 
 void Invocation::fail_by_name(BytesView problem) {
-  fail("ERR " + Bytes(problem) + " '" + in_lower_case(words[0]) + "' command");
+  fail("ERR " + Bytes(problem) + " '" + lower_case(words[0]) + "' command");
 }
 
 bool Invocation::is(std::size_t index, std::string_view lower_case) const {
@@ -117,7 +114,7 @@ const Command* find_command(BytesView name) {
   }();
   std::array<char, 32> letters{};  // the name in lower case; every command's name fits
   if (name.size() > letters.size()) return nullptr;
-  std::ranges::transform(name, letters.begin(), [](char each) { return lower(each); });
+  std::ranges::transform(name, letters.begin(), [](char each) { return lower_letter(each); });
   const auto found = by_name.find({letters.data(), name.size()});
   return found == by_name.end() ? nullptr : found->second;
 }
@@ -175,13 +172,7 @@ std::optional<std::vector<BytesView>> keys_of(const Command& command, Words word
 }
 
 bool is_word(BytesView word, std::string_view lower_case) {
-  return std::ranges::equal(word, lower_case, {}, [](char each) { return lower(each); });
-}
-
-Bytes in_lower_case(BytesView text) {
-  Bytes out(text);
-  std::ranges::transform(out, out.begin(), [](char each) { return lower(each); });
-  return out;
+  return std::ranges::equal(word, lower_case, {}, [](char each) { return lower_letter(each); });
 }
 
 bool changes_functions(Words words) {

@@ -215,7 +215,6 @@ struct Group {
 
 /// Returns true if `word` equals `lower_case`, ignoring case. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);
-[[nodiscard]] Bytes in_lower_case(BytesView text);
 
 /// Returns true for EVAL, FCALL and their variants.
 [[nodiscard]] inline bool runs_script(const Command& command) {

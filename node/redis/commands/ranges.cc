@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/text/text.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/numbers.h"
 
@@ -202,7 +203,7 @@ void zremrange_by(Invocation& call, RangeBy by) {
   if (!range) return;
   range->set.remove(range->ranks);
   if (range->ranks.count > 0) {
-    call.notify_removal(EventClass::sorted_set, in_lower_case(call.words[0]), call.words[1]);
+    call.notify_removal(EventClass::sorted_set, lower_case(call.words[0]), call.words[1]);
   }
   call.reply.count(range->ranks.count);
 }

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/formats/glob.h"
 #include "node/redis/formats/numbers.h"
 
@@ -126,9 +126,9 @@ void tell_time(Invocation& call) {
 
 std::expected<KeySearch, BytesView> KeySearch::read(Words words) {
   KeySearch out;
-  const char* end = words[1].data() + words[1].size();
-  const auto parsed = std::from_chars(words[1].data(), end, out.cursor);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return std::unexpected("ERR invalid cursor");
+  const auto cursor = whole_number(words[1]);
+  if (!cursor) return std::unexpected("ERR invalid cursor");
+  out.cursor = *cursor;
   for (std::size_t i = 2; i < words.size(); i += 2) {
     if (i + 1 == words.size()) return std::unexpected(syntax_error);
     if (is_word(words[i], "match")) {

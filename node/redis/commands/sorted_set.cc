@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/codec.h"
+#include "base/text/text.h"
 #include "node/redis/commands/members.h"
 
 namespace coterie::redis {
@@ -72,7 +73,7 @@ void store_scored(Invocation& call, std::span<const Scored> members) {
   const bool existed = call.data.remove(call.words[1]);
   SortedSet destination(call.data.open(call.words[1], Type::sorted_set));
   for (const Scored& member : members) destination.put(member);
-  call.notify_result(EventClass::sorted_set, in_lower_case(call.words[0]), call.words[1], existed);
+  call.notify_result(EventClass::sorted_set, lower_case(call.words[0]), call.words[1], existed);
   call.reply.count(members.size());
 }
 

@@ -1,15 +1,9 @@
 #include "node/redis/commands/subcommands.h"
 
-#include <cctype>
+#include "base/text/text.h"
 
 namespace coterie::redis {
 namespace {
-
-Bytes in_capitals(BytesView name) {
-  Bytes out(name);
-  for (char& each : out) each = static_cast<char>(std::toupper(each));
-  return out;
-}
 
 std::unexpected<Bytes> refusing_subcommand(BytesView error) {
   Reply reply(Version::resp2);
@@ -27,14 +21,14 @@ std::expected<std::string_view, Bytes> choose_subcommand(const Command& command,
     return refusing_subcommand("ERR wrong number of arguments for '" + Bytes(command.name) + "|" +
                                Bytes(name) + "' command");
   }
-  const Bytes family = in_capitals(command.name);
+  const Bytes family = upper_case(command.name);
   if (!is_word(words[1], "help")) {
     return refusing_subcommand("ERR unknown subcommand '" + Bytes(words[1].substr(0, 128)) +
                                "'. Try " + family + " HELP.");
   }
   Reply reply(Version::resp2);
   reply.array(known.size());
-  for (const Subcommand& each : known) reply.status(family + " " + in_capitals(each.name));
+  for (const Subcommand& each : known) reply.status(family + " " + upper_case(each.name));
   return std::unexpected(reply.take());
 }
 

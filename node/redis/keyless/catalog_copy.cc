@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/formats/notices.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/lua/script.h"
@@ -243,7 +244,7 @@ void CatalogCopy::on_read(const Result<BytesView>& result) {
   by_name_.clear();
   for (const Library& library : libraries_) {
     for (const Library::Function& function : library.functions) {
-      by_name_[in_lower_case(function.name)] = {&library, function.only_reads()};
+      by_name_[lower_case(function.name)] = {&library, function.only_reads()};
     }
   }
 }
@@ -251,7 +252,7 @@ void CatalogCopy::on_read(const Result<BytesView>& result) {
 Refusable<void> CatalogCopy::rewrite(std::vector<BytesView>& words) {
   if (!calls_function(words)) return {};
   if (!failure_.empty()) return std::unexpected(failure_);
-  const auto found = by_name_.find(in_lower_case(words[1]));
+  const auto found = by_name_.find(lower_case(words[1]));
   if (found == by_name_.end()) return std::unexpected(Bytes(lua::no_function));
   if (found->second.only_reads) words[0] = "fcall_ro";
   rewritten_ = Bytes(words[1]) + '\n' + found->second.library->code;

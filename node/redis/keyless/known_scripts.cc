@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/accounts/user.h"
 #include "node/redis/commands/server.h"
 #include "node/redis/commands/subcommands.h"
@@ -154,7 +155,7 @@ void KnownScripts::keep(BytesView text) {
 }
 
 const Bytes* KnownScripts::use(BytesView hash) {
-  const auto found = by_hash_.find(in_lower_case(hash));
+  const auto found = by_hash_.find(lower_case(hash));
   if (found == by_hash_.end()) return nullptr;
   by_use_.splice(by_use_.end(), by_use_, found->second);
   return &found->second->text;

@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/commands/server.h"
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
@@ -34,7 +35,7 @@ BytesView value_at(registers::Draft& draft, BytesView key) {
 }
 
 Bytes script_key(BytesView hash) {
-  return Bytes(script_mark) + in_lower_case(hash);
+  return Bytes(script_mark) + lower_case(hash);
 }
 
 void keep_script(registers::Draft& draft, BytesView text) {
@@ -161,11 +162,11 @@ class FunctionCommand {
       } else if (++i == words_.size()) {
         return reply_.error("ERR library name argument was not given");
       } else {
-        pattern = in_lower_case(words_[i]);
+        pattern = lower_case(words_[i]);
       }
     }
     std::erase_if(all_,
-                  [&](const Library& each) { return !matches(pattern, in_lower_case(each.name)); });
+                  [&](const Library& each) { return !matches(pattern, lower_case(each.name)); });
     reply_.array(all_.size());
     for (const Library& library : all_) {
       reply_.map(with_code ? 4 : 3);
@@ -234,7 +235,7 @@ class FunctionCommand {
     std::set<Bytes> names;
     for (const Library& library : all_) {
       for (const Library::Function& function : library.functions) {
-        if (names.insert(in_lower_case(function.name)).second) continue;
+        if (names.insert(lower_case(function.name)).second) continue;
         return refuse("ERR Function " + function.name + " already exists");
       }
     }

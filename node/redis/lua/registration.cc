@@ -4,6 +4,7 @@
 #include <lua.hpp>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 
 namespace coterie::redis::lua {
 namespace {
@@ -90,7 +91,7 @@ int register_function(lua_State* state) {
   require(is_valid_code_name(function.name),
           "Library names can only contain letters, numbers, or underscores(_) and must be at least "
           "one character long");
-  push_text(state, in_lower_case(function.name));
+  push_text(state, lower_case(function.name));
   lua_pushvalue(state, -1);
   lua_rawget(state, callbacks);
   require(lua_isnil(state, -1), "Function already exists in the library");

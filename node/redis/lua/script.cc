@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/commands/permits.h"
 #include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/library.h"
@@ -369,7 +370,7 @@ std::optional<Bytes> push_callback(lua_State* state, Running& running, Random& r
   if (auto error = load_library(state, script.text, running.registration, random,
                                 running.call.effects->compiled))
     return error;
-  const Bytes name = in_lower_case(script.function);
+  const Bytes name = lower_case(script.function);
   const auto& functions = running.registration.functions;
   const auto found = std::ranges::find_if(
       functions, [&name](const Library::Function& each) { return is_word(each.name, name); });

@@ -1,7 +1,6 @@
 #include "node/s3/formats/text.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
 namespace coterie::s3 {
@@ -81,92 +80,9 @@ std::string_view value_in(const Pairs& pairs, std::string_view name) {
   return value == nullptr ? std::string_view() : *value;
 }
 
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
-  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
-  return text;
-}
-
-std::pair<std::string_view, std::string_view> cut_at(std::string_view text, char separator) {
-  const std::size_t at = text.find(separator);
-  if (at == std::string_view::npos) return {text, {}};
-  return {text.substr(0, at), text.substr(at + 1)};
-}
-
-std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
-  std::vector<std::string_view> out;
-  while (!text.empty()) {
-    const auto [piece, rest] = cut_at(text, separator);
-    if (!trimmed(piece).empty()) out.push_back(trimmed(piece));
-    text = rest;
-  }
-  return out;
-}
-
 std::string_view unquoted(std::string_view text) {
   const bool is_quoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
   return is_quoted ? text.substr(1, text.size() - 2) : text;
-}
-
-std::optional<std::uint64_t> whole_number(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
-std::string hex_of(BytesView bytes) {
-  std::string out;
-  out.reserve(2 * bytes.size());
-  for (const char c : bytes) {
-    out += "0123456789abcdef"[static_cast<unsigned char>(c) >> 4];
-    out += "0123456789abcdef"[c & 15];
-  }
-  return out;
-}
-
-std::optional<Bytes> bytes_of_hex(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  Bytes out;
-  for (; !text.empty(); text.remove_prefix(2)) {
-    const auto byte = whole_number(text.substr(0, 2), 16);
-    if (!byte) return std::nullopt;
-    out += static_cast<char>(*byte);
-  }
-  return out;
-}
-
-std::string percent_encoded(std::string_view text, Slashes slashes) {
-  std::string out;
-  for (const char c : text) {
-    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-        c == '.' || c == '_' || c == '~' || (c == '/' && slashes == Slashes::kept)) {
-      out += c;
-      continue;
-    }
-    out += '%';
-    out += "0123456789ABCDEF"[static_cast<unsigned char>(c) >> 4];
-    out += "0123456789ABCDEF"[c & 15];
-  }
-  return out;
-}
-
-std::optional<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  while (text.contains('%')) {
-    const auto [plain, rest] = cut_at(text, '%');
-    const auto byte = bytes_of_hex(rest.substr(0, 2));
-    if (!byte || byte->empty()) return std::nullopt;
-    out.append(plain).append(*byte);
-    text = rest.substr(2);
-  }
-  return out.append(text);
 }
 
 std::optional<Pairs> parse_query(std::string_view text) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/text.h"
+
 namespace coterie::sim {
 namespace {
 
@@ -18,7 +20,7 @@ s3::Stamp stamp_of(FileJournal::Version version, std::size_t bytes) {
 /// The ETag of a multipart upload is a hash. So its version is in the metadata.
 FileJournal::Version version_of(const s3::Object& object) {
   const auto& headers = object.attributes.headers;
-  return *s3::whole_number(headers.empty() ? object.stamp.md5 : headers.front().second);
+  return *whole_number(headers.empty() ? object.stamp.md5 : headers.front().second);
 }
 
 bool is_absence(Fault fault) {

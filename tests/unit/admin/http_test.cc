@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "base/text/text.h"
 #include "client/admin_tool/fetch.h"
 #include "node/admin/http/http_server.h"
 #include "node/admin/routes.h"
@@ -75,10 +76,8 @@ TEST_CASE("every path answers with its document") {
   CHECK(config["settings"].size() > 10);
   // This W comes from the cluster's epoch, not from the configuration file.
   CHECK(config["buckets"][0]["w"] == 2);
-  CHECK(door.json("/v1/explain?key_base64=" + admin_tool::percent_encoded("YQ=="), 200)["key"] ==
-        "a");
-  CHECK(door.json("/v1/explain?key=" + admin_tool::percent_encoded("a b&c=d%"), 200)["key"] ==
-        "a b&c=d%");
+  CHECK(door.json("/v1/explain?key_base64=" + percent_encoded("YQ=="), 200)["key"] == "a");
+  CHECK(door.json("/v1/explain?key=" + percent_encoded("a b&c=d%"), 200)["key"] == "a b&c=d%");
   const auto metrics = door.get("/metrics");
   CHECK(metrics.status == 200);
   CHECK(metrics.body.starts_with("# HELP coterie_"));

@@ -6,18 +6,13 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/text/text.h"
 #include "tests/unit/ring/epoch_samples.h"
 
 using namespace coterie;
 using namespace coterie::epoch_samples;
 
 namespace {
-
-std::string hex_of(BytesView bytes) {
-  std::string shown;
-  for (const char c : bytes) shown += to_hex(static_cast<std::uint8_t>(c)).substr(14);
-  return shown;
-}
 
 /// Adds a correct checksum to any bytes. An attacker could send such bytes, or they could have been
 /// damaged before the checksum was computed.

@@ -1,7 +1,8 @@
 #include "node/redis/commands/streams/stream_words.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text/text.h"
 
 namespace coterie::redis {
 namespace {
@@ -10,9 +11,7 @@ namespace {
 std::optional<std::uint64_t> id_part(BytesView text) {
   text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
+  return whole_number(text);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/text/text.h"
 #include "ring/epoch_codec.h"
 #include "tests/unit/ring/paxos/samples.h"
 
@@ -15,12 +16,6 @@ using namespace coterie::paxos;
 using namespace coterie::paxos::samples;
 
 namespace {
-
-std::string hex_of(BytesView bytes) {
-  std::string shown;
-  for (const char c : bytes) shown += to_hex(static_cast<std::uint8_t>(c)).substr(14);
-  return shown;
-}
 
 AcceptorState promised() {
   return {.slot = {.lineage = 1, .number = 2},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text/text.h"
 #include "storage/values/value_ledger.h"
 #include "storage/values/value_reference.h"
 #include "tests/unit/storage/rig.h"
@@ -15,15 +16,6 @@ const DataKeys one_data_key = {.by_number = {{1, SecretKey{}}}, .takes_plain = f
 
 void fill_with_ones(std::span<unsigned char> bytes) {
   std::ranges::fill(bytes, 0xff);
-}
-
-std::string hex_of(BytesView bytes) {
-  std::string out;
-  for (const char c : bytes) {
-    out += "0123456789abcdef"[static_cast<unsigned char>(c) >> 4];
-    out += "0123456789abcdef"[c & 15];
-  }
-  return out;
 }
 
 TEST_CASE("the cipher gives the result of the GCM specification's test case 14") {
