@@ -5,7 +5,8 @@ lua_lib = static_library('coterie_lua',
   'lua/library.cc', 'lua/message_pack.cc', 'lua/pattern_steps.cc', 'lua/sandbox.cc', 'lua/script.cc',
   'lua/registration.cc', 'lua/structs.cc', 'lua/values.cc',
   include_directories: root, implicit_include_directories: false,
-  dependencies: [base, wire, storage, lua, dependency('nettle', include_type: 'system')])
+  cpp_args: '-DOPENSSL_SUPPRESS_DEPRECATED',  # see sha1_hex()
+  dependencies: [base, wire, storage, lua, openssl])
 redis_commands_lib = static_library('coterie_redis_commands',
   'commands/arguments.cc', 'commands/bit_fields.cc', 'commands/bits.cc',
   'commands/combine.cc', 'commands/command.cc', 'commands/connection.cc',

@@ -1,7 +1,6 @@
 #include "node/redis/lua/script.h"
 
-#include <nettle/base16.h>
-#include <nettle/sha1.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
@@ -442,16 +441,14 @@ std::optional<Bytes> compile_error(BytesView text) {
 }
 
 Bytes sha1_hex(BytesView text) {
-  sha1_ctx context{};
-  sha1_init(&context);
-  if (!text.empty()) {
-    sha1_update(&context, text.size(), reinterpret_cast<const std::uint8_t*>(text.data()));
-  }
-  std::array<std::uint8_t, SHA1_DIGEST_SIZE> digest{};
-  sha1_digest(&context, digest.size(), digest.data());
-  Bytes out(2 * digest.size(), '0');
-  base16_encode_update(out.data(), digest.size(), digest.data());
-  return out;
+  // OpenSSL deprecates these functions in favour of EVP. But EVP is slower for short texts, and it
+  // fails if OpenSSL's configuration forbids SHA-1, by which the Redis protocol names scripts.
+  SHA_CTX context;
+  SHA1_Init(&context);
+  SHA1_Update(&context, text.data(), text.size());
+  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
+  SHA1_Final(digest.data(), &context);
+  return hex_of({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 }  // namespace coterie::redis::lua
