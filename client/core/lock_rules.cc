@@ -13,12 +13,10 @@ Bytes encode(const Lease& lease) {
 
 std::optional<Lease> decode_lease(BytesView text) {
   const auto [first, second] = cut_at(text, ' ');
-  const auto time_to_live =
-      std::chrono::milliseconds(whole_number<std::int64_t>(first).value_or(0));
+  const auto time_ms = whole_number<std::int64_t>(first).value_or(0);
   const auto id = whole_number(second);
-  if (!id || time_to_live.count() <= 0 || time_to_live > lock_time_to_live_most)
-    return std::nullopt;
-  return Lease{.time_to_live = time_to_live, .id = *id};
+  if (!id || time_ms <= 0 || time_ms > lock_time_to_live_most.count()) return std::nullopt;
+  return Lease{.time_to_live = std::chrono::milliseconds(time_ms), .id = *id};
 }
 
 bool holds_other_data(const Found& lock, const Found& lease) {

@@ -48,8 +48,8 @@ Encryption ValueUpkeep::encryption() const {
 
 void ValueUpkeep::wake() {
   may_have_dead_ = dead_bytes() > 0;
-  if (lifeline_.is_cut() || is_busy_ || (!may_have_dead_ && phase_ == Resealer::Phase::done))
-    return;
+  if (lifeline_.is_cut() || is_busy_) return;
+  if (!may_have_dead_ && phase_ == Resealer::Phase::done) return;
   timer_.start(Duration::zero());
 }
 
