@@ -85,7 +85,7 @@ template <class Reply, class Message, class Take>
 void Comparison::ask(PartitionId partition, const Message& message, Take take) {
   const bool is_asked = env_.others.ask(
       other_, message,
-      lifeline_.guard([this, partition, take = std::move(take)](Result<Reply> reply) mutable {
+      lifeline_.guard([this, partition, take = std::move(take)](Result<Reply>&& reply) mutable {
         --in_flight_;
         if (!reply) return finish(partition, std::unexpected(reply.error()));
         take(*reply);
