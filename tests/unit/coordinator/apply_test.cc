@@ -244,6 +244,9 @@ TEST_CASE("a retry at another coordinator is executed once") {
 TEST_CASE("a silent client is forgotten when its time is over, and not when the clock jumps") {
   for (const bool jumps : {true, false}) {
     World world;
+    // A coordinator forgets no client until it has watched its clock for this long.
+    world.nodes[0]->coordinator().on_clock(world.now);
+    world.pass(limits::register_outcome_kept);
     (void)world.now_at(0, add(1), 1);
     if (jumps) world.now.wall += 1h;
     world.pass(jumps ? 1s : limits::register_outcome_kept + 1s);
