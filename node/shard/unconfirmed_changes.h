@@ -29,7 +29,8 @@ class UnconfirmedChanges {
   [[nodiscard]] Instant oldest() const;
 
  private:
-  /// The operations by the hashes of their keys. Those of one key are in the order of sending.
+  /// Maps the hash of a key to its operations, oldest first: a multimap keeps equal keys in the
+  /// order of insertion. confirm() relies on this to find the earlier proposals.
   using ByKey = std::multimap<std::uint64_t, std::uint64_t>;
   struct Change {
     PartitionId partition;
