@@ -15,8 +15,7 @@ Applies::Start start_of(const Coordinator::Request& request, BytesView key,
           .partition = request.placement.partition,
           .key = key,
           .apply = apply,
-          .has_transactions = request.has_transactions,
-          .is_guest = request.is_guest};
+          .has_transactions = request.has_transactions};
 }
 
 }  // namespace
@@ -69,6 +68,11 @@ void Coordinator::apply(const Request& request, BytesView key, const wire::Apply
   applies_.start(start_of(request, key, apply), now);
 }
 
+void Coordinator::read_as_guest(const Request& request, BytesView key, const wire::Apply& apply,
+                                const Now& now) {
+  applies_.read_as_guest(start_of(request, key, apply), now);
+}
+
 void Coordinator::rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                            const registers::StoredRecord& stored, const Now& now) const {
   applies_.rehearse(start_of(request, key, apply), stored, now);
@@ -85,7 +89,7 @@ void Coordinator::on_local_durable(Tag tag, const Now& now) {
       return scans_.on_local_durable(parts, now);
     case Kind::apply:
       parts_.owner_times.on_accepted(parts.operation, parts_.self, now.time);
-      return applies_.on_local_durable(parts, now);
+      return applies_.on_reply(parts, parts_.self, Round::Durable{}, now);
   }
 }
 
@@ -100,13 +104,13 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
   }
   if (parts.kind != Kind::apply) return;
   parts_.owner_times.on_accepted(parts.operation, from, now.time);
-  applies_.on_accepted(parts, from, now);
+  applies_.on_reply(parts, from, wire::ReplicaWriteReply{}, now);
 }
 
 void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaReadReply& reply,
                            const Now& now) {
   const TagParts parts = split(tag);
-  if (parts.kind == Kind::apply) return applies_.on_read(parts, from, reply, now);
+  if (parts.kind == Kind::apply) return applies_.on_reply(parts, from, reply, now);
   if (parts.kind != Kind::get || parts.purpose == Purpose::repair) return;
   gets_.on_answer(parts, from, reply, now);
 }
@@ -120,7 +124,7 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaScanReply& r
 void Coordinator::on_reply(Tag tag, NodeId from, const wire::RegisterPrepareReply& reply,
                            const Now& now) {
   const TagParts parts = split(tag);
-  if (parts.kind == Kind::apply) applies_.on_promise(parts, from, reply, now);
+  if (parts.kind == Kind::apply) applies_.on_reply(parts, from, reply, now);
 }
 
 void Coordinator::on_error(Tag tag, NodeId from, const Error& error, const Now& now) {
@@ -134,7 +138,7 @@ void Coordinator::on_error(Tag tag, NodeId from, const Error& error, const Now& 
     case Kind::scan:
       return scans_.on_error(parts, from, error, now);
     case Kind::apply:
-      return applies_.on_error(parts, from, error, now);
+      return applies_.on_reply(parts, from, error, now);
   }
 }
 
@@ -176,9 +180,7 @@ void Coordinator::on_time(const Now& now) {
         is_hedge ? scans_.on_hedge(parts, now) : scans_.on_deadline(parts.operation, now);
         break;
       case Kind::apply:
-        if (parts.purpose == Purpose::overdue) applies_.on_look(parts.operation, now);
-        if (parts.purpose == Purpose::hedge) applies_.on_late(parts.operation, now);
-        if (!is_hedge) applies_.on_deadline(parts.operation, now);
+        applies_.on_timer(parts, now);
         break;
     }
   }

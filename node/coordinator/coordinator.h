@@ -47,9 +47,6 @@ class Coordinator {
     /// If true, the cursor that a scan returns must not reveal keys of other buckets.
     bool hides_other_buckets = false;
     bool has_transactions = false;  ///< see EpochContents::has_transactions
-    /// True for a read of a register that another owner usually coordinates. It fails with
-    /// not_owner if it needs more than the digests of a majority.
-    bool is_guest = false;
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or
@@ -64,6 +61,10 @@ class Coordinator {
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
   /// stored key with an empty sort key.
   void apply(const Request& request, BytesView key, const wire::Apply& apply, const Now& now);
+  /// Like apply(), for a read of a register that another owner usually coordinates. It fails with
+  /// not_owner if it needs more than the digests of a majority.
+  void read_as_guest(const Request& request, BytesView key, const wire::Apply& apply,
+                     const Now& now);
   /// Asks `stored` for the records that apply() will read. See registers::rehearse().
   void rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                 const registers::StoredRecord& stored, const Now& now) const;

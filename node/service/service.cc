@@ -235,18 +235,18 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
-  const bool is_guest =
-      in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false);
   const coordinator::Placement placement = parts_.placements.of(place->asked);
   const coordinator::Coordinator::Request request{
       .client = *client,
       .deadline = deadline_of(in.call),
       .bucket = *place->bucket,
       .placement = placement,
-      .has_transactions = view_->epoch->contents().has_transactions,
-      .is_guest = is_guest};
+      .has_transactions = view_->epoch->contents().has_transactions};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
+  if (in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false)) {
+    return parts_.coordinator.read_as_guest(request, *key, apply, now());
+  }
   parts_.coordinator.apply(request, *key, apply, now());
 }
 

@@ -81,4 +81,9 @@ wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now)
   return out;
 }
 
+void refuse_call(Parts& parts, ClientHandle client, const Error& error) {
+  ++parts.counters.failed;
+  parts.outbox.fail(client, error);
+}
+
 }  // namespace coterie::coordinator

@@ -17,5 +17,7 @@ namespace coterie::coordinator {
                                       const Now& now);
 /// Returns the request that repeats a call on the register `key`. It points into both arguments.
 [[nodiscard]] wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now);
+/// Answers a client with an error, and counts the failure.
+void refuse_call(Parts& parts, ClientHandle client, const Error& error);
 
 }  // namespace coterie::coordinator

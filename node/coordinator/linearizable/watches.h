@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -12,31 +13,36 @@
 #include "base/instant.h"
 #include "base/limits.h"
 #include "node/coordinator/common/outbox.h"
-#include "node/registers/functions.h"
+#include "node/coordinator/common/waits.h"
+#include "node/registers/call.h"
 
 namespace coterie::coordinator {
+
+/// A request on a register that has no answer yet.
+struct Caller {
+  registers::RequestNumber request = 0;
+  std::optional<ClientHandle> client;  ///< nullopt for a repair
+  PartitionId partition;
+  Instant deadline;
+  /// If not 0, `function` runs again after each change until the register has this revision.
+  std::uint64_t until_revision = 0;
+  const registers::Function* function = nullptr;
+  Bytes arguments;
+  Waits waits;
+};
 
 /// Holds the client requests that are waiting for a register to reach a given revision. A request
 /// is executed again whenever this node's copy of the register changes, and also periodically, in
 /// case this node missed a change.
 class Watches {
  public:
-  struct Watch {
-    ClientHandle client;
-    PartitionId partition;
-    std::uint64_t until_revision = 0;
-    const registers::Function* function = nullptr;
-    Bytes arguments;
-    Instant deadline;
-  };
-
   [[nodiscard]] bool is_full() const { return size_ >= limits::register_watches; }
   [[nodiscard]] std::size_t size() const { return size_; }
 
   /// Adds a request that waits for `key` to change. Even without a change, the request is executed
   /// again after limits::register_watch_pause or shortly before its deadline, whichever comes
   /// first.
-  void add(BytesView key, Watch watch, Instant now) {
+  void add(BytesView key, Caller watch, Instant now) {
     const Instant soon = now + limits::register_watch_pause;
     const Instant last = std::max(now, watch.deadline - limits::register_watch_margin);
     due_.insert({std::min(soon, last), Bytes(key)});
@@ -56,7 +62,7 @@ class Watches {
 
   struct Due {
     Bytes key;
-    std::vector<Watch> watches;
+    std::vector<Caller> watches;
   };
   /// Removes and returns the waiting requests that must now be executed again.
   [[nodiscard]] std::vector<Due> take(Instant now) {
@@ -72,7 +78,7 @@ class Watches {
   }
 
  private:
-  std::map<Bytes, std::vector<Watch>> by_key_;
+  std::map<Bytes, std::vector<Caller>> by_key_;
   std::set<std::pair<Instant, Bytes>> due_;
   std::size_t size_ = 0;
 };

@@ -569,17 +569,17 @@ void Node::reply(ClientHandle client, const wire::ApplyReply& reply) {
 std::uint64_t Cluster::apply(std::size_t at, BytesView partition_key, const wire::Batch& steps,
                              const ApplyOptions& options) {
   const Bytes arguments = wire::encode(steps);
-  return request(at, options.deadline, [&](auto& coordinator, auto request) {
-    request.is_guest = options.is_guest;
-    coordinator.apply(request, key(partition_key),
-                      {.id = options.id,
-                       .key = {.bucket = bucket.id, .partition_key = partition_key, .sort_key = {}},
-                       .function = "batch",
-                       .arguments = arguments,
-                       .answered_through = options.answered_through,
-                       .age_ms = options.age_ms,
-                       .until_revision = options.until_revision},
-                      now);
+  return request(at, options.deadline, [&](auto& coordinator, const auto& request) {
+    const wire::Apply call{
+        .id = options.id,
+        .key = {.bucket = bucket.id, .partition_key = partition_key, .sort_key = {}},
+        .function = "batch",
+        .arguments = arguments,
+        .answered_through = options.answered_through,
+        .age_ms = options.age_ms,
+        .until_revision = options.until_revision};
+    if (options.is_guest) return coordinator.read_as_guest(request, key(partition_key), call, now);
+    coordinator.apply(request, key(partition_key), call, now);
   });
 }
 

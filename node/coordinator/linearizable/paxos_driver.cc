@@ -1,0 +1,174 @@
+#include "node/coordinator/linearizable/paxos_driver.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/transaction_limits.h"
+#include "node/coordinator/linearizable/apply_calls.h"
+#include "storage/records/key.h"
+
+namespace coterie::coordinator {
+namespace {
+
+/// Returns how long to wait after a failed ballot. Each coordinator waits for a different time.
+/// Otherwise, two of them could keep interrupting each other with higher ballots.
+Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
+  const auto most =
+      std::min<Duration>(std::chrono::milliseconds(1) * (1U << std::min(rounds_lost, 10U)),
+                         limits::register_rest_most);
+  const std::uint64_t random = hash64(key, self.value + rounds_lost);
+  return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
+}
+
+/// Returns how many ballots a coordinator skips after lost rounds. Its rival uses up one ballot
+/// with each change, also during the pause. Without a lead, a busy rival would always be ahead.
+std::uint64_t lead_after(unsigned rounds_lost) {
+  return rounds_lost == 0 ? 0 : limits::register_lead << std::min(rounds_lost - 1, 2U);
+}
+
+}  // namespace
+
+void PaxosDriver::begin(const Now& now) {
+  if (!find_owners(rounds_lost_)) return;
+  if (rounds_lost_ > 0 || yields_since_) {
+    pass_on_all(now);
+    // A quicker owner settles the locks that a slow one leaves, as if it had died.
+    if (callers().empty() && round_.is_self_slow()) return close();
+  }
+  auto own_copy = read_own_copy();
+  if (!own_copy) return;
+  if (proposer_.is_in_doubt()) shared_.names.retire(subject_.key);
+  registers::Situation situation = situation_of(*std::move(own_copy), now);
+  situation.may_skip_promises = now.time >= room_.wary_until;
+  situation.lead = lead_after(rounds_lost_);
+  situation.no_room = round_.full().no_room();
+  follow(proposer_.begin(std::move(situation)), now);
+}
+
+void PaxosDriver::follow(Orders orders, const Now& now) {
+  while (true) {
+    give_back_losers(now);
+    send_errands();
+    if (!deliver(orders, now)) break;
+    if (orders.ask == Ask::rest) return rest(now);
+    if (orders.ask == Ask::prepare && yield(now)) return;
+    orders = round_.ask(orders, now.time);
+  }
+  if (!proposer_.is_idle()) return;
+  round_.finish(now.time);
+  rounds_lost_ = 0;
+  yields_since_.reset();
+  go_on(now);
+}
+
+/// Begins the next round if there is work for one and none is running.
+void PaxosDriver::go_on(const Now& now) {
+  send_errands();
+  if (round_.asked() != Ask::nothing) return;
+  if (proposer_.has_work()) return begin(now);
+  if (proposer_.calls().is_finished()) return close();
+  if (callers().empty() || std::exchange(has_look_timer_, true)) return;
+  parts_.timers.add(
+      now.time + limits::transaction_look_pause,
+      make_tag({.operation = subject_.driver, .kind = Kind::apply, .purpose = Purpose::overdue}));
+}
+
+void PaxosDriver::after_deadline(const Now& now) {
+  if (callers().empty() && proposer_.calls().is_finished()) return close();
+  go_on(now);
+}
+
+void PaxosDriver::close() {
+  room_.borrowed_bytes -= borrowed_bytes_;
+  if (proposer_.is_in_doubt()) shared_.names.retire(subject_.key);
+  Driver::close();
+}
+
+/// Gives up the transactions that have lost their locks, if another owner should coordinate now.
+/// Their retries go there. Other nodes ask that owner about locks. It does not know this node's
+/// loans, so it ends them as if this node were dead.
+void PaxosDriver::give_back_losers(const Now& now) {
+  const auto losers = proposer_.calls().losers();
+  if (losers.empty() || parts_.outbox.is_first_choice(subject_.partition)) return;
+  for (const registers::RequestNumber request : losers) pass_on_or_give_up(request, now);
+}
+
+void PaxosDriver::send_errands() {
+  room_.borrowed_bytes -= std::exchange(borrowed_bytes_, proposer_.calls().borrowed_bytes());
+  room_.borrowed_bytes += borrowed_bytes_;
+  for (registers::Errand& errand : proposer_.calls().take_errands()) {
+    parts_.outbox.send_errand(subject_.driver, decode_key(subject_.key).value_or(KeyParts{}).bucket,
+                              std::move(errand));
+  }
+}
+
+void PaxosDriver::on_errand(const registers::Errand& errand, const Result<BytesView>& answer,
+                            const Now& now) {
+  if (!answer) round_.note_error(answer.error());
+  using Errand = registers::Errand::Kind;
+  const bool has_no_room = errand.kind != Errand::unlock && errand.kind != Errand::settle &&
+                           room_.borrowed_bytes > limits::transaction_bytes_a_shard &&
+                           borrowed_bytes_ > limits::register_round_bytes;
+  proposer_.calls().on_errand(
+      errand,
+      has_no_room ? fail(ErrorCode::overloaded, "transactions hold too much memory") : answer,
+      milliseconds_of(now.wall));
+  go_on(now);
+}
+
+void PaxosDriver::on_look(const Now& now) {
+  has_look_timer_ = false;
+  if (round_.is_self_slow()) pass_on_all(now);
+  proposer_.calls().look_again();
+  go_on(now);
+}
+
+/// Pauses before the next Paxos round, because the last one did not get enough votes.
+void PaxosDriver::rest(const Now& now) {
+  if (round_.full().are_needed(proposer_)) return meet_full_disks(now);
+  ++parts_.counters.rounds_lost;
+  if (++rounds_lost_ > limits::transaction_cleanup_rounds && callers().empty()) {
+    return close();
+  }
+  round_.pause(now.time + pause_after(rounds_lost_, parts_.options.run, subject_.key));
+}
+
+/// Pauses instead of asking for promises, if a rival has lost a round and now has this node's
+/// promise. If it were outbid again, a rival with slow links would never get from its promises to
+/// its proposal. Returns false if there is no such rival, or if it has had its time.
+bool PaxosDriver::yield(const Now& now) {
+  const auto leader = proposer_.leader();
+  if (!leader || shared_.names.is_own(*leader)) return false;
+  // A rival that is known to be slow gets no turn, and passes its calls on instead.
+  if (round_.has_slow_owner() && !round_.is_self_slow()) return false;
+  if (!yields_since_) yields_since_ = now.time;
+  const Duration waited = now.time - *yields_since_;
+  const Instant until = now.time + std::max<Duration>(limits::register_yield_pause, waited / 8);
+  // Wait for at most half of the time that a call has. Otherwise a dead rival would outlast each
+  // call with a short deadline.
+  const auto is_urgent = [&](const Caller& call) { return until + waited >= call.deadline; };
+  if (waited >= limits::register_yield_most || std::ranges::any_of(callers(), is_urgent)) {
+    return false;
+  }
+  proposer_.withdraw();
+  round_.pause(until);
+  return true;
+}
+
+/// Repeats a round that owners with full disks have refused, this time without the calls that add
+/// data. If they refuse that as well, all calls fail at once.
+void PaxosDriver::meet_full_disks(const Now& now) {
+  room_.wary_until = now.time + std::chrono::milliseconds(full_disk_retry_ms);
+  if (!round_.full().uses_reserve()) {
+    round_.full().use_reserve(true);
+    if (callers().empty()) proposer_.resume_tidying();
+    round_.stop();
+    return begin(now);
+  }
+  give_up_all({.code = ErrorCode::read_only,
+               .message = round_.full().refusal().message,
+               .retry_after_ms = full_disk_retry_ms});
+}
+
+}  // namespace coterie::coordinator
