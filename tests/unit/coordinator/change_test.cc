@@ -9,7 +9,8 @@
 #include "node/coordinator/reads/scan_range.h"
 #include "tests/unit/coordinator/cluster.h"
 
-using namespace coterie;
+namespace coterie::change_test {
+
 using namespace coterie::test;
 using namespace std::chrono_literals;
 
@@ -331,3 +332,5 @@ TEST_CASE("requests that are under way when a resize begins take the quorums of 
     CHECK(world.answer(get).is_ok() == !is_raised);
   }
 }
+
+}  // namespace coterie::change_test

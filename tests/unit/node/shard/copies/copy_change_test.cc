@@ -16,7 +16,8 @@
 #include "tests/unit/node/changes.h"
 #include "tests/unit/node/samples.h"
 
-using namespace coterie;
+namespace coterie::copy_change_test {
+
 using transition::Step;
 
 namespace {
@@ -376,3 +377,5 @@ TEST_CASE("what a regained copy held goes a batch at a time, and the copy counts
   CHECK(node.records() <= 1);  // only the record that arrived meanwhile may be left
   CHECK(node.write(node.scope(world.partition), world.key, world.record()));
 }
+
+}  // namespace coterie::copy_change_test
