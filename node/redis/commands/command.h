@@ -132,17 +132,44 @@ enum class Split : std::uint8_t {
   ok,      ///< the reply is OK if all the split commands succeed
 };
 
-/// The properties of a command, named as in Redis' COMMAND INFO.
+/// The properties of a command. COMMAND INFO shows those up to `movablekeys`, under these names.
 enum Flags : std::uint32_t {
-  readonly = 1,      ///< changes no data
-  write = 2,         ///< may change data
-  fast = 4,          ///< takes constant or logarithmic time
-  blocking = 8,      ///< may wait for data
-  noscript = 16,     ///< not allowed in scripts
-  admin = 32,        ///< is an administrative command
-  pubsub = 64,       ///< is a publish/subscribe command
-  movablekeys = 128  ///< has keys whose positions depend on other arguments, as in EVAL or SORT
+  readonly = 1,       ///< changes no data
+  write = 2,          ///< may change data
+  fast = 4,           ///< takes constant or logarithmic time
+  blocking = 8,       ///< may wait for data
+  noscript = 16,      ///< not allowed in scripts
+  admin = 32,         ///< is an administrative command
+  pubsub = 64,        ///< is a publish/subscribe command
+  movablekeys = 128,  ///< has keys whose positions depend on other arguments, as in EVAL or SORT
+
+  scripted = 1U << 8,           ///< runs a script or a function
+  manages_scripts = 1U << 9,    ///< needs the same rights as a script without keys
+  finds_keys = 1U << 10,        ///< may use keys that its arguments do not name
+  names_database = 1U << 11,    ///< has the option DB after two keys
+  awaits_database = 1U << 12,   ///< waits while the database loads, although it uses no data
+  while_subscribed = 1U << 13,  ///< a subscriber may send it in RESP2, too
+  no_multi = 1U << 14,          ///< not allowed in transactions
+  secret_arguments = 1U << 15,  ///< any argument may be a password
+  secret_options = 1U << 16,    ///< any argument but the first may be a password
 };
+
+/// Marks the commands for which a Session takes steps of its own.
+enum class Control : std::uint8_t {
+  none,
+  quit,
+  reset,
+  acl,
+  monitor,
+  multi,
+  exec,
+  discard,
+  watch,
+  unwatch
+};
+
+/// The role that a call needs, besides the usual permits for its keys or channels.
+enum class Right : std::uint8_t { usual, monitor, write_everywhere, cluster_admin };
 
 struct Command {
   std::string_view name;  ///< the command's name, in lower case
@@ -155,8 +182,13 @@ struct Command {
   /// handles itself.
   void (*run)(Invocation& call) = nullptr;
   std::string_view help;  ///< a one-line description of the command
+  Control control = Control::none;
+  Right (*right)(Words words) = nullptr;  ///< null means Right::usual
+
+  [[nodiscard]] constexpr bool has_any(std::uint32_t wanted) const { return (flags & wanted) != 0; }
 };
 
+inline constexpr Keys no_keys{};
 inline constexpr Keys one_key{.first = 1, .last = 1};
 inline constexpr Keys two_keys{.first = 1, .last = 2};
 inline constexpr Keys only_keys{.first = 1, .last = -1};
@@ -172,6 +204,13 @@ constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags
           .split = split,
           .run = function,
           .help = help};
+}
+
+/// Builds the entry for a command that the client's node serves, and that no script may call.
+constexpr Command local_row(std::string_view name, int arity, std::uint32_t flags,
+                            std::string_view help, Control control = Control::none,
+                            Right (*right)(Words) = nullptr) {
+  return {name, arity, flags | noscript, no_keys, Split::never, nullptr, help, control, right};
 }
 
 /// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/reference/redis.md
@@ -216,10 +255,6 @@ struct Group {
 /// Returns true if `word` equals `lower_case`, ignoring case. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);
 
-/// Returns true for EVAL, FCALL and their variants.
-[[nodiscard]] inline bool runs_script(const Command& command) {
-  return command.name.starts_with("eval") || command.name.starts_with("fcall");
-}
 /// Returns true if this FUNCTION command may change the libraries.
 [[nodiscard]] bool changes_functions(Words words);
 

@@ -50,7 +50,7 @@ bool may_use_channels(BytesView permits, BytesView name, Words words) {
 bool may_use_keys(BytesView permits, const Command& command, Words words) {
   // EVAL itself needs only read access to its keys. Each command that the script calls is checked
   // separately.
-  const bool writes = (command.flags & write) != 0 && !runs_script(command);
+  const bool writes = command.has_any(write) && !command.has_any(scripted);
   const auto allows = [&](BytesView key) { return is_permitted(permits, {key, writes}); };
   if (allows("")) return true;
   const auto keys = keys_of(command, words);
@@ -82,7 +82,7 @@ BytesView denial(BytesView permits, const Command& command, Words words) {
     if (may_use_channels(permits, command.name, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its channels";
   }
-  if (command.keys.are_possible() || command.name == "script" || command.name == "function") {
+  if (command.keys.are_possible() || command.has_any(manages_scripts)) {
     if (may_use_keys(permits, command, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its keys";
   }

@@ -23,30 +23,20 @@ void publish_later(Invocation& call) {
 }  // namespace
 
 Group pubsub_commands() {
-  constexpr auto row = [](std::string_view name, int arity, std::string_view help) {
-    return Command{
-        .name = name, .arity = arity, .flags = pubsub | noscript, .keys = {}, .help = help};
-  };
+  constexpr std::uint32_t listens = pubsub | while_subscribed | no_multi;
   static constexpr std::array commands = {
-      Command{.name = "publish",
-              .arity = 3,
-              .flags = pubsub | fast,
-              .keys = {},
-              .run = publish_later<Notice::Kind::message>,
-              .help = "Sends a message to the subscribers of a channel, on all nodes."},
-      row("subscribe", -2, "Listens to channels."),
-      row("unsubscribe", -1, "Stops listening to these channels, or to all."),
-      row("psubscribe", -2, "Listens to the channels that match patterns."),
-      row("punsubscribe", -1, "Stops listening to these patterns, or to all."),
-      Command{.name = "spublish",
-              .arity = 3,
-              .flags = pubsub | fast,
-              .keys = {},
-              .run = publish_later<Notice::Kind::shard_message>,
-              .help = "Sends a message to the subscribers of a shard channel, on all nodes."},
-      row("ssubscribe", -2, "Listens to shard channels."),
-      row("sunsubscribe", -1, "Stops listening to these shard channels, or to all."),
-      row("pubsub", -2,
+      data_row("publish", 3, pubsub | fast, publish_later<Notice::Kind::message>,
+               "Sends a message to the subscribers of a channel, on all nodes.", no_keys),
+      local_row("subscribe", -2, listens, "Listens to channels."),
+      local_row("unsubscribe", -1, listens, "Stops listening to these channels, or to all."),
+      local_row("psubscribe", -2, listens, "Listens to the channels that match patterns."),
+      local_row("punsubscribe", -1, listens, "Stops listening to these patterns, or to all."),
+      data_row("spublish", 3, pubsub | fast, publish_later<Notice::Kind::shard_message>,
+               "Sends a message to the subscribers of a shard channel, on all nodes.", no_keys),
+      local_row("ssubscribe", -2, listens, "Listens to shard channels."),
+      local_row("sunsubscribe", -1, listens, "Stops listening to these shard channels, or to all."),
+      local_row(
+          "pubsub", -2, pubsub,
           "Tells who listens, on all nodes: CHANNELS, NUMSUB, NUMPAT, SHARDCHANNELS, SHARDNUMSUB."),
   };
   return {.name = "pubsub", .commands = commands};

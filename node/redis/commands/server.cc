@@ -162,37 +162,44 @@ void write_time(Reply& reply, std::uint64_t now_ms) {
 }
 
 Group server_commands() {
-  constexpr auto row = [](std::string_view name, int arity, std::uint32_t flags,
-                          std::string_view help, void (*function)(Invocation&) = nullptr) {
-    return Command{
-        .name = name, .arity = arity, .flags = flags, .keys = {}, .run = function, .help = help};
-  };
   static constexpr std::array commands = {
-      row("scan", -2, readonly, "Returns some keys, and a cursor for the next ones.",
-          with_listing<scan_register>),
-      row("keys", 2, readonly, "Returns all keys that match a pattern.",
-          with_listing<list_register>),
-      row("dbsize", 1, readonly, "Counts the keys of the database.",
-          if_whole_database<count_register>),
-      row("randomkey", 1, readonly, "Returns some key.", if_whole_database<draw_from_register>),
-      row("flushdb", -1, write, "Deletes all keys of the database.",
-          if_whole_database<clear_register>),
-      row("flushall", -1, write | noscript, "Deletes all keys of all databases."),
-      row("time", 1, fast, "Returns the time in seconds and microseconds.", tell_time),
-      row("info", -1, noscript, "Returns facts about this node."),
-      row("role", 1, fast | noscript, "Answers master, because every node takes writes."),
-      row("slowlog", -2, admin | noscript, "Shows this node's slow commands: GET, LEN, RESET."),
-      row("monitor", 1, admin | noscript, "Shows each command that this node receives."),
-      row("config", -2, admin | noscript,
-          "GET returns the settings that clients of Redis ask for."),
-      row("acl", -2, admin | noscript,
-          "Manages users: WHOAMI, USERS, LIST, GETUSER, SETUSER, DELUSER."),
-      row("command", -1, noscript, "Describes the commands: COUNT, INFO, DOCS, GETKEYS, LIST."),
-      row("wait", 3, noscript, "Returns how many further nodes hold every acknowledged write."),
-      row("cluster", -2, noscript,
-          "Describes the cluster: SLOTS, SHARDS, NODES, KEYSLOT, INFO, MYID."),
-      row("readonly", 1, fast | noscript, "Changes nothing, because every node serves every key."),
-      row("readwrite", 1, fast | noscript, "Changes nothing, like READONLY."),
+      data_row("scan", -2, readonly, with_listing<scan_register>,
+               "Returns some keys, and a cursor for the next ones.", no_keys),
+      data_row("keys", 2, readonly, with_listing<list_register>,
+               "Returns all keys that match a pattern.", no_keys),
+      data_row("dbsize", 1, readonly, if_whole_database<count_register>,
+               "Counts the keys of the database.", no_keys),
+      data_row("randomkey", 1, readonly, if_whole_database<draw_from_register>, "Returns some key.",
+               no_keys),
+      data_row("flushdb", -1, write, if_whole_database<clear_register>,
+               "Deletes all keys of the database.", no_keys),
+      local_row("flushall", -1, write, "Deletes all keys of all databases.", Control::none,
+                [](Words) { return Right::write_everywhere; }),
+      data_row("time", 1, fast, tell_time, "Returns the time in seconds and microseconds.",
+               no_keys),
+      local_row("info", -1, 0, "Returns facts about this node."),
+      local_row("role", 1, fast, "Answers master, because every node takes writes."),
+      local_row("slowlog", -2, admin, "Shows this node's slow commands: GET, LEN, RESET.",
+                Control::none,
+                [](Words words) {
+                  return is_word(words[1], "reset") ? Right::cluster_admin : Right::monitor;
+                }),
+      local_row("monitor", 1, admin, "Shows each command that this node receives.",
+                Control::monitor, [](Words) { return Right::cluster_admin; }),
+      local_row("config", -2, admin | secret_options,
+                "GET returns the settings that clients of Redis ask for.", Control::none,
+                [](Words words) {
+                  return is_word(words[1], "set") ? Right::write_everywhere : Right::usual;
+                }),
+      local_row("acl", -2, admin | no_multi | secret_options,
+                "Manages users: WHOAMI, USERS, LIST, GETUSER, SETUSER, DELUSER.", Control::acl),
+      local_row("command", -1, 0, "Describes the commands: COUNT, INFO, DOCS, GETKEYS, LIST."),
+      local_row("wait", 3, awaits_database,
+                "Returns how many further nodes hold every acknowledged write."),
+      local_row("cluster", -2, 0,
+                "Describes the cluster: SLOTS, SHARDS, NODES, KEYSLOT, INFO, MYID."),
+      local_row("readonly", 1, fast, "Changes nothing, because every node serves every key."),
+      local_row("readwrite", 1, fast, "Changes nothing, like READONLY."),
   };
   return {.name = "server", .commands = commands};
 }

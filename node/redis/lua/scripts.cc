@@ -45,47 +45,32 @@ void miss_script(Invocation& call) {
 }  // namespace
 
 Group script_commands() {
-  constexpr std::uint32_t common = noscript | movablekeys;
+  constexpr std::uint32_t common = noscript | scripted | finds_keys;
   constexpr Keys counted{.counted_at = 2};
   static constexpr std::array commands = {
-      Command{.name = "eval",
-              .arity = -3,
-              .flags = write | common,
-              .keys = counted,
-              .run = evaluate<false>,
-              .help = "Runs a Lua script atomically."},
-      Command{.name = "eval_ro",
-              .arity = -3,
-              .flags = readonly | common,
-              .keys = counted,
-              .run = evaluate<true>,
-              .help = "Runs a Lua script that only reads."},
-      Command{.name = "evalsha",
-              .arity = -3,
-              .flags = write | common,
-              .keys = counted,
-              .run = miss_script,
-              .help = "Like EVAL, for the script with this SHA-1 hash."},
-      Command{.name = "evalsha_ro",
-              .arity = -3,
-              .flags = readonly | common,
-              .keys = counted,
-              .run = miss_script,
-              .help = "Like EVAL_RO, for the script with this SHA-1 hash."},
-      Command{.name = "script",
-              .arity = -2,
-              .flags = noscript,
-              .keys = {},
-              .help = "Manages the scripts of EVALSHA: LOAD, EXISTS, FLUSH."},
+      data_row("eval", -3, write | common, evaluate<false>, "Runs a Lua script atomically.",
+               counted),
+      data_row("eval_ro", -3, readonly | common, evaluate<true>,
+               "Runs a Lua script that only reads.", counted),
+      data_row("evalsha", -3, write | common, miss_script,
+               "Like EVAL, for the script with this SHA-1 hash.", counted),
+      data_row("evalsha_ro", -3, readonly | common, miss_script,
+               "Like EVAL_RO, for the script with this SHA-1 hash.", counted),
+      local_row("script", -2, manages_scripts,
+                "Manages the scripts of EVALSHA: LOAD, EXISTS, FLUSH.", Control::none,
+                [](Words words) {
+                  return is_word(words[1], "flush") ? Right::write_everywhere : Right::usual;
+                }),
       data_row("fcall", -3, write | common, call_function<false>,
                "Runs a function of a library atomically.", counted),
       data_row("fcall_ro", -3, readonly | common, call_function<true>,
                "Runs a function that has the flag no-writes.", counted),
-      Command{.name = "function",
-              .arity = -2,
-              .flags = noscript,
-              .keys = {},
-              .help = "Manages libraries: LOAD, DELETE, FLUSH, LIST, DUMP, RESTORE, STATS."},
+      local_row("function", -2, manages_scripts,
+                "Manages libraries: LOAD, DELETE, FLUSH, LIST, DUMP, RESTORE, STATS.",
+                Control::none,
+                [](Words words) {
+                  return changes_functions(words) ? Right::write_everywhere : Right::usual;
+                }),
   };
   return {.name = "scripting", .commands = commands};
 }

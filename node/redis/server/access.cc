@@ -80,20 +80,18 @@ BytesView Access::objection(const Command& command, Words words) {
   const accounts::User* user = visitor_.user();
   if (user == nullptr) return "NOAUTH Authentication required.";
   if (permits() == nullptr) return {};
-  if (name == "monitor" || (name == "client" && is_word(words[1], "kill")) ||
-      (name == "slowlog" && is_word(words[1], "reset"))) {
+  const Right right = command.right == nullptr ? Right::usual : command.right(words);
+  if (right == Right::cluster_admin) {
     return "NOPERM this command needs the role admin for the cluster";
   }
-  if (name == "slowlog" && !user->may({.role = accounts::Role::monitor})) {
+  if (right == Right::monitor && !user->may({.role = accounts::Role::monitor})) {
     return "NOPERM this command needs the role monitor";
   }
   const auto may_erase = [user](const std::string& bucket) {
     return bucket.empty() || user->may({accounts::Role::write, accounts::Scope::bucket, bucket});
   };
-  const bool affects_all = name == "flushall" || (name == "script" && is_word(words[1], "flush")) ||
-                           (name == "function" && changes_functions(words)) ||
-                           (name == "config" && is_word(words[1], "set"));
-  if (affects_all && !std::ranges::all_of(context_.database_names(), may_erase)) {
+  if (right == Right::write_everywhere &&
+      !std::ranges::all_of(context_.database_names(), may_erase)) {
     return "NOPERM this command needs the role write for all databases";
   }
   return denial(*permits_, command, words);

@@ -19,7 +19,7 @@ void Batch::add(const Command& command, Words words) {
   const Route route = route_of(database_, command, words);
   Part part{.key_at = keys_.size(),
             .only_reads = !may_write(command),
-            .may_find_keys = may_find_keys(command)};
+            .may_find_keys = command.has_any(finds_keys)};
   if (!route.is_spread) {
     keys_.push_back(database_.partition_key(route.key.value_or("")));
   } else if (database_.may_spread) {

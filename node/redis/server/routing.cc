@@ -29,7 +29,7 @@ void Reach::add(BytesView partition_key) {
 }
 
 void Reach::add(const Database& database, const Command& command, Words words) {
-  if (may_find_keys(command)) add_open_end();
+  if (command.has_any(finds_keys)) add_open_end();
   const auto keys = keys_of(command, words);
   if (!keys) return;
   for (const BytesView key : *keys) add(database.partition_key(key));

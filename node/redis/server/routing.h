@@ -19,10 +19,6 @@ namespace coterie::redis {
   return (command.flags & write) != 0 || (takes_keys(command) && (command.flags & readonly) == 0);
 }
 
-[[nodiscard]] inline bool may_find_keys(const Command& command) {
-  return runs_script(command) || command.name.starts_with("sort");
-}
-
 /// Describes which register a command must be sent to, based on its keys.
 struct Route {
   /// The command's first key. A command with no keys, or the wrong number of them, is sent to the

@@ -1,7 +1,6 @@
 #include "node/redis/server/session.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -22,21 +21,19 @@ const Command* accepted_command(Words words) {
 }
 
 bool may_be_rewritten(const Command& command) {
-  return runs_script(command) || command.name == "copy";
+  return command.has_any(scripted | names_database);
 }
 
 bool goes_in_batch(const Command& command, Words words) {
-  if (runs_script(command)) return true;
+  if (command.has_any(scripted)) return true;
   return command.run != nullptr && takes_keys(command) && !wait_seconds(command, words) &&
-         command.name != "watch";
+         command.control != Control::watch;
 }
 
 constexpr auto loading_look = std::chrono::milliseconds(10);
 
 bool uses_database(const Command& command) {
-  static constexpr auto without_keys = std::to_array<std::string_view>(
-      {"scan", "keys", "dbsize", "randomkey", "flushdb", "flushall", "multi", "exec", "wait"});
-  return takes_keys(command) || std::ranges::count(without_keys, command.name) > 0;
+  return takes_keys(command) || command.has_any(readonly | write | awaits_database);
 }
 
 }  // namespace
@@ -177,16 +174,16 @@ void Session::dispatch(Words words) {
     if (is_word(words[0], "post") || is_word(words[0], "host:")) return stop();
     return reject(find_command(words[0]), *refusal(words));
   }
-  const BytesView name = command->name;
-  if (name == "reset" || name == "quit") {
+  const Control control = command->control;
+  if (control == Control::reset || control == Control::quit) {
     stopwatch_.begin(*command, words);
-    if (name == "reset") return reset();
+    if (control == Control::reset) return reset();
     answer(Bytes(ok_reply));
     return stop();
   }
-  if (caller_.subscriptions > 0 && caller_.version == Version::resp2 && name != "ping" &&
-      !name.ends_with("subscribe")) {
-    return answer(error_reply("ERR Can't execute '" + Bytes(name) +
+  if (caller_.subscriptions > 0 && caller_.version == Version::resp2 &&
+      !command->has_any(while_subscribed)) {
+    return answer(error_reply("ERR Can't execute '" + Bytes(command->name) +
                               "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
                               "allowed in this context"));
   }
@@ -194,7 +191,7 @@ void Session::dispatch(Words words) {
     if (const BytesView error = access_->objection(*command, words); !error.empty())
       return reject(command, error);
   }
-  if (name == "monitor" && is_in(Transaction::Phase::queueing)) {
+  if (control == Control::monitor && is_in(Transaction::Phase::queueing)) {
     return reject(command, "ERR Command not allowed inside a transaction");
   }
   stopwatch_.begin(*command, words);
@@ -217,7 +214,7 @@ void Session::begin_batch(const Command& first, Words words) {
     if (command == nullptr || !goes_in_batch(*command, next)) return;
     if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
     const auto is_ready = [next](const auto& extension) { return extension->is_ready_for(next); };
-    if (runs_script(*command) && !std::ranges::all_of(parts_.extensions, is_ready)) return;
+    if (command->has_any(scripted) && !std::ranges::all_of(parts_.extensions, is_ready)) return;
     pop_command();
     stopwatch_.begin(*command, next);
     add_to_batch(*command, next);
@@ -226,14 +223,14 @@ void Session::begin_batch(const Command& first, Words words) {
 
 void Session::add_to_batch(const Command& command, Words words) {
   if (!may_be_rewritten(command)) return batch_->add(command, words);
-  const auto changed = rewritten(words);
+  const auto changed = rewritten(command, words);
   changed ? batch_->add(*find_command(changed->front()), *changed)
           : batch_->add_refused(changed.error());
 }
 
-Refusable<std::vector<BytesView>> Session::rewritten(Words words) {
+Refusable<std::vector<BytesView>> Session::rewritten(const Command& command, Words words) {
   std::vector<BytesView> out(words.begin(), words.end());
-  if (is_word(words[0], "copy")) {
+  if (command.has_any(names_database)) {
     const auto option =
         std::adjacent_find(out.begin() + 3, out.end(), [this](BytesView name, BytesView value) {
           return is_word(name, "db") && value == std::to_string(caller_.database);
@@ -257,7 +254,7 @@ void Session::block(const Command& command, Words words) {
 }
 
 bool Session::run_on_accounts(const Command& command, Words words) {
-  if (command.name == "acl") {
+  if (command.control == Control::acl) {
     is_in_acl_ = true;
     accounts_due_ = parts_.context.clock.now() + limits::accounts_answer_time;
     run_acl(parts_.context, caller_, access_ == nullptr ? nullptr : &access_->visitor(), words,
@@ -288,17 +285,18 @@ bool Session::run_without_keys(const Command& command, Words words) {
 }
 
 bool Session::run_in_transaction(const Command& command, Words words) {
-  const BytesView name = command.name;
+  const Control control = command.control;
   const bool is_queueing = is_in(Transaction::Phase::queueing);
-  if (name == (is_queueing ? "discard" : "unwatch")) {
+  if (control == (is_queueing ? Control::discard : Control::unwatch)) {
     transaction_.reset();
     answer(Bytes(ok_reply));
-  } else if (!is_queueing && (name == "exec" || name == "discard")) {
-    answer(error_reply(name == "exec" ? "ERR EXEC without MULTI" : "ERR DISCARD without MULTI"));
-  } else if (is_queueing && (name == "multi" || name == "watch")) {
-    answer(error_reply(name == "multi" ? "ERR MULTI calls can not be nested"
-                                       : "ERR WATCH inside MULTI is not allowed"));
-  } else if (is_queueing || name == "multi" || name == "watch") {
+  } else if (!is_queueing && (control == Control::exec || control == Control::discard)) {
+    answer(error_reply(control == Control::exec ? "ERR EXEC without MULTI"
+                                                : "ERR DISCARD without MULTI"));
+  } else if (is_queueing && (control == Control::multi || control == Control::watch)) {
+    answer(error_reply(control == Control::multi ? "ERR MULTI calls can not be nested"
+                                                 : "ERR WATCH inside MULTI is not allowed"));
+  } else if (is_queueing || control == Control::multi || control == Control::watch) {
     if (transaction_ == nullptr) transaction_ = std::make_shared<Transaction>(parts_.context);
     extend_transaction(command, words);
   } else {
@@ -308,23 +306,23 @@ bool Session::run_in_transaction(const Command& command, Words words) {
 }
 
 void Session::extend_transaction(const Command& command, Words words) {
-  const BytesView name = command.name;
-  caller_.queued = name == "multi" ? 0 : caller_.queued + 1;
-  if (name == "multi") {
+  const Control control = command.control;
+  caller_.queued = control == Control::multi ? 0 : caller_.queued + 1;
+  if (control == Control::multi) {
     transaction_->begin();
     return answer(Bytes(ok_reply));
   }
   const auto database = selected_database();
   if (!database) {
-    answer(name == "watch" ? error_reply(database.error())
-                           : transaction_->refuse(database.error()));
-    if (name == "exec") transaction_.reset();
+    answer(control == Control::watch ? error_reply(database.error())
+                                     : transaction_->refuse(database.error()));
+    if (control == Control::exec) transaction_.reset();
     return;
   }
-  if (name == "watch") return transaction_->watch(*database, command, words, await());
-  if (name == "exec") return transaction_->execute(*database, caller_.version, await());
+  if (control == Control::watch) return transaction_->watch(*database, command, words, await());
+  if (control == Control::exec) return transaction_->execute(*database, caller_.version, await());
   if (!may_be_rewritten(command)) return answer(transaction_->queue(*database, command, words));
-  const auto changed = rewritten(words);
+  const auto changed = rewritten(command, words);
   answer(changed ? transaction_->queue(*database, *find_command(changed->front()), *changed)
                  : transaction_->queue_failed(changed.error()));
 }

@@ -89,7 +89,7 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Returns the command in the form in which it is executed. Extensions may rewrite script
   /// commands, for example EVALSHA to EVAL. COPY loses its DB option if that names the selected
   /// database, because some clients always send the option.
-  [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(Words words);
+  [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(const Command& command, Words words);
   [[nodiscard]] bool is_in(Transaction::Phase phase) const {
     return transaction_ != nullptr && transaction_->phase() == phase;
   }

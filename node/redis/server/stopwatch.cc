@@ -17,10 +17,8 @@ constexpr std::size_t stopwatch_kept_bytes = 2048;
 
 /// Returns how many of a command's first words are certain to hold no password.
 std::size_t public_words(const Command& command, Words words) {
-  if (command.name == "auth") return 1;
-  return command.name == "hello" || command.name == "acl" || command.name == "config"
-             ? 2
-             : words.size();
+  if (command.has_any(secret_arguments)) return 1;
+  return command.has_any(secret_options) ? 2 : words.size();
 }
 
 /// Calls `take` for each word as operators may see it: without passwords, and shortened.

@@ -65,12 +65,10 @@ void Transaction::watch(const Database& database, const Command& command, Words 
 }
 
 Bytes Transaction::queue(const Database& database, const Command& command, Words words) {
-  const BytesView name = command.name;
-  const bool is_on_accounts = name == "acl" || (name == "auth" && context_.accounts != nullptr);
-  if (is_on_accounts || name == "select" || name == "hello" || name.ends_with("subscribe")) {
+  if (command.has_any(no_multi) || (context_.accounts != nullptr && command.name == "auth")) {
     return refuse("ERR Command not allowed inside a transaction");
   }
-  if (name == "unwatch") return add({.reply = Bytes(ok_reply)});
+  if (command.control == Control::unwatch) return add({.reply = Bytes(ok_reply)});
   Queued queued{.is_on_data = command.run != nullptr};
   if (queued.is_on_data) {
     if (!database.is_linearizable)
