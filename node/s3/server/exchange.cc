@@ -105,8 +105,7 @@ Outcome<void> Exchange::check_right() {
   if (right == Right::own || (right == Right::sees && caller_.sees(target_.bucket))) return {};
   if (right == Right::admin) return caller_.may(Role::admin, target_.bucket, {});
   if (right == Right::write) return caller_.may(Role::write, target_.bucket, target_.name);
-  // A listing shows only names that begin with its prefix.
-  const bool is_listing = operation_->name.starts_with("List") && target_.name.empty();
+  const bool is_listing = operation_->trait == Trait::listing;
   auto fine = caller_.may(Role::read, target_.bucket,
                           is_listing ? request_.parameter("prefix") : target_.name);
   needs_public_ = !fine && right == Right::anyone;
@@ -132,7 +131,7 @@ void Exchange::prepare() {
 }
 
 Slots& Exchange::slots() const {
-  return operation_->name == "GetObject" ? context_.download_slots : context_.slots;
+  return operation_->trait == Trait::download ? context_.download_slots : context_.slots;
 }
 
 void Exchange::with_slot(std::move_only_function<void()> then) {
@@ -146,8 +145,7 @@ void Exchange::read_document() {
   auto terms = terms_of(request_, caller_.signer);
   if (!accepts(terms)) return;
   terms->most_bytes = limits::s3_document_bytes;
-  // Here the checksum is that of the whole object.
-  if (operation_->name == "CompleteMultipartUpload") terms->checksum.reset();
+  if (operation_->trait == Trait::assembly) terms->checksum.reset();
   receive(connection_, *std::move(terms), [this](const Received& /*facts*/, const Bytes& text) {
     auto parsed = text.empty() ? Element() : parse_xml(text);
     if (!accepts(parsed)) return;
@@ -269,7 +267,7 @@ void Exchange::cancel() {
 
 void Exchange::audit(int status) const {
   if (operation_ == nullptr || caller_.user == nullptr) return;
-  const bool is_order = operation_->right == Right::admin || operation_->name == "CreateBucket";
+  const bool is_order = operation_->right == Right::admin || operation_->trait == Trait::audited;
   if (!is_order && status != 403) return;
   const accounts::Audit::Entry entry{
       .event = request_.method == "GET" || request_.method == "HEAD" ? "look" : "order",

@@ -19,13 +19,14 @@ using enum Level;
 using enum Right;
 using enum Needs;
 using enum Setting;
+using enum Trait;
 
 // The first row that fits is taken.
 // clang-format off
 constexpr Operation rows[] = {
   {"ListBuckets", "GET", service, "", own, slot, list_buckets},
 
-  {"CreateBucket", "PUT", bucket, "", sees, document, create_bucket},
+  {"CreateBucket", "PUT", bucket, "", sees, document, create_bucket, audited},
   {"HeadBucket", "HEAD", bucket, "", own, nothing, head_bucket},
   {"DeleteBucket", "DELETE", bucket, "", admin, nothing, delete_bucket},
   {"GetBucketLocation", "GET", bucket, "location", sees, nothing, get_location},
@@ -48,17 +49,17 @@ constexpr Operation rows[] = {
    with<get_absent, Fault::no_such_encryption>},
   {"GetObjectLockConfiguration", "GET", bucket, "object-lock", sees, nothing,
    with<get_absent, Fault::no_such_object_lock>},
-  {"ListObjectsV2", "GET", bucket, "list-type", anyone, slot, list_objects_2},
-  {"ListObjectVersions", "GET", bucket, "versions", read, slot, list_versions},
-  {"ListMultipartUploads", "GET", bucket, "uploads", read, slot, list_multiparts},
-  {"ListObjects", "GET", bucket, "", anyone, slot, list_objects},
+  {"ListObjectsV2", "GET", bucket, "list-type", anyone, slot, list_objects_2, listing},
+  {"ListObjectVersions", "GET", bucket, "versions", read, slot, list_versions, listing},
+  {"ListMultipartUploads", "GET", bucket, "uploads", read, slot, list_multiparts, listing},
+  {"ListObjects", "GET", bucket, "", anyone, slot, list_objects, listing},
   {"DeleteObjects", "POST", bucket, "delete", sees, document, delete_objects},
   {"PostObject", "POST", bucket, "", own, nothing, post_object},
 
-  {"GetObject", "GET", object, "", anyone, nothing, get_object},
+  {"GetObject", "GET", object, "", anyone, nothing, get_object, download},
   {"HeadObject", "HEAD", object, "", anyone, nothing, get_object},
   {"GetObjectAttributes", "GET", object, "attributes", anyone, slot, get_attributes},
-  {"CopyObject", "PUT", object, "", write, slot, copy_object, true},
+  {"CopyObject", "PUT", object, "", write, slot, copy_object, copy},
   {"PutObject", "PUT", object, "", write, nothing, put_object},
   {"DeleteObject", "DELETE", object, "", write, nothing, delete_object},
   {"GetObjectTagging", "GET", object, "tagging", read, nothing, get_tags},
@@ -67,9 +68,10 @@ constexpr Operation rows[] = {
   {"GetObjectAcl", "GET", object, "acl", read, nothing, get_object_acl},
   {"PutObjectAcl", "PUT", object, "acl", write, document, put_object_acl},
   {"CreateMultipartUpload", "POST", object, "uploads", write, nothing, begin_multipart},
-  {"UploadPartCopy", "PUT", object, "uploadId", write, slot, copy_part, true},
+  {"UploadPartCopy", "PUT", object, "uploadId", write, slot, copy_part, copy},
   {"UploadPart", "PUT", object, "uploadId", write, nothing, put_part},
-  {"CompleteMultipartUpload", "POST", object, "uploadId", write, document, complete_multipart},
+  {"CompleteMultipartUpload", "POST", object, "uploadId", write, document, complete_multipart,
+   assembly},
   {"AbortMultipartUpload", "DELETE", object, "uploadId", write, nothing, abort_multipart},
   {"ListParts", "GET", object, "uploadId", read, slot, list_parts},
 };
@@ -147,7 +149,7 @@ Outcome<const Operation*> operation_of(const Request& request, Level level) {
   }
   for (const Operation& row : table::rows) {
     if (row.level == level && row.method == request.method && row.selector == selector &&
-        (!row.is_copy || request.has_header("x-amz-copy-source"))) {
+        (row.trait != Trait::copy || request.has_header("x-amz-copy-source"))) {
       return &row;
     }
   }

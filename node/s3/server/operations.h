@@ -29,6 +29,16 @@ enum class Needs : std::uint8_t {
   document,  ///< a slot, and the body as XML
 };
 
+/// What sets a few operations apart from the others.
+enum class Trait : std::uint8_t {
+  plain,
+  copy,      ///< the header x-amz-copy-source selects the operation, too
+  listing,   ///< shows only names with the request's prefix, so a right for that prefix is enough
+  download,  ///< takes its slot from those for downloads
+  assembly,  ///< the request's checksum is that of the whole object, not of the body
+  audited,   ///< is always in the audit log, like the operations with Right::admin
+};
+
 /// A row of the table of operations.
 struct Operation {
   std::string_view name;
@@ -40,7 +50,7 @@ struct Operation {
   Needs needs;
   /// Answers the request, now or later.
   void (*handle)(Exchange&);
-  bool is_copy = false;  ///< true if the header x-amz-copy-source selects the operation, too
+  Trait trait = Trait::plain;
 };
 
 /// Refuses the headers, or the fields of a form, that ask for a missing feature.
