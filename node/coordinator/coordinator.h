@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -141,6 +142,11 @@ class Coordinator {
   /// Returns the time of the oldest answered put that still waits for its first vote from another
   /// site, or Instant::max().
   [[nodiscard]] Instant oldest_unconfirmed() const { return puts_.oldest_unconfirmed(); }
+  /// Returns false if the callers of this register function are known never to say goodbye.
+  [[nodiscard]] bool callers_say_goodbye(std::string_view function) const {
+    const auto* row = registers::find_function(function, parts_.options.functions);
+    return row == nullptr || row->callers_say_goodbye;
+  }
 
  private:
   Parts parts_;

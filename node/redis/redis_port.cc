@@ -80,7 +80,10 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
 
 std::span<const registers::Function> register_functions() {
   static constexpr auto functions = std::to_array<registers::Function>({
-      {.name = function_name, .run = run_with_clock, .only_reads = only_reads},
+      {.name = function_name,
+       .run = run_with_clock,
+       .only_reads = only_reads,
+       .callers_say_goodbye = false},
       {.name = catalog_function_name, .run = run_catalog_with_clock, .only_reads = only_reads},
   });
   return functions;

@@ -31,6 +31,7 @@ struct Function {
   Role role = Role::plain;
   /// True if the function may run only when all members of the cluster know transactions.
   bool needs_transactions = false;
+  bool callers_say_goodbye = true;  ///< false if its callers never call `goodbye_function`
 };
 
 /// The name of the function with which a client says that it has ended (Outcomes::end()).
