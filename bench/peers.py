@@ -10,16 +10,15 @@ import signal
 import subprocess
 import tempfile
 import time
-import urllib.error
-import urllib.request
 from collections.abc import Callable, Sequence
 from typing import Any, Self
+
+from node_process import DOORS, NodeProcess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 free_ports: Callable[[int], list[int]] = runpy.run_path(
     os.path.join(ROOT, "tests", "process", "ports.py"))["free_ports"]
 
-DOORS = ("client", "peer", "gossip", "admin")
 NAMES = ("one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven",
          "twelve")
 PATIENCE = 60  # seconds to wait for what must happen
@@ -30,101 +29,48 @@ class Failed(Exception):
     pass
 
 
-class Peer:
-    process: subprocess.Popen[bytes]  # set by start()
-
+class Peer(NodeProcess):
     def __init__(self, directory: str, name: str, ports: dict[str, int], members: list[str],
                  shards: int, replicas: int = 3, extra: str = "", host: str = "127.0.0.1",
                  site: str = "") -> None:
-        self.name = name
-        self.host = host
-        self.ports = ports
-        self.log = os.path.join(directory, name + ".log")
-        self.config = os.path.join(directory, name + ".toml")
-        # [doors] is the old name of [listen]. Nodes of every release accept it.
-        doors = "\n".join(f'{door} = "{self.address(door)}"' for door in DOORS)
-        if host != "127.0.0.1":
-            doors += "\ninsecure = true"
+        super().__init__(directory, name, ports, host)
         place = f'zone = "{name}"\n' + (f'site = "{site}"\n' if site else "")
         buckets = "\n".join(f'[[bucket]]\nname = "{bucket}"\ndurability = "{bucket}"\n'
                             for bucket in BUCKETS)
-        with open(self.config, "w", encoding="utf-8") as out:
-            out.write(f'[node]\ndata_directory = "{os.path.join(directory, name)}"\n'
-                      f'shards = {shards}\n{place}[doors]\n{doors}\n'
-                      '[cluster]\nname = "bench"\n')
-            if members:  # without members, a peer waits to be joined
-                out.write(f"initial_members = {json.dumps(members)}\nreplicas = {replicas}\n"
-                          f"{buckets}{extra}")
-        self.was_started = False
-
-    def address(self, door: str) -> str:
-        return f"{self.host}:{self.ports[door]}"
+        cluster = 'name = "bench"\n'
+        if members:  # without members, a peer waits to be joined
+            cluster += (f"initial_members = {json.dumps(members)}\nreplicas = {replicas}\n"
+                        f"{buckets}{extra}")
+        # [doors] is the old name of [listen]. Nodes of every release accept it.
+        self.write_config(node=f"shards = {shards}\n{place}", listen_section="doors",
+                          cluster=cluster)
 
     def start(self, node: str, before: Sequence[str] = (),
               environment: dict[str, str] | None = None) -> None:
         """`before` are words that stand before the command, such as taskset and its options."""
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*before, node, "--config", self.config], stdout=log,
-                                            stderr=log, stdin=subprocess.DEVNULL,
-                                            env={**os.environ, **(environment or {})})
-        self.was_started = True
+        self.spawn([*before, node], environment or {})
 
     def log_end(self) -> str:
-        with open(self.log, encoding="utf-8", errors="replace") as log:
-            return log.read()[-2000:]
+        return self.log_text()[-2000:]
 
     def is_ready(self) -> bool:
         if self.process.poll() is not None:
             raise Failed(f"{self.name} ended by itself; the end of its log:\n{self.log_end()}")
-        try:
-            with urllib.request.urlopen(f"http://{self.address('admin')}/healthz", timeout=2):
-                return True
-        except (urllib.error.URLError, OSError):
-            return False
-
-    def get_text(self, path: str) -> str | None:
-        """Returns what the peer's admin door answers, or None if it does not answer."""
-        try:
-            with urllib.request.urlopen(f"http://{self.address('admin')}{path}",
-                                        timeout=5) as answer:
-                return str(answer.read(), "utf-8")
-        except (urllib.error.URLError, OSError):
-            return None
-
-    def get(self, path: str) -> Any:
-        text = self.get_text(path)
-        return None if text is None else json.loads(text)
-
-    def metric(self, name: str) -> float | None:
-        """Returns the sum of a metric over all its labels, or None if the peer does not report
-        it."""
-        values = [float(line.rsplit(" ", 1)[1])
-                  for line in (self.get_text("/metrics") or "").splitlines()
-                  if line.startswith((name + "{", name + " "))]
-        return sum(values) if values else None
-
-    def resident_bytes(self) -> int:
-        with open(f"/proc/{self.process.pid}/statm", encoding="ascii") as numbers:
-            return int(numbers.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        return super().is_ready()
 
     def end(self) -> None:
         """Asks the peer to end, but does not wait. stop() waits for the end."""
-        if self.was_started and self.process.poll() is None:
+        if self.is_running():
             self.process.send_signal(signal.SIGCONT)
             self.process.send_signal(signal.SIGTERM)
 
     def stop(self) -> None:
-        if not self.was_started:
+        if not self.is_running():
             return
         try:
             self.process.wait(timeout=20)
         except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+            self.kill()
 
 
 class Cluster:

@@ -3,17 +3,18 @@
 A test is a unittest file NAME_test.py; it finds the programs through COTERIE_BUILD.
 """
 
-import json
 import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
 from ports import free_ports
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../bench"))
+from node_process import DOORS, NodeProcess  # noqa: E402
 
 BUILD = os.environ["COTERIE_BUILD"]
 NODE = os.path.join(BUILD, "coterie-node")
@@ -23,7 +24,6 @@ LOAD = os.path.join(BUILD, "tests/process/load")
 POWER_LOSS = os.path.join(BUILD, "tests/process/libpower_loss.so")
 WRONG_CLOCK = os.path.join(BUILD, "tests/process/libwrong_clock.so")
 PATIENCE = 60  # seconds, for what must happen
-DOORS = ("client", "peer", "gossip", "admin")
 
 
 def wait_until(condition, what, patience=PATIENCE):
@@ -34,80 +34,22 @@ def wait_until(condition, what, patience=PATIENCE):
         time.sleep(0.05)
 
 
-class Peer:
+class Peer(NodeProcess):
     """`before` is a command that runs the program, for example in a network namespace."""
 
     def __init__(self, directory, name, ports, host="127.0.0.1", before=()):
-        self.name = name
-        self.ports = dict(zip(DOORS, ports))
-        self.host = host
+        super().__init__(directory, name, dict(zip(DOORS, ports)), host)
         self.before = list(before)
-        self.config = os.path.join(directory, name + ".toml")
-        self.data = os.path.join(directory, name)
-        self.log = os.path.join(directory, name + ".log")
         self.program = NODE
-        self.tls = None  # an ssl.SSLContext, if the admin door is asked over TLS
-        self.process = None
-
-    def address(self, door):
-        return f"{self.host}:{self.ports[door]}"
 
     def start(self, preload=None, arguments=()):
-        env = dict(os.environ)
-        if preload:
-            env["LD_PRELOAD"] = preload
-        with open(self.log, "ab") as log:
-            command = [*self.before, self.program, "--config", self.config, *arguments]
-            self.process = subprocess.Popen(command, env=env, stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL)
-
-    def signal(self, number):
-        self.process.send_signal(number)
-
-    def kill(self):
-        """Sends SIGKILL and waits for the end of the process."""
-        self.process.kill()
-        self.process.wait()
+        self.spawn([*self.before, self.program, *arguments],
+                   {"LD_PRELOAD": preload} if preload else {})
 
     def terminate(self):
         """Sends SIGTERM. Returns the exit code."""
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(timeout=PATIENCE)
-
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
-
-    def open_admin(self, path):
-        url = f"{'https' if self.tls else 'http'}://{self.address('admin')}{path}"
-        return urllib.request.urlopen(url, timeout=5, context=self.tls)
-
-    def get(self, path):
-        """Returns the admin door's answer as JSON, or None while there is none."""
-        try:
-            with self.open_admin(path) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError:
-            return None
-        except (OSError, ValueError):
-            return None
-
-    def metric(self, name):
-        """Returns a metric, summed over all its labels, or None while the node does not answer."""
-        try:
-            with self.open_admin("/metrics") as answer:
-                lines = answer.read().decode().splitlines()
-        except OSError:
-            return None
-        values = [float(line.rsplit(" ", 1)[1]) for line in lines
-                  if line.startswith((name + "{", name + " "))]
-        return sum(values) if values else None
-
-    def is_ready(self):
-        return self.get("/healthz") is not None
-
-    def log_text(self):
-        with open(self.log, encoding="utf-8", errors="replace") as text:
-            return text.read()
 
     def wait_for_log(self, words):
         """Shards write to the log from their own threads, also just after the node is ready."""
@@ -132,13 +74,8 @@ class Cluster:
 
     def configure(self, peer, zone, cluster):
         """Writes the peer's configuration. `cluster` is the text after the cluster's name."""
-        doors = "\n".join(f'{door} = "{peer.address(door)}"' for door in DOORS)
-        if peer.host != "127.0.0.1":
-            doors += "\ninsecure = true"
-        with open(peer.config, "w", encoding="utf-8") as out:
-            out.write(f'[node]\ndata_directory = "{peer.data}"\nshards = {self.shards}\n'
-                      f'zone = "{zone}"\n[{self.listen_section}]\n{doors}\n'
-                      f'[cluster]\nname = "test"\n{cluster}')
+        peer.write_config(node=f'shards = {self.shards}\nzone = "{zone}"\n',
+                          listen_section=self.listen_section, cluster=f'name = "test"\n{cluster}')
 
     def make_peers(self, count, first=0):
         ports = free_ports(len(DOORS) * count)

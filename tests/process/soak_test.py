@@ -68,11 +68,6 @@ class Soak:
                 all(self.cluster.states(i) == ["alive"] * 3 for i in range(3)))
 
 
-def resident_bytes(peer):
-    with open(f"/proc/{peer.process.pid}/statm", encoding="ascii") as numbers:
-        return int(numbers.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-
-
 class Soaked(unittest.TestCase):
     def test_nothing_acknowledged_is_lost(self):
         print(f"seed {SEED}, {SECONDS:.0f} s", flush=True)
@@ -93,7 +88,7 @@ class Soaked(unittest.TestCase):
                   f"; {report['acknowledged']:.0f} acknowledged, {report['failed']:.0f} failed, "
                   f"longest {report['longest_ms']:.0f} ms", flush=True)
             for peer in cluster.peers:
-                self.assertLess(resident_bytes(peer), RESIDENT_MOST)
+                self.assertLess(peer.resident_bytes(), RESIDENT_MOST)
 
 
 if __name__ == "__main__":
