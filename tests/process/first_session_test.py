@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import namespaces
+from cluster import PATIENCE, wait_until
 
 BUILD = os.path.abspath(os.environ["COTERIE_BUILD"])
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -119,12 +120,23 @@ class FirstSession(unittest.TestCase):
         self.assertIn("peer one has stopped", self.shell("./peers reset")[1])
         self.assertEqual(os.listdir(self.directory + "/data"), [])
 
+    def test_a_peer_starts_alone_and_is_stopped_also_if_it_was_started_by_hand(self):
+        code, shown = self.shell("./peers start two && ./peers stop")
+        self.assertEqual((code, re.findall(r"(\w+) has stopped", shown)), (0, ["two"]), shown)
+        node = self.enterContext(subprocess.Popen(
+            ["build/coterie-node", "--config", "configs/one.toml"], cwd=self.directory,
+            stderr=subprocess.DEVNULL))
+        self.addCleanup(node.kill)
+        wait_until(lambda: " three " in self.shell("build/cluster-admin members")[1], "its data")
+        self.assertEqual(self.shell("./peers stop"), (0, "peer one has stopped\n"))
+        self.assertEqual(node.wait(PATIENCE), 0)
+
     def test_a_port_that_is_taken_is_named(self):
         with socket.create_server(("127.0.0.1", 7400)):
             code, shown = self.shell("./peers start")
         self.assertEqual(code, 1, shown)
         self.assertIn("127.0.0.1:7400", shown)
-        self.assertIn("peer one ended by itself", shown)
+        self.assertIn("node 1 cannot start", shown)
 
 
 if __name__ == "__main__":
