@@ -10,10 +10,11 @@ import unittest
 import npm_packages
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
-from cluster import BUILD  # noqa: E402
+from cluster import BUILD, PATIENCE  # noqa: E402
 from redis_cluster import RedisCluster  # noqa: E402
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "programs")
+os.environ["COTERIE_TEST_PATIENCE"] = str(PATIENCE)  # for the programs
 
 
 def needs(is_there, name):
@@ -30,7 +31,7 @@ class Programs(unittest.TestCase):
                 try:
                     self.assertEqual(program.stdout.readline(), "midway\n")
                     cluster.peers[1].kill()
-                    self.assertEqual(program.communicate("killed\n", timeout=120)[0], "done\n")
+                    self.assertEqual(program.communicate("killed\n", 2 * PATIENCE)[0], "done\n")
                     self.assertEqual(program.returncode, 0)
                 finally:
                     program.terminate()

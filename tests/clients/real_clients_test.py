@@ -117,7 +117,7 @@ class Clients(WithPeers):
 
     def test_python_workers_get_each_job_once(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            taken = [pool.submit(self.client(peer).blpop, "jobs", 30) for peer in range(3)]
+            taken = [pool.submit(self.client(peer).blpop, "jobs", PATIENCE) for peer in range(3)]
             for job in "abc":
                 self.client().rpush("jobs", job)
             self.assertCountEqual([each.result()[1] for each in taken], "abc")

@@ -14,7 +14,7 @@ import urllib.request
 
 import redis
 
-from cluster import ADMIN, COTERIE, Cluster, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, SLOWNESS, Cluster, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
 
 PASSWORD = "open: sesame"
@@ -61,7 +61,7 @@ class Guarded(RedisCluster):
             pair = base64.b64encode(f"{user}:{password}".encode()).decode()
             request.add_header("Authorization", "Basic " + pair)
         try:
-            with urllib.request.urlopen(request, timeout=30, context=self.tls) as answer:
+            with urllib.request.urlopen(request, timeout=PATIENCE, context=self.tls) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -89,7 +89,7 @@ class Guarded(RedisCluster):
 
     def redis(self, user=None, db=PLAIN, at=0):
         return Talk(redis.Connection(port=self.redis_ports[at], db=db, username=user,
-                                     password=user and PASSWORD, socket_timeout=30))
+                                     password=user and PASSWORD, socket_timeout=PATIENCE))
 
     def audit(self):
         with open(self.peers[0].log + ".audit", encoding="ascii") as lines:
@@ -201,14 +201,15 @@ class OneNode(Checks):
                 [COTERIE, *cluster.seeds(), "--bucket=locks", *words], env=account("leaver"),
                 text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
             for words in (["watch", "watched"],
-                          ["lock", "--time-to-live=3s", "job", "--",
-                           "sh", "-c", "echo runs; sleep 60"])]
+                          ["lock", f"--time-to-live={round(3 * SLOWNESS)}s", "job", "--",
+                           "sh", "-c", f"echo runs; sleep {2 * PATIENCE}"])]
         for command in commands:
             self.addCleanup(command.kill)
             self.assertEqual(command.stdout.readline(), "runs\n")
         cluster.change("delete", "leaver")
         for command in commands:
-            self.assertIn('no longer accepts the user "leaver"', command.communicate(timeout=50)[1])
+            self.assertIn('no longer accepts the user "leaver"',
+                          command.communicate(timeout=PATIENCE)[1])
         self.fails(cluster.coterie("leaver", "get", "a"), "deleted or disabled")
 
     def test_a_large_frame_before_the_log_in_closes_the_connection(self):

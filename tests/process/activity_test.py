@@ -7,13 +7,13 @@ import socket
 import time
 import unittest
 
-from cluster import COTERIE, run, wait_until
+from cluster import COTERIE, PATIENCE, run, wait_until
 from redis_cluster import BUCKETS, RedisCluster, wait_for_databases
 
 
 def redis(peer, *commands):
     """Sends commands one after the other. Each must have an answer of one line."""
-    with socket.create_connection(("127.0.0.1", peer.ports["redis"]), timeout=30) as connection:
+    with socket.create_connection(("127.0.0.1", peer.ports["redis"]), PATIENCE) as connection:
         with connection.makefile("rb") as answers:
             for command in commands:
                 connection.sendall(command.encode() + b"\r\n")

@@ -5,7 +5,7 @@ import json
 import os
 import unittest
 
-from cluster import ADMIN, COTERIE, WRONG_CLOCK, Cluster, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, WRONG_CLOCK, Cluster, run, wait_until
 
 
 def ask(peer, *command):
@@ -101,7 +101,7 @@ class ClusterAdmin(unittest.TestCase):
         first, second, third = self.peers
         code, out, errors = shown(first, "drain", third.address("gossip"))
         self.assertEqual(code, 0, errors)
-        self.assertEqual(third.process.wait(timeout=10), 0)
+        self.assertEqual(third.process.wait(timeout=PATIENCE), 0)
         wait_until(lambda: self.cluster.states() == ["alive", "alive", "left"], "the goodbye")
         for command in ("drain", "leave"):
             code, _, errors = shown(first, command, second.address("gossip"))
@@ -111,10 +111,10 @@ class ClusterAdmin(unittest.TestCase):
         self.assertEqual(code, 1, errors)
         self.assertIn("only dead nodes can be removed", errors)
         self.assertEqual(shown(first, "drain", second.address("gossip"), "--force")[0], 0)
-        self.assertEqual(second.process.wait(timeout=10), 0)
+        self.assertEqual(second.process.wait(timeout=PATIENCE), 0)
 
     def test_explain_says_whose_copy_differs(self):
-        run([COTERIE, "put", *self.cluster.seeds(), "a key", "before"])
+        run([COTERIE, "put", *self.cluster.seeds(), "--w=all", "a key", "before"])
         document, _ = ask(self.peers[1], "explain", "a key")
         self.assertEqual(document["key"], "a key")
         digests = [owner["digest"] for owner in document["owners"]]

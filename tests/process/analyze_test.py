@@ -192,15 +192,16 @@ class Analyze(FeedCase):
         with self.running(*words), self.running(*seen) as printed:
             self.becomes(counts, [0])
             self.coterie("put", "-b", "expiring", "a", "v", "--time-to-live", "1h")
-            self.coterie("put", "-b", "expiring", "b", "v", "--time-to-live", "2s")
+            self.coterie("put", "-b", "expiring", "b", "v", "--time-to-live", "4s")
+            self.becomes(counts, [2])
             wait_until(lambda: '{"n":2}\n{"n":1}' in printed.out(), "the expiry")
-            time.sleep(0.5)
+            time.sleep(0.5)  # five runs of the query, which must change nothing
             self.assertEqual(counts(), [2])
 
     def test_a_finished_window_keeps_its_count_while_its_records_are_dropped(self):
         self.bucket("aging")
         self.bucket("windows")
-        words = ("analyze", "-b", "aging", "--every", "100ms", "--keep", "3s")
+        words = ("analyze", "-b", "aging", "--every", "100ms", "--keep", "6s")
         query = "SELECT value ->> 'window' AS time, count(*) AS n FROM aging GROUP BY 1"
         with (self.running(*words, "--into", "windows", query) as analysis,
               self.running("changes", "-b", "windows", "--json", "--follow") as written,
@@ -208,10 +209,11 @@ class Analyze(FeedCase):
             value = json.dumps({"window": int(time.time() * 1000)})
             self.load("aging", [("a", "", value), ("b", "", value)])
             wait_until(lambda: '"n":2' in printed.out(), "the first records")
-            time.sleep(0.5)
+            time.sleep(2)  # the next record is dropped this much later
             self.load("aging", [("c", "", value)])
             self.becomes(lambda: printed.out().partition('"n":3')[2].count('"n":1'), 1)
-            time.sleep(0.3)
+            wait_until(lambda: r'\"n\":3' in written.out(), "the whole count in the feed")
+            time.sleep(0.3)  # three runs of the query, which must change nothing
             self.stop(analysis)
             counts = [json.loads(event["value"])["n"] for event in objects(written.out())]
         self.assertEqual((counts, counts[-1]), (sorted(counts), 3))

@@ -15,7 +15,7 @@ import urllib.request
 import redis
 
 from accounts_test import Guarded
-from cluster import ADMIN, COTERIE, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from load import Load
 from ports import free_ports
 from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster, wait_for_databases
@@ -339,7 +339,7 @@ class Backups(unittest.TestCase):
                     json.dumps({"action": "stage_bucket", "name": "late",
                                 "revision_base": 0}).encode(),
                     {"Content-Type": "application/json"})
-                urllib.request.urlopen(late, timeout=30).close()
+                urllib.request.urlopen(late, timeout=PATIENCE).close()
                 process.send_signal(signal.SIGCONT)
                 self.assertEqual(process.wait(), 0)
             self.assertEqual(set(buckets(cluster)), before)

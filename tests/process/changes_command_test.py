@@ -159,7 +159,7 @@ class Changes(FeedCase):
             self.coterie("put", "-b", "kinds", "k", value, "--blind")
         with self.running(*words, "--follow") as reader:
             self.becomes(values, {'{"n":1}', b"\xff"})
-            self.coterie("put", "-b", "kinds", "short", "x", "--time-to-live", "1500ms")
+            self.coterie("put", "-b", "kinds", "short", "x", "--time-to-live", "4s")
             wait_until(lambda: "x" in values(), "the value that expires")
             self.refused(1, "another reader is using the table", *words)
             self.coterie("put", "-b", "kinds", "k", "merged")

@@ -5,7 +5,7 @@ import shutil
 import unittest
 
 from cluster import ADMIN, COTERIE, PATIENCE, Cluster, run, wait_until
-from load import Load
+from load import PACE, Load
 
 IN_FLIGHT = 32  # requests of Load
 DEADLINE_MS = 5000  # of a request: the client's default
@@ -34,7 +34,7 @@ class Changes(unittest.TestCase):
             changes = asked.get("/v1/changes")
             named = [node for node in nodes(asked) if node["member"]]
             return changes and not changes["changes"] and len(named) == members
-        wait_until(is_done, "the change has ended", patience=120)
+        wait_until(is_done, "the change has ended", patience=2 * PATIENCE)
 
     def joining(self, cluster, asked, *zones):
         """Starts new peers, and stages at `asked` that they join."""
@@ -53,7 +53,7 @@ class Changes(unittest.TestCase):
         with Cluster(shards=2) as cluster:
             cluster.start()
             first, second, third = cluster.peers
-            load = Load(cluster, in_flight=IN_FLIGHT)
+            load = Load(cluster, in_flight=IN_FLIGHT, a_second=PACE)
             load.wait_for(3000)
 
             fourth, fifth, sixth = self.joining(cluster, first, "zone0", "zone1", "zone2")

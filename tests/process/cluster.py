@@ -4,6 +4,7 @@ A test is a unittest file NAME_test.py; it finds the programs through COTERIE_BU
 """
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -23,19 +24,24 @@ ADMIN = os.path.join(BUILD, "cluster-admin")
 LOAD = os.path.join(BUILD, "tests/process/load")
 POWER_LOSS = os.path.join(BUILD, "tests/process/libpower_loss.so")
 WRONG_CLOCK = os.path.join(BUILD, "tests/process/libwrong_clock.so")
-PATIENCE = 60  # seconds, for what must happen
+SLOWNESS = float(os.environ.get("COTERIE_TEST_SLOWNESS", "1"))  # above 1 under sanitizers
+PATIENCE = round(60 * SLOWNESS)  # seconds, for what must happen
 
 
 def wait_until(condition, what, patience=PATIENCE):
-    deadline = time.monotonic() + patience
+    """Looks less often as the wait gets longer, because many conditions start a program."""
+    began = time.monotonic()
     while not condition():
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > patience:
             raise AssertionError(f"not seen within {patience} s: {what}")
-        time.sleep(0.05)
+        time.sleep(min(max(0.05, waited / 10), 0.25))
 
 
 class Peer(NodeProcess):
     """`before` is a command that runs the program, for example in a network namespace."""
+
+    answer_seconds = 5 * SLOWNESS
 
     def __init__(self, directory, name, ports, host="127.0.0.1", before=()):
         super().__init__(directory, name, dict(zip(DOORS, ports)), host)
@@ -99,11 +105,14 @@ class Cluster:
             if peer.is_running():
                 peer.signal(signal.SIGCONT)
                 peer.kill()
-        if kind is not None:
-            for peer in self.peers:
-                if os.path.exists(peer.log):
-                    print(f"--- the end of {peer.name}'s log\n" + peer.log_text()[-3000:])
+        logs = {peer.name: peer.log_text() for peer in self.peers if os.path.exists(peer.log)}
         shutil.rmtree(self.directory)
+        for name, log in logs.items():
+            if kind is not None:
+                print(f"--- the end of {name}'s log\n" + log[-3000:])
+            # The other peers may have hidden from the test that a sanitizer has ended this one.
+            if report := re.search(r"(ERROR|WARNING): \w+Sanitizer|:\d+: runtime error: ", log):
+                raise AssertionError(f"{name}:\n{log[max(0, report.start() - 200):][:20_000]}")
 
     def start(self, preload=None):
         for peer in self.peers:
@@ -134,6 +143,6 @@ class Cluster:
 
 def run(command, **options):
     """Runs a command. Returns its exit code, standard output and standard error."""
-    done = subprocess.run(command, text=True, capture_output=True, timeout=600, check=False,
-                          stdin=subprocess.DEVNULL, **options)
+    done = subprocess.run(command, text=True, capture_output=True, timeout=10 * PATIENCE,
+                          check=False, stdin=subprocess.DEVNULL, **options)
     return done.returncode, done.stdout, done.stderr

@@ -8,10 +8,10 @@ import subprocess
 import time
 import unittest
 
-from cluster import BUILD, COTERIE, Cluster, wait_until
+from cluster import BUILD, COTERIE, PATIENCE, SLOWNESS, Cluster, run, wait_until
 
 DONE, FAILED, USAGE, NOT_FOUND = 0, 1, 2, 3
-TIME_TO_LIVE = 2  # seconds
+TIME_TO_LIVE = round(4 * SLOWNESS)  # seconds
 
 # Writes its token to a record again and again, until the record has a newer token.
 WRITER = r"""
@@ -39,11 +39,16 @@ class Running(subprocess.Popen):
         with open(self.out, encoding="utf-8") as file:
             return file.read()
 
+    def wait_for_start(self):
+        """Waits until the command has a connection, or has ended."""
+        sockets = ["find", f"/proc/{self.pid}/fd", "-lname", "socket:*"]
+        wait_until(lambda: self.poll() is not None or run(sockets)[1], "a connection")
+
     def end(self):
         if self.poll() is None:
             self.send_signal(signal.SIGCONT)
             self.terminate()
-        self.wait(timeout=60)
+        self.wait(timeout=PATIENCE)
 
 
 class Coordination(unittest.TestCase):
@@ -60,7 +65,7 @@ class Coordination(unittest.TestCase):
     def ends(self, code, command, *words):
         """Runs a command that has to end with this code. Returns its two outputs."""
         done = subprocess.run([COTERIE, command, "--bucket", "locks", *words], text=True,
-                              env=self.env, capture_output=True, check=False, timeout=60,
+                              env=self.env, capture_output=True, check=False, timeout=PATIENCE,
                               stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, code, (words, done.stdout, done.stderr))
         return done.stdout, done.stderr
@@ -96,7 +101,7 @@ class Coordination(unittest.TestCase):
 
     def test_an_eventual_bucket_has_no_conditions(self):
         done = subprocess.run([COTERIE, "put", "--if-absent", "name", "ann"], text=True,
-                              env=self.env, capture_output=True, check=False, timeout=60)
+                              env=self.env, capture_output=True, check=False, timeout=PATIENCE)
         self.assertEqual(done.returncode, USAGE)
         self.assertIn("linearizable", done.stderr)
 
@@ -113,10 +118,11 @@ class Coordination(unittest.TestCase):
             self.ends(DONE, "put", "watched", value)
             wait_until(lambda end=value + "\n": watch.text().endswith(end), value)
         waiting = self.start("watch", "--after-revision", "0", "not yet there")
-        time.sleep(0.2)
+        waiting.wait_for_start()
+        self.ends(NOT_FOUND, "get", "not yet there")
         self.assertIsNone(waiting.poll())
         self.ends(DONE, "put", "not yet there", "now")
-        self.assertEqual(waiting.wait(timeout=60), DONE)
+        self.assertEqual(waiting.wait(timeout=PATIENCE), DONE)
         self.assertEqual(waiting.text(), "now\n")
 
     def test_a_lock_passes_exit_codes_on_and_is_free_afterwards(self):
@@ -128,7 +134,7 @@ class Coordination(unittest.TestCase):
     def test_a_lock_ends_with_its_program_although_the_caller_ignores_sigchld(self):
         done = subprocess.run(["env", "--ignore-signal=CHLD", COTERIE, "lock", "--bucket", "locks",
                                "ignored", "--", "sh", "-c", "exit 7"],
-                              env=self.env, check=False, timeout=20, stdin=subprocess.DEVNULL)
+                              env=self.env, check=False, timeout=PATIENCE, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, 7)
 
     def test_a_lock_does_not_replace_other_data(self):
@@ -153,34 +159,36 @@ class Coordination(unittest.TestCase):
         self.assertIn("is held by", err)
         second = self.hold("one")
         first.terminate()
-        self.assertEqual(first.wait(timeout=60), 128 + signal.SIGTERM)
+        self.assertEqual(first.wait(timeout=PATIENCE), 128 + signal.SIGTERM)
         self.assertGreater(self.token_of(second), token)
 
     def test_the_next_one_takes_over_when_a_holder_dies(self):
         first = self.hold("dies")
         token = self.token_of(first)
         second = self.hold("dies")
-        time.sleep(0.5)
-        first.kill()
+        second.wait_for_start()
+        self.ends(FAILED, "lock", "--wait", "500ms", "dies", "--", "true")
         self.assertEqual(second.text(), "")
+        first.kill()
         self.assertGreater(self.token_of(second), token)
 
     def test_a_program_ends_before_its_lock_is_lost(self):
         """A majority of the peers stops, so nobody can renew."""
-        holder = self.hold("lost", 'trap "" TERM; echo $COTERIE_TOKEN; while :; do sleep 0.1; done')
+        holder = self.hold("lost", 'trap "" TERM; echo $COTERIE_TOKEN; '
+                                   'while :; do date "+alive at %s.%N"; sleep 0.1; done')
         self.token_of(holder)
         stopped = self.cluster.peers[:2]
         for peer in stopped:
             peer.signal(signal.SIGSTOP)
-        began = time.monotonic()
+        lost_by = time.time() + TIME_TO_LIVE
         try:
             wait_until(lambda: "may be lost" in holder.text(), "the warning")
             wait_until(lambda: not self.runs_below(holder.pid), "the end of the program")
-            self.assertLess(time.monotonic() - began, TIME_TO_LIVE + 0.5)
+            self.assertLess(float(re.findall(r"alive at (.*)", holder.text())[-1]), lost_by)
         finally:
             for peer in stopped:
                 peer.signal(signal.SIGCONT)
-        self.assertEqual(holder.wait(timeout=60), 128 + signal.SIGKILL)
+        self.assertEqual(holder.wait(timeout=PATIENCE), 128 + signal.SIGKILL)
 
     @staticmethod
     def runs_below(pid):
@@ -201,6 +209,9 @@ class Coordination(unittest.TestCase):
         self.assertGreater(int(first.text().split()[-1]), newer)
 
     def test_no_write_with_an_old_token_follows_one_with_a_newer(self):
+        def tokens():
+            return [int(word) for word in watch.text().split() if word.isdigit()]
+
         watch = self.start("watch", "fence")
         holder = self.hold("fenced")
         # This writer has the holder's token, but runs elsewhere. It goes on without the lock.
@@ -208,19 +219,21 @@ class Coordination(unittest.TestCase):
                         {**self.env, "COTERIE_TOKEN": str(self.token_of(holder))})
         self.addCleanup(first.end)
         wait_until(lambda: "wrote" in first.text(), "a write of the first holder")
+        wait_until(tokens, "the first token in the watch")
         holder.send_signal(signal.SIGSTOP)
         second = self.hold("fenced", WRITER)
         wait_until(lambda: "wrote" in second.text(), "a write of the second holder")
         wait_until(lambda: "refused" in first.text(), "the end of the first holder's writes")
         second.end()
-        tokens = [int(word) for word in watch.text().split() if word.isdigit()]
-        self.assertEqual(tokens, sorted(tokens))
-        self.assertEqual(len(set(tokens)), 2)
+        wait_until(lambda: len(set(tokens())) > 1, "the second token in the watch")
+        watch.end()
+        self.assertEqual(tokens(), sorted(tokens()))
+        self.assertEqual(len(set(tokens())), 2)
 
     def test_the_example_of_the_documentation_runs(self):
         done = subprocess.run([os.path.join(BUILD, "client/coterie-coordination-example"),
                                *self.env["COTERIE_SEEDS"].split(",")], text=True,
-                              capture_output=True, check=False, timeout=60)
+                              capture_output=True, check=False, timeout=PATIENCE)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertEqual(done.stdout, "user 1 has the name\n1 visits\n"
                          "the balances are 30 and 70\nthe report is written\n"

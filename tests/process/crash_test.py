@@ -7,7 +7,7 @@ import time
 import unittest
 
 from cluster import ADMIN, PATIENCE, POWER_LOSS, Cluster, run, wait_until
-from load import Load
+from load import PACE, Load
 
 
 class Crashes(unittest.TestCase):
@@ -28,7 +28,7 @@ class Crashes(unittest.TestCase):
     def test_one_is_stopped_for_ten_seconds(self):
         with Cluster() as cluster:
             cluster.start()
-            load = Load(cluster)
+            load = Load(cluster, a_second=PACE)
             load.wait_for(2000)
             cluster.peers[1].signal(signal.SIGSTOP)
             wait_until(lambda: cluster.states()[1] == "dead", "the stopped peer is seen dead")
@@ -64,12 +64,13 @@ class Crashes(unittest.TestCase):
     def test_what_an_interval_bucket_lost_with_power_is_not_taken_for_missing(self):
         """Two peers acknowledge writes, and one of them loses power. This peer and the third, which
         missed the writes, are no quorum until they have been compared with the other."""
-        with Cluster() as cluster:
+        # The budget of comparisons also counts the time in which a shard waits for a core.
+        with Cluster(extra="[anti_entropy]\ncpu_percent = 100\n") as cluster:
             lost, other, behind = cluster.peers
             for peer, preload in ((lost, POWER_LOSS), (other, None), (behind, None)):
                 peer.start(preload)
             cluster.wait_ready()
-            load = Load(cluster, bucket="relaxed")
+            load = Load(cluster, bucket="relaxed", a_second=2 * PACE)
             load.wait_for(1000)
             paused = run([ADMIN, "handoff", "pause", "--node", lost.address("admin")])
             self.assertEqual(paused[0], 0, paused)

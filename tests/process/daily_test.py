@@ -164,7 +164,7 @@ class Daily(unittest.TestCase):
         # The kernel takes a burst of connections to the admin port while the node is busy.
         os.kill(self.nodes[0]["process"], signal.SIGSTOP)
         for _ in range(50):
-            self.addCleanup(socket.create_connection(self.address(1, "admin"), timeout=10).close)
+            self.addCleanup(socket.create_connection(self.address(1, "admin"), PATIENCE).close)
 
 
 if __name__ == "__main__":

@@ -88,7 +88,9 @@ class Elections(unittest.TestCase):
     def test_a_candidate_goes_on_waiting_while_no_peer_answers(self):
         leader = self.after_next_leader(lambda: self.campaign("2s"))
         waiter = self.campaign("2s")
-        time.sleep(0.5)
+        waiter.wait_for_start()
+        # A command that starts later gets as far as to wait for the lock.
+        self.assertEqual(run([*self.tool, "lock", "--wait=500ms", "leader", "--", "true"])[0], 1)
         for peer in self.owners:
             peer.signal(signal.SIGSTOP)
         leader.kill()

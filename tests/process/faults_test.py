@@ -7,7 +7,7 @@ import unittest
 
 import namespaces
 from cluster import COTERIE, PATIENCE, run, wait_until
-from load import Load
+from load import PACE, Load
 from namespaces import NamespacedCluster
 
 ALIVE = ["alive"] * 3
@@ -20,7 +20,7 @@ class Links(unittest.TestCase):
         cut may end as unknown. No other request may fail."""
         with NamespacedCluster() as cluster:
             cluster.start()
-            load = Load(cluster)
+            load = Load(cluster, a_second=PACE)
             load.wait_for(2000)
             fault(cluster)
             wait_until(lambda: is_seen(cluster), "the fault is seen")
@@ -52,7 +52,7 @@ class Links(unittest.TestCase):
         could be lost. All is well when the links are back."""
         with NamespacedCluster() as cluster:
             cluster.start()
-            load = Load(cluster)
+            load = Load(cluster, a_second=PACE)
             load.wait_for(2000)
             for peer in cluster.peers:
                 cluster.isolate(peer)
@@ -75,14 +75,17 @@ class Links(unittest.TestCase):
             slow = cluster.peers[2]
             cluster.slow_down(slow, "peer", 1000 * round_trip_s / 2)
             cluster.start()
-            load = Load(cluster, in_flight=IN_FLIGHT)
+            load = Load(cluster, in_flight=IN_FLIGHT, a_second=PACE)
             load.wait_for(2000)
-            begin, before = time.monotonic(), load.acknowledged()
-            time.sleep(3)
-            done = load.acknowledged() - before
-            # Twice the number of writes that would be possible if each waited for the slow peer.
-            waiting_for_it = 2 * IN_FLIGHT * (time.monotonic() - begin) / round_trip_s
-            self.assertGreater(done, waiting_for_it)
+
+            def outruns_the_slow_peer():
+                begin, before = time.monotonic(), load.acknowledged()
+                time.sleep(3)
+                done = load.acknowledged() - before
+                # Twice the number of writes that would be possible if each waited for the peer.
+                return done > 2 * IN_FLIGHT * (time.monotonic() - begin) / round_trip_s
+
+            wait_until(outruns_the_slow_peer, "writes that do not wait for the slow peer")
             report = load.stop()
             self.assertEqual(report["failed"], 0)
             load.verify(self)

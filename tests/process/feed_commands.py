@@ -82,5 +82,5 @@ class FeedCase(unittest.TestCase):
 
     def becomes(self, read, expected):
         with contextlib.suppress(AssertionError):
-            return wait_until(lambda: read() == expected, "", patience=20)
+            return wait_until(lambda: read() == expected, "")
         return self.assertEqual(read(), expected)

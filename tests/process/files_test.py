@@ -9,7 +9,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import ADMIN, COTERIE, NODE, Cluster, run
+from cluster import ADMIN, COTERIE, NODE, PATIENCE, Cluster, run
 
 DONE, FAILED, USAGE, NOT_FOUND, UNKNOWN = 0, 1, 2, 3, 4
 
@@ -26,7 +26,7 @@ class Files(unittest.TestCase):
 
     def ends(self, code, *words, stdin=b""):
         done = subprocess.run([COTERIE, *words], input=stdin, capture_output=True, check=False,
-                              timeout=120, env=self.env)
+                              timeout=2 * PATIENCE, env=self.env)
         self.assertEqual(done.returncode, code, (words, done.stdout, done.stderr))
         return done.stdout, done.stderr.decode()
 
@@ -112,7 +112,7 @@ class Files(unittest.TestCase):
     def test_an_interrupted_import_says_how_to_go_on(self):
         importing, path, lines = self.begin_import("-b", "many")
         importing.send_signal(signal.SIGINT)
-        out, err = importing.communicate(timeout=60)
+        out, err = importing.communicate(timeout=PATIENCE)
         self.assertEqual(importing.returncode, -signal.SIGINT)
         skipped = int(re.search(r"interrupted.* --skip (\d+)", err.decode()).group(1))
         self.assertIn(f"{skipped:,} acknowledged", out.decode())
@@ -124,7 +124,7 @@ class Files(unittest.TestCase):
         self.assertIn(b"20,000 equal", out)
         # The reader ends before the export does.
         done = subprocess.run(["bash", "-c", '"$0" export -b many | head -n 1', COTERIE],
-                              capture_output=True, check=False, timeout=60, env=self.env)
+                              capture_output=True, check=False, timeout=PATIENCE, env=self.env)
         self.assertEqual((done.returncode, done.stderr), (0, b""))
         self.assertIn(done.stdout, lines)
 
@@ -135,10 +135,10 @@ class Files(unittest.TestCase):
         peer.signal(signal.SIGSTOP)
         try:
             began = time.monotonic()
-            _, err = importing.communicate(timeout=60)
+            _, err = importing.communicate(timeout=PATIENCE)
         finally:
             peer.signal(signal.SIGCONT)
-        self.assertLess(time.monotonic() - began, 20)
+        self.assertLess(time.monotonic() - began, PATIENCE / 3)
         self.assertRegex(err.decode(), r"the cluster stays unavailable\. .* --skip \d+")
         self.assertIn(importing.returncode, (FAILED, UNKNOWN))
 

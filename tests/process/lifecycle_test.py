@@ -6,7 +6,7 @@ import subprocess
 import sys
 import unittest
 
-from cluster import COTERIE, NODE, POWER_LOSS, Cluster, run, wait_until
+from cluster import COTERIE, NODE, PATIENCE, POWER_LOSS, Cluster, run, wait_until
 
 
 class Lifecycle(unittest.TestCase):
@@ -140,7 +140,7 @@ class Lifecycle(unittest.TestCase):
         with Cluster(peers=1) as cluster:
             path = cluster.path("written")
             done = subprocess.run([sys.executable, "-c", program, path],
-                                  env={"LD_PRELOAD": POWER_LOSS}, timeout=60, check=False)
+                                  env={"LD_PRELOAD": POWER_LOSS}, timeout=PATIENCE, check=False)
             self.assertEqual(done.returncode, -signal.SIGKILL)
             with open(path, "rb") as content:
                 self.assertEqual(content.read(), b"synced")

@@ -81,7 +81,7 @@ class SlowNode(unittest.TestCase):
 class LargeSiblings(unittest.TestCase):
     def tool(self, cluster, *words, value=None):
         done = subprocess.run([COTERIE, *words, "--deadline=60s", *cluster.seeds()], check=False,
-                              input=value or b"", capture_output=True, timeout=120)
+                              input=value or b"", capture_output=True, timeout=2 * PATIENCE)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 

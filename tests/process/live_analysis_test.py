@@ -14,6 +14,7 @@ import tempfile
 import time
 import unittest
 
+import namespaces
 from cluster import BUILD, COTERIE, PATIENCE, run, wait_until
 from feed_commands import FeedCase, objects
 
@@ -159,4 +160,5 @@ class Spark(FeedCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()  # so that no other local cluster takes the ports of a node that is down
     unittest.main()

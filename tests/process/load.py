@@ -1,8 +1,11 @@
 """A writer that records all acknowledged writes, and a reader that looks for all of them."""
 
+import contextlib
 import subprocess
 
-from cluster import LOAD, run, wait_until
+from cluster import LOAD, PATIENCE, run, wait_until
+
+PACE = 1500  # writes a second, for tests that mostly wait for the timers of the nodes
 
 
 class Load:
@@ -11,17 +14,18 @@ class Load:
     def __init__(self, cluster, bucket="default", in_flight=64, a_second=0, env=None):
         self.cluster, self.bucket, self.env = cluster, bucket, env
         self.file = cluster.path("acknowledged")
+        self.counted_bytes, self.counted_lines = 0, 0
         self.process = subprocess.Popen(
             [LOAD, "write", "--bucket", bucket, "--in-flight", str(in_flight),
              "--a-second", str(a_second), "--acknowledged", self.file, *cluster.seeds()],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env)
 
     def acknowledged(self):
-        try:
-            with open(self.file, "rb") as lines:
-                return sum(1 for _ in lines)
-        except FileNotFoundError:
-            return 0
+        with contextlib.suppress(FileNotFoundError), open(self.file, "rb") as lines:
+            lines.seek(self.counted_bytes)
+            self.counted_lines += lines.read().count(b"\n")
+            self.counted_bytes = lines.tell()
+        return self.counted_lines
 
     def wait_for(self, more):
         target = self.acknowledged() + more
@@ -29,7 +33,7 @@ class Load:
 
     def stop(self):
         """Ends the writer. Returns its report: acknowledged, failed, and the longest request."""
-        out, _ = self.process.communicate(input="", timeout=120)
+        out, _ = self.process.communicate(input="", timeout=2 * PATIENCE)
         if self.process.returncode != 0:
             raise AssertionError(f"the writer ended with {self.process.returncode}: {out}")
         report = dict(part.split("=") for part in out.split())

@@ -16,7 +16,8 @@ import urllib.request
 
 import redis
 
-from cluster import ADMIN, BUILD, COTERIE, run
+import namespaces
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, run
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 
@@ -53,7 +54,7 @@ class Local(unittest.TestCase):
                 self.assertEqual(database.incr("visits"), 1)
         for node in nodes:
             with self.assertRaises(urllib.error.HTTPError) as refusal:
-                urllib.request.urlopen("http://" + node["addresses"]["s3"], timeout=60)
+                urllib.request.urlopen("http://" + node["addresses"]["s3"], timeout=PATIENCE)
             with refusal.exception as answer:
                 self.assertIn(b"the S3 port of a Coterie node", answer.read())
         self.assertEqual(self.local("start"), nodes)
@@ -146,4 +147,5 @@ class Local(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()  # so that no other local cluster takes the ports of a node that is down
     unittest.main()

@@ -45,7 +45,7 @@ class Guard(unittest.TestCase):
         cls.cluster.start()
         cls.tool = [COTERIE, *cls.cluster.seeds(), "--bucket=locks"]
 
-    def hold(self, script, at_terminal, time_to_live="2s", command="lock"):
+    def hold(self, script, at_terminal, time_to_live="4s", command="lock"):
         """Runs a script under a new lock, in a new session. Its $1 is the file `holder.file`."""
         name = f"job{time.monotonic_ns()}"
         keyboard, terminal = os.openpty()

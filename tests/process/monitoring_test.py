@@ -14,7 +14,7 @@ import urllib.parse
 import urllib.request
 
 import namespaces
-from cluster import ADMIN, COTERIE, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from namespaces import NamespacedCluster
 from ports import free_ports
 
@@ -108,7 +108,8 @@ class Prometheus:
         self.process.wait()
 
     def get(self, path):
-        with urllib.request.urlopen(f"http://{self.address}/api/v1/{path}", timeout=30) as answer:
+        url = f"http://{self.address}/api/v1/{path}"
+        with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             return json.load(answer)["data"]
 
     def query(self, text):
@@ -131,7 +132,7 @@ class Prometheus:
 class Monitoring(unittest.TestCase):
     def promtool(self, *words, text=""):
         done = subprocess.run(["promtool", *words], input=text, text=True, capture_output=True,
-                              timeout=120, check=False)
+                              timeout=2 * PATIENCE, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_each_alert_fires_for_its_cause_and_none_without(self):
@@ -201,7 +202,8 @@ class Monitoring(unittest.TestCase):
                 # Overwrites of one key need no new room, so a full disk may take them for ever.
                 key = f"key{time.monotonic_ns()}"
                 subprocess.run([COTERIE, "put", *cluster.seeds(), "--deadline=1s", key, "-"],
-                               input=bytes(1000000), capture_output=True, timeout=60, check=False)
+                               input=bytes(1000000), capture_output=True, timeout=PATIENCE,
+                               check=False)
                 return refuses in prometheus.firing()
 
             ballast = cluster.fill_disk(full)

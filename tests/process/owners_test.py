@@ -2,7 +2,7 @@
 
 import unittest
 
-from cluster import ADMIN, COTERIE, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from namespaces import NamespacedCluster, enter
 
 KEYS = 300
@@ -45,7 +45,7 @@ class Owners(unittest.TestCase):
             self.admin(second, "leave", id_of(leaving), "--yes")
             cluster.join()
             self.admin(second, "transfers", "--wait")
-            wait_until(lambda: "all is well" in self.status(second), "all is well", patience=30)
+            wait_until(lambda: "all is well" in self.status(second), "all is well", PATIENCE / 2)
             self.assertIn("0 keys differ", self.admin(second, "verify"))
             self.stop(second, leaving)
 
@@ -60,7 +60,7 @@ class Owners(unittest.TestCase):
         self.admin(left, "repair")
         self.assertIn("stopped cleanly", self.admin(asked, "drain", name))
         wait_until(lambda: name not in self.status(asked) + self.admin(asked, "members"),
-                   "it is forgotten", patience=10)
+                   "it is forgotten", PATIENCE / 6)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ import socket
 import tempfile
 
 RANGE = "/proc/sys/net/ipv4/ip_local_port_range"
-LOWEST = 10_000
+LOWEST = 32_768  # `cluster-admin local --free-ports` chooses lower ports, and takes no locks
 # A port is free until its peer starts, so two tests could choose the same one. A process therefore
 # locks one byte of this file for each port that it has chosen, until it ends.
 LOCKS = os.open(os.path.join(tempfile.gettempdir(), f"coterie-ports-{os.getuid()}"),
@@ -20,13 +20,14 @@ chosen = set()
 def free_ports(count):
     """Returns free ports, which no running test has been given before.
 
-    They are below the range from which the kernel chooses ports by itself. So no other program gets
-    a peer's port while the peer is down.
+    They are outside the range from which the kernel chooses ports by itself. So no other program
+    gets a peer's port while the peer is down.
     """
     with open(RANGE, encoding="ascii") as file:
-        below = range(LOWEST, max(LOWEST, int(file.read().split()[0])))
+        first, last = map(int, file.read().split())
+    outside = range(max(LOWEST, last + 1), 65_536) or range(10_000, first)
     # If no such port is left, 0 lets the kernel choose one.
-    candidates = itertools.chain(random.sample(below, len(below)), itertools.repeat(0))
+    candidates = itertools.chain(random.sample(outside, len(outside)), itertools.repeat(0))
     with contextlib.ExitStack() as stack:
         return [take(stack, candidates) for _ in range(count)]
 

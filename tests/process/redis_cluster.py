@@ -60,7 +60,7 @@ def wait_for_databases(peers):
 
 def answers_ping(port):
     try:
-        with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:
+        with socket.create_connection(("127.0.0.1", port), Peer.answer_seconds) as connection:
             connection.sendall(b"PING\r\n")
             return connection.recv(7) == b"+PONG\r\n"
     except OSError:

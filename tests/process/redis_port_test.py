@@ -88,7 +88,7 @@ class Commands(WithCluster):
     def test_a_blocked_client_that_has_left_takes_nothing(self):
         self.assertEqual(self.exchange(b"", self.block(b"BLPOP left 0")), b"")
         self.client().rpush("left", "kept")
-        self.assertEqual(self.client(1).blpop("left", 30), (b"left", b"kept"))
+        self.assertEqual(self.client(1).blpop("left", PATIENCE), (b"left", b"kept"))
 
     def test_the_command_coterie_reads_strings_and_says_how_to_do_the_rest(self):
         wait_for_databases(self.cluster.peers)
@@ -124,7 +124,7 @@ class Commands(WithCluster):
         client.mset({"a": 1, "b": 2})
         client.set("a", "newer", ex=1000)
         self.assertEqual(self.client(1, EVENTUAL).mget("a", "b", "c"), [b"newer", b"2", None])
-        self.assertAlmostEqual(client.ttl("a"), 970, delta=31)
+        self.assertAlmostEqual(client.ttl("a"), 1000 - PATIENCE / 2, delta=PATIENCE / 2 + 1)
         self.assertEqual((client.ttl("b"), client.strlen("a"), client.type("c")), (-1, 5, b"none"))
         self.assertIn("newer", run([COTERIE, *self.cluster.seeds(), "get", "--bucket",
                                     "redis-eventual", "a"])[1])

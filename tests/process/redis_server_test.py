@@ -3,12 +3,15 @@
 import binascii
 import itertools
 import signal
+import time
 import unittest
 
 import redis
 
-from cluster import COTERIE, PATIENCE, run, wait_until
+from cluster import COTERIE, PATIENCE, SLOWNESS, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, SETTINGS, RedisCluster
+
+BROADCAST_SECONDS = 2  # redis_broadcast_patience in base/redis_limits.h
 
 
 def library(body):
@@ -89,11 +92,12 @@ class Healthy(Served):
     def test_all_keys_are_listed_counted_and_erased(self):
         names = sorted([f"key{i}" for i in range(150)] + ["{small}a", "{small}b"]
                        + [f"{{large}}{i}" for i in range(300)])
+        written = names + ["gone"]
+        step = len(written) if SLOWNESS == 1 else 10  # the node's deadlines do not scale
         for db in (PLAIN, ATOMIC, EVENTUAL):
             client = self.client(db=db)
-            client.set("gone", 1)
-            for at in range(0, len(names), 10):  # a sanitizer makes larger transactions too slow
-                client.mset(dict.fromkeys(names[at:at + 10], "x" * 200))
+            for at in range(0, len(written), step):
+                client.mset(dict.fromkeys(written[at:at + step], "x" * 200))
             client.delete("gone")
         for db in (PLAIN, ATOMIC, EVENTUAL):
             with self.subTest(db=db):
@@ -157,8 +161,11 @@ class Healthy(Served):
         self.assertRaisesRegex(redis.ResponseError, "too many subscriptions",
                                client.execute_command, "PSUBSCRIBE", *range(10_000))
         listener = self.listener(1, "c")
-        # PUBLISH does not count a subscriber whose node answers late, as under a sanitizer.
-        wait_until(lambda: client.publish("c", "x" * ((4 << 20) - 1)) == 1, "one receiver")
+        began = time.monotonic()
+        receivers = client.publish("c", "x" * ((4 << 20) - 1))
+        # PUBLISH counts only the nodes that answer in time, which a sanitizer may prevent.
+        is_late = SLOWNESS > 1 and time.monotonic() - began >= BROADCAST_SECONDS
+        self.assertIn(receivers, (0, 1) if is_late else (1,))
         self.assertEqual(len(self.heard(listener)), (4 << 20) - 1)
 
     def test_shard_channels_work_at_every_node(self):
@@ -207,15 +214,16 @@ class Healthy(Served):
 
     def test_keys_that_nobody_touches_expire_once(self):
         take, client = self.events("Ex", "__keyevent@*"), self.client()
-        client.set("flushed", 1, px=2500)
+        life_ms = round(2500 * SLOWNESS)
+        client.set("flushed", 1, px=life_ms)
         client.flushdb()
         for key in ("deleted", "kept", "replaced", "{t}renamed", "prolonged"):
-            client.pipeline().set(key, 1).pexpire(key, 2500).execute()
+            client.pipeline().set(key, 1).pexpire(key, life_ms).execute()
         client.delete("deleted")
         self.client(1).persist("kept")
         self.client(2).set("replaced", 2)
         client.rename("{t}renamed", "{t}new")
-        client.pexpire("prolonged", 2600)
+        client.pexpire("prolonged", life_ms + 100)
         self.assertEqual(take(2), ["expired {t}new", "expired prolonged"])
         client.set("lock", 1, px=1)
         while not client.set("lock", 2, nx=True):
@@ -262,7 +270,8 @@ class Interruptions(Served):
 
     def test_thousands_of_messages_arrive_while_a_node_hangs(self):
         listener, client = self.listener(1, "news"), self.client()
-        wait_until(lambda: client.publish("news", 0) == 1, "the nodes to know each other")
+        wait_until(lambda: client.pubsub_numsub("news") == [("news", 1)], "the subscriber")
+        self.assertEqual(client.publish("news", 0), 1)
         self.cluster.peers[2].signal(signal.SIGSTOP)
         self.addCleanup(self.cluster.peers[2].signal, signal.SIGCONT)
         client.eval("for i = 1, 3000 do redis.call('publish', 'news', i) end", 0)
@@ -284,7 +293,7 @@ class OneNodeDies(Served):
         expired = self.listener(1, "__keyevent@0__:expired")
         client.config_set("notify-keyspace-events", "Ex")
         writer = self.client(2)
-        writer.set("brief", 1, px=500)
+        writer.set("brief", 1, px=round(1500 * SLOWNESS))
         writer.publish("news", "the event has arrived")
         self.cluster.peers[2].kill()
         self.assertEqual(client.publish("news", "still"), 1)

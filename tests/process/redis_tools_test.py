@@ -7,7 +7,7 @@ import unittest
 
 import redis
 
-from cluster import ADMIN, PATIENCE, run, wait_until
+from cluster import ADMIN, PATIENCE, SLOWNESS, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
 
 
@@ -49,7 +49,7 @@ class Tools(unittest.TestCase):
         pipeline = self.client().pipeline(transaction=False)
         for tag in range(800):
             pipeline.mset({f"{{{tag}}}{i}": 1 for i in range(25)})
-            if tag % 5 == 4:  # a sanitizer makes larger transactions too slow
+            if (tag + 1) % (50 if SLOWNESS == 1 else 5) == 0:  # the node's deadlines do not scale
                 pipeline.execute()
         self.assertAlmostEqual(self.counted(2)["db0"][0], 20_000, delta=4000)
 

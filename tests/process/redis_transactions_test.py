@@ -14,7 +14,7 @@ import redis
 import redis.crc
 
 import namespaces
-from cluster import PATIENCE, Cluster, wait_until
+from cluster import PATIENCE, SLOWNESS, Cluster, wait_until
 from redis_cluster import BUCKETS, SETTINGS, RedisCluster
 
 ACCOUNTS = [f"account{number}" for number in range(24)]
@@ -211,15 +211,21 @@ class Faults(unittest.TestCase):
             return client.eval(COUNT_ALL + " return redis.call('GET', 'paused1')", len(keys), *keys,
                                "paused", len(keys))
 
-        keys = [f"paused{number}" for number in range(1, 10_001)]
         with RedisCluster() as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
             cluster.start()
             clients = [self.enterContext(connect(peer)) for peer in cluster.peers]
-            began = time.monotonic()
-            count(clients[0])
-            usual = time.monotonic() - began
+            # The transaction must be long beside the pause, but short beside the node's deadline.
+            for size in (150, 300, 600, 1250, 2500, 5000, 10_000):
+                keys = [f"paused{number}" for number in range(1, size + 1)]
+                began = time.monotonic()
+                done = int(count(clients[0]))
+                usual = time.monotonic() - began
+                if usual > 1.5:
+                    break
+            print(f"{size} keys take {usual:.1f} s", flush=True)
             # One of the peers is the coordinator.
-            for done, (share, victim) in enumerate(itertools.product((0.3, 0.5), range(3)), 2):
+            for share, victim in itertools.product((0.3, 0.5), range(3)):
+                done += 1
                 counted = pool.submit(count, clients[victim - 1])
                 time.sleep(share * usual)
                 cluster.peers[victim].signal(signal.SIGSTOP)
@@ -253,7 +259,7 @@ class Faults(unittest.TestCase):
             began = time.monotonic()
             counts = {client.incr(key) for key in keys[::40]}
             # This takes less than a second on a quiet machine.
-            self.assertLess(time.monotonic() - began, 5)
+            self.assertLess(time.monotonic() - began, 5 * SLOWNESS)
             for each in lockers:
                 each.result()
             count, = counts

@@ -9,6 +9,7 @@ import unittest
 
 import redis
 
+import namespaces
 from cluster import ADMIN, COTERIE, run, wait_until
 
 
@@ -177,4 +178,5 @@ class Sites(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()  # so that no other local cluster takes the ports of a node that is down
     unittest.main()

@@ -17,7 +17,7 @@ from namespaces import NamespacedCluster
 
 SECONDS = float(os.environ.get("COTERIE_SOAK_SECONDS", "120"))
 SEED = int(os.environ.get("COTERIE_SOAK_SEED", "0")) or random.randrange(1, 1 << 32)
-DISK_MIB = 2048
+DISK_MIB = min(2048, 400 + int(SECONDS))  # a full disk takes this much memory
 RESIDENT_MOST = 2 << 30  # bytes; also counts the touched pages of a peer's maps
 
 

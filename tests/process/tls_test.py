@@ -51,7 +51,7 @@ class TlsCluster(Cluster):
     def https(self, peer, path):
         """Returns an empty text if the peer does not answer."""
         try:
-            with urllib.request.urlopen(f"https://{peer.address('admin')}{path}", timeout=10,
+            with urllib.request.urlopen(f"https://{peer.address('admin')}{path}", timeout=PATIENCE,
                                         context=self.context()) as answer:
                 return answer.read().decode()
         except OSError:

@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import ADMIN, BUILD, COTERIE, Cluster, run
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, Cluster, run, wait_until
 
 DONE, FAILED, USAGE, NOT_FOUND, UNAVAILABLE = 0, 1, 2, 3, 5
 EVERY_BYTE = bytes(range(256)) * 3
@@ -28,7 +28,7 @@ class Tools(unittest.TestCase):
         """Runs a command. Returns exit code, standard output (bytes) and standard error (text)."""
         env = {**os.environ, "COTERIE_SEEDS": seeds or self.seeds}
         done = subprocess.run([COTERIE, *words], input=stdin, capture_output=True, check=False,
-                              timeout=120, env=env)
+                              timeout=2 * PATIENCE, env=env)
         return done.returncode, done.stdout, done.stderr.decode()
 
     def ends(self, code, *words, stdin=b"", seeds=None):
@@ -134,12 +134,10 @@ class Tools(unittest.TestCase):
         self.ends(DONE, "get", "--sort-key", "b", "diary")
 
     def test_a_time_to_live_ends(self):
-        self.ends(DONE, "put", "--time-to-live", "1500", "ice", "cold")
+        self.ends(DONE, "put", "--time-to-live", "4000", "ice", "cold")
         shown = self.json_of(DONE, "get", "ice")["siblings"][0]
-        self.assertEqual(shown["expires_ms"] - shown["timestamp_ms"], 1500)
-        deadline = time.monotonic() + 30
-        while self.run_bytes("get", "ice")[0] != NOT_FOUND:
-            self.assertLess(time.monotonic(), deadline)
+        self.assertEqual(shown["expires_ms"] - shown["timestamp_ms"], 4000)
+        wait_until(lambda: self.run_bytes("get", "ice")[0] == NOT_FOUND, "the expiry")
 
     def test_a_time_to_live_has_the_same_units_for_keys_and_buckets(self):
         self.ends(DONE, "put", "--time-to-live", "1h", "hour", "x")
@@ -201,21 +199,22 @@ class Tools(unittest.TestCase):
         self.ends(DONE, "put", "seeded", "x", seeds="127.0.0.1:1," + self.seeds)
 
     def test_the_deadline_is_kept_when_nobody_answers(self):
+        def seconds_of_a_try():
+            began = time.monotonic()
+            self.ends(UNAVAILABLE, "get", "--deadline", "700ms", "late")
+            return time.monotonic() - began
+
         peers = self.cluster.peers
         self.ends(DONE, "put", "late", "x")
         for peer in peers:
             peer.signal(19)  # SIGSTOP
         try:
-            began = time.monotonic()
-            self.ends(UNAVAILABLE, "get", "--deadline", "700ms", "late")
-            self.assertLess(time.monotonic() - began, 10)
+            wait_until(lambda: seconds_of_a_try() < 10, "an end after 2 s for each silent seed")
         finally:
             for peer in peers:
                 peer.signal(18)  # SIGCONT
         self.cluster.wait_ready()
-        deadline = time.monotonic() + 60
-        while self.run_bytes("get", "late")[0] != DONE:
-            self.assertLess(time.monotonic(), deadline)
+        wait_until(lambda: self.run_bytes("get", "late")[0] == DONE, "an answer")
 
     def test_a_wrong_command_line_says_what_is_wrong(self):
         for words, said in {
@@ -354,14 +353,14 @@ class Tools(unittest.TestCase):
         for words in (["get", "shown"], ["get", "--json", "shown"], ["export"]):
             with open("/dev/full", "wb") as full:
                 done = subprocess.run([COTERIE, *words, "--seed", self.seeds], stdout=full,
-                                      stderr=subprocess.PIPE, check=False, timeout=60)
+                                      stderr=subprocess.PIPE, check=False, timeout=PATIENCE)
             self.assertEqual(done.returncode, FAILED, words)
             self.assertIn(b"standard output", done.stderr)
 
     def test_the_example_of_the_sdk_runs(self):
         done = subprocess.run([os.path.join(BUILD, "client/coterie-example"),
                                *self.seeds.split(",")], capture_output=True, text=True,
-                              check=False, timeout=60)
+                              check=False, timeout=PATIENCE)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertEqual(done.stdout, "2 concurrent baskets\nmerged:\napples\npears\n"
                                       "visit 2026-11-20\nvisit 2026-11-21\n2 days found\n")

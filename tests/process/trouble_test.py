@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from cluster import ADMIN, COTERIE, DOORS, Cluster, run, wait_until
+from cluster import ADMIN, COTERIE, DOORS, PATIENCE, Cluster, run, wait_until
 
 OTHER_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
 
@@ -38,7 +38,7 @@ class Trouble(unittest.TestCase):
         for asked, named in ((first, third), (third, first), (third, second)):
             door = named.address("gossip")
             wait_until(lambda a=asked, d=door: d in shown(a, "status")[1].split("\n", 1)[0],
-                       f"{asked.name} names {door}", patience=15)
+                       f"{asked.name} names {door}", PATIENCE / 4)
             first_line = shown(asked, "status")[1].split("\n", 1)[0]
             self.assertIn("another gossip_key; set the same cluster.gossip_key on all nodes",
                           first_line)
@@ -69,7 +69,7 @@ class Trouble(unittest.TestCase):
         for door in DOORS:
             edit(copy, original.address(door), copy.address(door))
         copy.start()
-        self.assertEqual(copy.process.wait(timeout=30), 3)
+        self.assertEqual(copy.process.wait(timeout=PATIENCE), 3)
         self.assertIn(f"at {original.address('gossip')}. This data directory is a copy",
                       copy.log_text())
         found = f"a copy of this node's data directory was started at {copy.address('gossip')}"

@@ -1,5 +1,6 @@
 """The admin port's view of feed readers, and its route /v1/records, with real nodes."""
 
+import concurrent.futures
 import json
 import signal
 import time
@@ -158,9 +159,10 @@ class Watching(Checks):
         for peer in self.cluster.peers[1:]:
             peer.signal(signal.SIGSTOP)
             self.addCleanup(peer.signal, signal.SIGCONT)
-        began = time.monotonic()
-        status = json.loads(self.cluster.http("/v1/status")[1])
-        self.assertLess(time.monotonic() - began, 3)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            read = pool.submit(self.records, bucket="ordered", key="k")
+            status = json.loads(self.cluster.http("/v1/status")[1])
+            self.assertFalse(read.done(), "the status has waited as long as a read of records")
         self.assertIn("cannot be read", status["feeds"][0]["trouble"])
 
 

@@ -5,7 +5,7 @@ const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { FlowProducer, Queue, QueueEvents, Worker } = require('bullmq');
 
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 1000 * process.env.COTERIE_TEST_PATIENCE;
 const options = { connection: { host: '127.0.0.1', port: Number(process.argv[2]) } };
 const range = (from, to) => Array.from({ length: to - from }, (_, i) => from + i);
 const squared = [];

@@ -2,7 +2,7 @@
 
 IS_CLIENT = $PROGRAM_NAME == __FILE__
 ENV["REDIS_URL"] = "redis://127.0.0.1:#{ARGV[0]}" if IS_CLIENT
-PATIENCE = 60 # seconds
+PATIENCE = Integer(ENV.fetch("COTERIE_TEST_PATIENCE")) # seconds
 
 require "sidekiq"
 require "sidekiq/api"

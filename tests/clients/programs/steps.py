@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-PATIENCE = 60  # seconds
+PATIENCE = int(os.environ["COTERIE_TEST_PATIENCE"])  # seconds
 
 
 def wait_until(condition, what):
