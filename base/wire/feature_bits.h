@@ -4,7 +4,7 @@
 #include <cstdint>
 
 /// The feature bits of a hello (docs/reference/protocol.md, Hello and versions). They say what a
-/// program understands beyond its protocol version.
+/// program understands beyond its protocol version. Each has a row in node/common/features.cc.
 namespace coterie::wire {
 
 /// The program can read epochs that contain linearizable buckets. Older versions reject them.
@@ -33,6 +33,9 @@ inline constexpr std::uint64_t large_frames_feature = 2048;
 /// The largest frame between nodes. If up to 15 owners accept a value of limits::value_bytes_most
 /// for the same key at the same time, the merged record still fits into one frame.
 inline constexpr std::size_t large_frame_bytes = 256U << 20;
+
+/// The node keeps pins, which make a second try of a change harmless. Two features share this bit.
+inline constexpr std::uint64_t pins_feature = large_frames_feature;
 
 /// The node's gossip has its name.
 inline constexpr std::uint64_t node_name_feature = 16384;
@@ -67,9 +70,5 @@ inline constexpr std::uint64_t own_features =
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
     transactions_feature | packing_feature | files_feature | feeds_feature | sites_feature |
     write_windows_feature | slow_nodes_feature;
-
-[[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
-  return (features & linearizable_buckets_feature) != 0;
-}
 
 }  // namespace coterie::wire

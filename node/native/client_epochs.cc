@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
-#include "node/control/orders/deletion_support.h"
+#include "node/common/features.h"
 #include "ring/epoch_codec.h"
 #include "ring/feeds.h"
 #include "ring/sites.h"
@@ -26,7 +26,8 @@ void hide_changes(EpochContents& contents) {
 /// Takes out the information on deleted buckets, on Redis, on compression, on feeds and on any
 /// resize in progress.
 void keep_routing(EpochContents& contents) {
-  if (contents.new_replicas() != contents.replicas || needs_deletion_support(contents)) {
+  if (contents.new_replicas() != contents.replicas ||
+      epoch_uses(contents, wire::bucket_deletion_feature)) {
     hide_changes(contents);
   }
   contents.has_transactions = false;

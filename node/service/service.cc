@@ -301,10 +301,8 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
   const bool is_change = apply != nullptr && !apply->id.is_zero();
   // The client would not know of the second try, and would say goodbye while the first one may
   // still run. Only a pin makes that harmless.
-  // Pins came with the same release as large frames.
   if (is_change && parts_.coordinator.callers_say_goodbye(apply->function) &&
-      parts_.placements.has_owner_without(wire::large_frames_feature,
-                                          client->timing.subject.partition)) {
+      parts_.placements.has_owner_without(wire::pins_feature, client->timing.subject.partition)) {
     return false;
   }
   ++client->moves;

@@ -1,8 +1,7 @@
 #include "node/shard/packing_rules.h"
 
-#include <algorithm>
-
 #include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "node/shard/copies/key_bucket.h"
 #include "node/transfer/hinted_handoff/hint_format.h"
 #include "ring/bucket_kinds.h"
@@ -11,10 +10,7 @@ namespace coterie {
 
 PackingRules packing_rules(const RingView& view) {
   PackingRules out;
-  out.allows_value_files = std::ranges::all_of(view.epoch->members(), [&](const Member& member) {
-    const PeerView* peer = view.peer(member.id);
-    return peer != nullptr && (peer->meta.features & wire::packing_feature) != 0;
-  });
+  out.allows_value_files = all_members_know(view.epoch->members(), view, wire::packing_feature);
   if (!has_compression(view.epoch->buckets())) return out;
   out.compression_of = [epoch = view.epoch](Space space, BytesView key) {
     if (space == Space::hints)

@@ -75,7 +75,7 @@ ARROWS = {
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
     "node/feed": (*SEAMS, "ring/*", "redis_formats", *STORE),
-    "node/native": (*SHARD, "node/accounts", "node/control/orders", "node/service"),
+    "node/native": (*SHARD, "node/accounts", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
                      "base/packing", "node/native", "node/service/*", "node/shard"),
@@ -160,7 +160,6 @@ ONLY_HEADERS = {
                       "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/common", "storage/values"): ("cipher.h",),
-    ("node/native", "node/control/orders"): ("deletion_support.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/control/orders/linearizable_support.h"
+#include "node/common/features.h"
 #include "ring/plan/staged.h"
 
 namespace coterie {
@@ -116,7 +116,7 @@ Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const E
     return refuse("the node at " + at + " advertises the gossip address " + facts.gossip_address +
                   "; use that address, or correct advertise.gossip or listen.gossip on that node");
   }
-  if (auto fine = check_newcomer_knows(facts, epoch); !fine) {
+  if (auto fine = check_newcomer_knows(epoch, facts.features, facts.gossip_address); !fine) {
     return std::unexpected(std::move(fine.error()));
   }
   return Member{.id = facts.node,

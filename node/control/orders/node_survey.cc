@@ -1,5 +1,6 @@
 #include "node/control/orders/node_survey.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -8,6 +9,17 @@
 #include "base/limits.h"
 
 namespace coterie {
+
+RingView versions_in(const FactsByAddress& answers) {
+  RingView out;
+  for (const auto& [address, facts] : answers) {
+    if (!facts) continue;
+    const MemberMeta meta{.build = facts->build, .features = facts->features};
+    out.peers.push_back({.node = facts->node, .meta = meta});
+  }
+  std::ranges::sort(out.peers, {}, &PeerView::node);
+  return out;
+}
 
 void NodeSurvey::own_facts(bool with_partitions, std::function<void(NodeFacts)> done) const {
   NodeFacts facts = self_;

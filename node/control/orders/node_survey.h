@@ -11,6 +11,7 @@
 #include "base/env/file.h"
 #include "base/error.h"
 #include "base/wire/codec.h"
+#include "node/common/ring_view.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/known_names.h"
@@ -22,6 +23,8 @@ namespace coterie {
 /// What each node has reported about itself, or the error if it gave no report. The keys are the
 /// nodes' addresses.
 using FactsByAddress = std::map<std::string, Result<NodeFacts>>;
+/// Returns a view with only the versions of the nodes that have answered, for check_members_know().
+[[nodiscard]] RingView versions_in(const FactsByAddress& answers);
 
 /// Asks other nodes for facts that only they know, such as how much data they hold. Answers the
 /// same question when other nodes ask it.

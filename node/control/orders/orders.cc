@@ -7,14 +7,11 @@
 
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
-#include "node/control/orders/deletion_support.h"
-#include "node/control/orders/linearizable_support.h"
+#include "node/common/features.h"
 #include "node/control/orders/redis_support.h"
 #include "ring/bucket_entries.h"
-#include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
-#include "ring/sites.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -65,32 +62,15 @@ Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*o
   return transition::open_fence(next);
 }
 
-Result<void> check_files_support(const EpochContents& epoch, const Membership& members) {
-  return check_support(epoch, members, wire::files_feature,
-                       "the cluster can hold files only when all members know the S3 protocol");
+Result<void> check_if(bool is_wanted, const RingView& view, std::uint64_t feature) {
+  return is_wanted ? check_may_use(view, feature) : Result<void>();
 }
 
-Result<void> check_compression_support(const EpochContents& epoch, const Membership& members,
-                                       Compression wanted) {
-  if (wanted == Compression::none || has_compression(epoch.buckets)) return {};
-  return check_support(epoch, members, wire::packing_feature,
-                       "a bucket can be compressed only when all members know compression");
-}
-
-Result<void> check_feed_support(const EpochContents& epoch, const Membership& members,
+Result<void> check_feed_support(EpochContents trial, const RingView& view,
                                 std::chrono::seconds keep) {
-  if (keep.count() == 0 || has_feeds(epoch.buckets)) return {};
-  EpochContents trial = epoch;
+  if (keep.count() == 0 || has_feeds(trial.buckets)) return {};
   if (auto fine = add_cursor_bucket(trial); !fine) return fine;
-  return check_support(epoch, members, wire::feeds_feature,
-                       "a bucket can get a feed only when all members know feeds");
-}
-
-Result<void> check_sites_support(const EpochContents& epoch, const Membership& members,
-                                 SiteQuorum wanted) {
-  if (wanted == SiteQuorum::none || uses_sites(epoch)) return {};
-  return check_support(epoch, members, wire::sites_feature,
-                       "a bucket can get `local` or `each` only when all members know sites");
+  return check_may_use(view, wire::feeds_feature);
 }
 
 }  // namespace
@@ -141,7 +121,7 @@ void Orders::look_at_versions() {
       return each.is_linearizable() && !each.is_system();
     };
     return !epoch.has_transactions && std::ranges::any_of(epoch.buckets, is_used) &&
-           check_support(epoch, members_, wire::transactions_feature, "");
+           all_members_know(epoch.members, *view_(), wire::transactions_feature);
   };
   if (is_allowing_transactions_ || !is_due(epochs_.newest()->contents())) return;
   // The second epoch of a cluster that serves Redis usually allows them; see adopt_redis().
@@ -204,7 +184,7 @@ void Orders::carry_out(const topology::ForceLineage& order, Answered done) {
 
 void Orders::carry_out(const topology::CreateFileStore& /*order*/, Answered done) {
   const auto create = [this](EpochContents& next) {
-    if (auto fine = check_files_support(next, members_); !fine) return fine;
+    if (auto fine = check_may_use(*view_(), wire::files_feature); !fine) return fine;
     return create_file_store(next);
   };
   propose_entry(create, std::move(done));
@@ -213,7 +193,7 @@ void Orders::carry_out(const topology::CreateFileStore& /*order*/, Answered done
 void Orders::carry_out(const topology::FinishRestore& order, Answered done) {
   const auto finish = [this, order](EpochContents& next) {
     if (std::ranges::count(order.names, file_index_name) != 0) {
-      if (auto fine = check_files_support(next, members_); !fine) return fine;
+      if (auto fine = check_may_use(*view_(), wire::files_feature); !fine) return fine;
       next.has_transactions = true;
     }
     return finish_restore(next, order.prefix, order.names);
@@ -229,35 +209,34 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
     return done(fail(ErrorCode::refused, "this name is reserved for the readers of feeds"));
   }
   const auto propose = [this, order](const FactsByAddress& facts, Answered then) {
-    const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
-      if (order.bucket.is_staging()) {
-        if (auto fine = check_deletion_support(next, members_); !fine) return fine;
-      } else if (order.bucket.is_system()) {
-        auto fine =
-            check_members_know(next.members, facts, wire::accounts_feature,
-                               "the first user can be created only when all members know accounts");
-        if (!fine) return fine;
-      } else if (order.bucket.is_linearizable()) {
-        if (auto fine = check_members_know(next.members, facts); !fine) return fine;
-        if (check_members_know(next.members, facts, wire::transactions_feature, "")) {
-          next.has_transactions = true;
-        }
-      }
+    const auto create = [this, order,
+                         asked = versions_in(facts)](EpochContents& next) -> Result<void> {
+      const auto view = view_();
       Bucket bucket = order.bucket;
-      if (auto fine = check_sites_support(next, members_, bucket.w_sites); !fine) return fine;
-      if (auto fine = check_compression_support(next, members_, bucket.compression); !fine) {
+      if (bucket.is_staging()) {
+        if (auto fine = check_may_use(*view, wire::bucket_deletion_feature); !fine) return fine;
+      } else if (bucket.is_system()) {
+        auto fine = check_members_know(next.members, asked, wire::accounts_feature);
+        if (!fine) return fine;
+      } else if (bucket.is_linearizable()) {
+        auto fine = check_members_know(next.members, asked, wire::linearizable_buckets_feature);
+        if (!fine) return fine;
+        next.has_transactions |= all_members_know(next.members, asked, wire::transactions_feature);
+      }
+      const bool has_sites = bucket.has_site_quorums();
+      if (auto fine = check_if(has_sites, *view, wire::sites_feature); !fine) return fine;
+      const bool packs = bucket.compression != Compression::none;
+      if (auto fine = check_if(packs, *view, wire::packing_feature); !fine) {
         if (!bucket.is_staging()) return fine;
         bucket.compression = Compression::none;  // a restore goes on, and its tool warns
       }
-      if (auto fine = check_feed_support(next, members_, bucket.feed.keep); !fine) {
+      if (auto fine = check_feed_support(next, *view, bucket.feed.keep); !fine) {
         if (!bucket.is_staging()) return fine;
         bucket.feed = {};
       }
-      return create_with_redis(next, std::move(bucket), members_, *view_());
+      return create_with_redis(next, std::move(bucket), *view);
     };
-    queue_.propose(create, [this, then = std::move(then)](Result<void> result) mutable {
-      answer_after(std::move(result), std::move(then));
-    });
+    propose_entry(create, std::move(then));
   };
   if (!order.bucket.is_linearizable() || order.bucket.is_staging()) {
     return propose({}, std::move(done));
@@ -269,30 +248,29 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
 
 void Orders::carry_out(const topology::SetBucket& order, Answered done) {
   const auto change = [this, order](EpochContents& next) {
-    const auto wanted = order.settings.compression.value_or(Compression::none);
-    if (auto fine = check_compression_support(next, members_, wanted); !fine) return fine;
+    const auto view = view_();
+    const bool packs = order.settings.compression.value_or(Compression::none) != Compression::none;
+    if (auto fine = check_if(packs, *view, wire::packing_feature); !fine) return fine;
     const auto keep = order.settings.feed_keep.value_or(std::chrono::seconds(0));
-    if (auto fine = check_feed_support(next, members_, keep); !fine) return fine;
-    const auto sites = std::max(order.settings.r_sites, order.settings.w_sites);
-    if (auto fine = check_sites_support(next, members_, sites); !fine) return fine;
-    return set_with_redis(next, order, members_, *view_());
+    if (auto fine = check_feed_support(next, *view, keep); !fine) return fine;
+    const bool sites = std::max(order.settings.r_sites, order.settings.w_sites) != SiteQuorum::none;
+    if (auto fine = check_if(sites, *view, wire::sites_feature); !fine) return fine;
+    return set_with_redis(next, order, *view);
   };
   propose_entry(change, std::move(done));
 }
 
 void Orders::carry_out(const topology::AdoptRedis& order, Answered done) {
-  propose_entry([this, order](EpochContents& next) { return adopt_redis(next, order, members_); },
+  propose_entry([this, order](EpochContents& next) { return adopt_redis(next, order, *view_()); },
                 std::move(done));
 }
 
 void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
   const auto remove = [this, order](EpochContents& next) -> Result<void> {
-    if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+    if (auto fine = check_may_use(*view_(), wire::bucket_deletion_feature); !fine) return fine;
     return delete_bucket(next, order.name);
   };
-  queue_.propose(remove, [this, done = std::move(done)](Result<void> result) mutable {
-    answer_after(std::move(result), std::move(done));
-  });
+  propose_entry(remove, std::move(done));
 }
 
 template <class Entry>

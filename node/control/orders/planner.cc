@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/wire/feature_bits.h"
-#include "node/control/orders/linearizable_support.h"
+#include "node/common/features.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
 #include "ring/sites.h"
@@ -61,13 +61,8 @@ Result<void> check_versions(const Epoch& base, const plan::Plan& plan,
   std::erase_if(members, [&plan](const Member& member) {
     return std::ranges::binary_search(plan.removed, member.id);
   });
-  if (gets_sites) {
-    return check_members_know(
-        members, answers, wire::sites_feature,
-        "the cluster can get sites or a witness only when all members know them");
-  }
-  return check_members_know(members, answers, wire::resize_feature,
-                            "the number of copies can change only when all members can take part");
+  return check_members_know(members, versions_in(answers),
+                            gets_sites ? wire::sites_feature : wire::resize_feature);
 }
 
 }  // namespace
@@ -182,7 +177,8 @@ Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answer
     if (found == answers.end() || !found->second) continue;
     // Check again that the new node supports the cluster's features, because a linearizable bucket
     // may have been created since the join was staged.
-    if (auto fine = check_newcomer_knows(*found->second, plan.next); !fine) return fine;
+    auto fine = check_newcomer_knows(plan.next, found->second->features, member->address);
+    if (!fine) return fine;
   }
   const auto report = plan::report_of(*seams_.epochs.newest(), plan, {});
   for (const auto& step : report.steps) {

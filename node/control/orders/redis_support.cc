@@ -4,24 +4,13 @@
 #include <utility>
 
 #include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "node/common/shared_settings.h"
-#include "node/control/orders/deletion_support.h"
-#include "ring/bucket_kinds.h"
 
 namespace coterie {
-namespace {
 
-Result<void> check_redis_support(const EpochContents& epoch, const Membership& members) {
-  if (has_redis_settings(epoch.buckets)) return {};
-  return check_support(epoch, members, wire::redis_layout_feature,
-                       "a bucket can have Redis settings only when all members know them");
-}
-
-}  // namespace
-
-Result<void> create_with_redis(EpochContents& next, Bucket bucket, const Membership& members,
-                               const RingView& view) {
-  auto supported = check_redis_support(next, members);
+Result<void> create_with_redis(EpochContents& next, Bucket bucket, const RingView& view) {
+  auto supported = check_may_use(view, wire::redis_layout_feature);
   if (!supported && bucket.has_redis_settings()) {
     if (!bucket.is_staging()) return supported;
     // The nodes find the layout of a restored bucket from its keys.
@@ -43,10 +32,10 @@ Result<void> create_with_redis(EpochContents& next, Bucket bucket, const Members
 }
 
 Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& order,
-                            const Membership& members, const RingView& view) {
+                            const RingView& view) {
   const BucketSettings& settings = order.settings;
   if (settings.redis_layout || settings.redis_database || settings.leaves_redis) {
-    if (auto fine = check_redis_support(next, members); !fine) return fine;
+    if (auto fine = check_may_use(view, wire::redis_layout_feature); !fine) return fine;
   }
   if (auto changed = set_bucket(next, order.name, settings); !changed) return changed;
   if (!settings.leaves_redis) return {};
@@ -60,10 +49,11 @@ Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& orde
 }
 
 Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
-                         const Membership& members) {
-  if (auto fine = check_redis_support(next, members); !fine) return fine;
+                         const RingView& view) {
+  if (auto fine = check_may_use(view, wire::redis_layout_feature); !fine) return fine;
   // A new cluster needs no epoch of its own for this.
-  if (check_support(next, members, wire::transactions_feature, "")) next.has_transactions = true;
+  if (all_members_know(next.members, view, wire::transactions_feature))
+    next.has_transactions = true;
   if (redis::adopt_choices(next, order.choices)) return {};
   return fail(ErrorCode::refused, "the buckets already have their Redis settings");
 }

@@ -2,7 +2,6 @@
 
 #include "base/error.h"
 #include "node/common/ring_view.h"
-#include "node/control/members/membership.h"
 #include "node/control/orders/topology.h"
 
 /// The orders that store a bucket's Redis settings in `next`, the draft of an epoch. Older builds
@@ -11,10 +10,10 @@ namespace coterie {
 
 /// Creates a bucket. The nodes' files supply the Redis settings that the order leaves out.
 [[nodiscard]] Result<void> create_with_redis(EpochContents& next, Bucket bucket,
-                                             const Membership& members, const RingView& view);
+                                             const RingView& view);
 [[nodiscard]] Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& order,
-                                          const Membership& members, const RingView& view);
+                                          const RingView& view);
 [[nodiscard]] Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
-                                       const Membership& members);
+                                       const RingView& view);
 
 }  // namespace coterie

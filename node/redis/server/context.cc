@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "redis_formats/partition_key.h"
 #include "ring/bucket_kinds.h"
 
@@ -93,10 +94,7 @@ bool Context::is_loading(std::size_t number) const {
   if (found->may_spread || found->is_atomic || !found->is_linearizable) return false;
   // The epoch that allows transactions is on its way if all members know them.
   const RingView& ring = view();
-  return std::ranges::all_of(ring.epoch->members(), [&ring](const Member& member) {
-    const PeerView* peer = ring.peer(member.id);
-    return peer != nullptr && (peer->meta.features & wire::transactions_feature) != 0;
-  });
+  return all_members_know(ring.epoch->members(), ring, wire::transactions_feature);
 }
 
 std::vector<std::string> Context::database_names() const {

@@ -1,10 +1,9 @@
 // Tests that no cluster has both a linearizable bucket and a node that does not know the kind.
 
-#include "node/control/orders/linearizable_support.h"
-
 #include <doctest/doctest.h>
 
 #include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "tests/unit/node/control/ring_world.h"
 
 namespace coterie::linearizable_support_test {
@@ -44,7 +43,7 @@ TEST_CASE("a linearizable bucket is created only when all members know the kind"
   ring.at(2).crash();
   refused = ring.order(ring.at(1), locks);
   REQUIRE(!refused);
-  CHECK(has(refused.error().message, "these nodes do not answer"));
+  CHECK(has(refused.error().message, "the version of these nodes is unknown"));
   CHECK(has(refused.error().message, to_hex(node_id(2))));
 
   ring.at(2).is_old = false;
@@ -98,7 +97,7 @@ TEST_CASE("a bucket is compressed only when all members know compression") {
   ring.run_for(std::chrono::seconds(5));
   for (const auto& refused : {ring.order(ring.at(1), created), ring.order(ring.at(1), set)}) {
     REQUIRE(!refused);
-    CHECK(has(refused.error().message, "only when all members know compression"));
+    CHECK(has(refused.error().message, "compressed buckets only when all members know"));
   }
 
   ring.at(3).start();
@@ -109,11 +108,8 @@ TEST_CASE("a bucket is compressed only when all members know compression") {
   CHECK(done->epoch->bucket("pages")->compression == Compression::lz4);
   CHECK(done->epoch->bucket("documents")->compression == Compression::zstd);
 
-  NodeFacts newcomer;
-  newcomer.features = wire::own_features;
-  CHECK(check_newcomer_knows(newcomer, *done->epoch));
-  newcomer.features &= ~wire::packing_feature;
-  CHECK(!check_newcomer_knows(newcomer, *done->epoch));
+  CHECK(check_newcomer_knows(*done->epoch, wire::own_features, "new:1"));
+  CHECK(!check_newcomer_knows(*done->epoch, wire::own_features & ~wire::packing_feature, "new:1"));
 }
 
 TEST_CASE("not even force begins a resize while a member runs an older version") {

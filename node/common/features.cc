@@ -1,0 +1,123 @@
+#include "node/common/features.h"
+
+#include <algorithm>
+#include <array>
+#include <numeric>
+
+#include "base/check.h"
+#include "base/wire/feature_bits.h"
+#include "ring/bucket_kinds.h"
+#include "ring/feeds.h"
+#include "ring/sites.h"
+
+namespace coterie {
+namespace {
+
+struct FeatureRow {
+  std::uint64_t bit = 0;
+  const char* name = "";
+  bool (*is_used_by)(const EpochContents&) = nullptr;  // null if it keeps no node out
+};
+
+bool has_deleted_or_restored(const EpochContents& epoch) {
+  const auto is_restored = [](const Bucket& bucket) {
+    return bucket.is_staging() || bucket.revision_base != 0;
+  };
+  return epoch.highest_deleted_bucket != BucketId{} ||
+         std::ranges::any_of(epoch.buckets, is_restored);
+}
+
+constexpr auto feature_rows = std::to_array<FeatureRow>({
+    {wire::linearizable_buckets_feature, "linearizable buckets",
+     [](const EpochContents& e) { return has_linearizable(e.buckets); }},
+    {wire::bucket_deletion_feature, "deleted or restored buckets", has_deleted_or_restored},
+    {wire::resize_feature, "changes of the number of copies"},
+    {wire::accounts_feature, "accounts",
+     [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::is_system); }},
+    {wire::vote_marks_feature, "copies without votes"},
+    {wire::redis_layout_feature, "the Redis settings of buckets",
+     [](const EpochContents& e) { return has_redis_settings(e.buckets); }},
+    {wire::large_frames_feature, "large frames and pins"},
+    {wire::node_name_feature, "the names of nodes"},
+    {wire::transactions_feature, "transactions over several partition keys",
+     [](const EpochContents& e) { return e.has_transactions; }},
+    {wire::packing_feature, "compressed buckets",
+     [](const EpochContents& e) { return has_compression(e.buckets); }},
+    {wire::files_feature, "the files of the S3 port",
+     [](const EpochContents& e) {
+       return std::ranges::count_if(e.buckets, &Bucket::holds_files) == 2;
+     }},
+    {wire::feeds_feature, "change feeds",
+     [](const EpochContents& e) { return has_feeds(e.buckets); }},
+    {wire::sites_feature, "sites, witnesses or the quorums `local` and `each`", uses_sites},
+    {wire::write_windows_feature, "write windows"},
+    {wire::slow_nodes_feature, "slow nodes"},
+});
+static_assert(wire::own_features ==
+              std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},
+                              [](auto bits, const FeatureRow& row) { return bits + row.bit; }));
+
+const FeatureRow& feature_row(std::uint64_t bit) {
+  const auto found = std::ranges::find(feature_rows, bit, &FeatureRow::bit);
+  check(found != feature_rows.end(), "each feature has a row");
+  return *found;
+}
+
+}  // namespace
+
+bool epoch_uses(const EpochContents& epoch, std::uint64_t feature) {
+  const FeatureRow& row = feature_row(feature);
+  return row.is_used_by != nullptr && row.is_used_by(epoch);
+}
+
+bool all_members_know(std::span<const Member> members, const RingView& view,
+                      std::uint64_t feature) {
+  return std::ranges::all_of(members, [&](const Member& member) {
+    const PeerView* peer = view.peer(member.id);
+    return peer != nullptr && (peer->meta.features & feature) != 0;
+  });
+}
+
+Result<void> check_members_know(std::span<const Member> members, const RingView& view,
+                                std::uint64_t feature) {
+  std::string old;
+  std::string silent;
+  for (const Member& member : members) {
+    if (all_members_know({&member, 1}, view, feature)) continue;
+    const PeerView* peer = view.peer(member.id);
+    const bool is_old = peer != nullptr && !peer->meta.build.empty();
+    std::string& names = is_old ? old : silent;
+    names += (names.empty() ? "" : ", ") + to_hex(member.id) + " at " + member.address;
+    if (is_old) names += " (" + peer->meta.build + ")";
+  }
+  if (old.empty() && silent.empty()) return {};
+  std::string why = "the cluster can have " + std::string(feature_row(feature).name) +
+                    " only when all members know them";
+  if (!old.empty()) why += "; install a newer version on these nodes first: " + old;
+  if (!silent.empty()) {
+    why +=
+        "; the version of these nodes is unknown, so start them, or remove them if they are "
+        "lost: " +
+        silent;
+  }
+  return fail(ErrorCode::refused, why);
+}
+
+Result<void> check_may_use(const RingView& view, std::uint64_t feature) {
+  if (epoch_uses(view.epoch->contents(), feature)) return {};
+  return check_members_know(view.epoch->members(), view, feature);
+}
+
+Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
+                                  const std::string& address) {
+  const auto lacking = std::ranges::find_if(feature_rows, [&](const FeatureRow& row) {
+    return (known & row.bit) == 0 && epoch_uses(epoch.contents(), row.bit);
+  });
+  if (lacking == feature_rows.end()) return {};
+  return fail(ErrorCode::refused,
+              "this cluster has " + std::string(lacking->name) + ", but the node at " + address +
+                  " runs a version which does not know them; install a newer version there, start "
+                  "the node again, and repeat this command");
+}
+
+}  // namespace coterie

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "base/error.h"
+#include "node/common/ring_view.h"
+#include "ring/epoch.h"
+
+/// A cluster uses a feature only when all members know it, and then admits no node that does not.
+/// Each `feature` below is one bit of base/wire/feature_bits.h.
+namespace coterie {
+
+/// Returns true if only nodes that know the feature can be members in this epoch.
+[[nodiscard]] bool epoch_uses(const EpochContents& epoch, std::uint64_t feature);
+
+/// For a member that is down, the last version in `view` counts. An unknown member knows nothing.
+[[nodiscard]] bool all_members_know(std::span<const Member> members, const RingView& view,
+                                    std::uint64_t feature);
+/// The same as a check. The error `refused` names the nodes to upgrade or to start.
+[[nodiscard]] Result<void> check_members_know(std::span<const Member> members, const RingView& view,
+                                              std::uint64_t feature);
+/// Checks that the epoch of `view` already uses the feature, or that all its members know it.
+[[nodiscard]] Result<void> check_may_use(const RingView& view, std::uint64_t feature);
+
+/// Refuses a node whose bits `known` lack a feature that the epoch uses.
+[[nodiscard]] Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
+                                                const std::string& address);
+
+}  // namespace coterie

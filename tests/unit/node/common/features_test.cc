@@ -1,0 +1,48 @@
+#include "node/common/features.h"
+
+#include <doctest/doctest.h>
+
+#include "base/wire/feature_bits.h"
+#include "ring/feeds.h"
+#include "ring/file_store.h"
+#include "tests/unit/node/samples.h"
+
+namespace coterie::features_test {
+
+TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
+  EpochContents next = sample_epoch()->contents();
+  std::uint64_t used = 0;
+  const auto also_needs = [&](std::uint64_t features) {
+    used |= features;
+    const auto epoch = Epoch::make(next);
+    REQUIRE(epoch);
+    for (std::uint64_t bit = 1; bit <= wire::own_features; bit *= 2) {
+      CHECK(check_newcomer_knows(*epoch, ~bit, "new:1").has_value() == ((used & bit) == 0));
+    }
+  };
+  also_needs(0);
+  next.buckets[0].compression = Compression::lz4;
+  also_needs(wire::packing_feature);
+  next.buckets[0].kind = BucketKind::linearizable;
+  also_needs(wire::linearizable_buckets_feature);
+  next.buckets[0].redis_database = 0;
+  also_needs(wire::redis_layout_feature);
+  next.has_transactions = true;
+  also_needs(wire::transactions_feature);
+  next.buckets.push_back({.id = BucketId{4},
+                          .name = std::string(system_bucket_name),
+                          .kind = BucketKind::linearizable});
+  also_needs(wire::accounts_feature);
+  next.highest_deleted_bucket = BucketId{3};
+  also_needs(wire::bucket_deletion_feature);
+  REQUIRE(create_file_store(next));
+  also_needs(wire::files_feature);
+  next.buckets[0].feed.keep = std::chrono::hours(1);
+  carry_feeds({}, next);
+  also_needs(wire::feeds_feature);
+  next = epoch_of_two_sites()->contents();
+  used = 0;
+  also_needs(wire::sites_feature);
+}
+
+}  // namespace coterie::features_test
