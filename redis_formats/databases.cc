@@ -198,6 +198,15 @@ std::vector<Choice> choose_databases(std::span<const Bucket> buckets,
   return out;
 }
 
+std::vector<Choice> choose_for_empty(std::span<const Bucket> buckets,
+                                     std::span<const NodeFile> files) {
+  Findings empty;
+  for (const auto layout : {RedisLayout::none, RedisLayout::tags, RedisLayout::atomic}) {
+    for (const Bucket& bucket : buckets) empty[{.bucket = bucket.id, .layout = layout}] = false;
+  }
+  return choose_databases(buckets, files, empty);
+}
+
 bool adopt_choices(EpochContents& next, std::span<const Choice> choices) {
   bool has_changed = false;
   for (const Choice& choice : choices) {

@@ -61,6 +61,9 @@ struct Choice {
 [[nodiscard]] std::vector<Choice> choose_databases(std::span<const Bucket> buckets,
                                                    std::span<const NodeFile> files,
                                                    const Findings& findings);
+/// The same for buckets that hold no keys.
+[[nodiscard]] std::vector<Choice> choose_for_empty(std::span<const Bucket> buckets,
+                                                   std::span<const NodeFile> files);
 
 /// Writes the choices that are made into the draft of an epoch. It keeps what the epoch already
 /// says. Returns false if nothing has changed.

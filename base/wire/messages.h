@@ -523,6 +523,8 @@ struct BirthInfoReply {
   std::uint32_t weight = 0;
   BytesView site = {};
   bool is_witness = false;
+  /// As in NodeFactsReply. Empty from a build that refuses a first epoch with Redis settings.
+  BytesView settings = {};
 };
 
 /// Asks a node to store the first epoch durably. The reply is an EpochReply with the same epoch.

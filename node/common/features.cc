@@ -70,6 +70,11 @@ bool epoch_uses(const EpochContents& epoch, std::uint64_t feature) {
   return row.is_used_by != nullptr && row.is_used_by(epoch);
 }
 
+bool lacks_transactions(const EpochContents& epoch) {
+  const auto is_used = [](const Bucket& one) { return one.is_linearizable() && !one.is_system(); };
+  return !epoch.has_transactions && std::ranges::any_of(epoch.buckets, is_used);
+}
+
 bool all_members_know(std::span<const Member> members, const RingView& view,
                       std::uint64_t feature) {
   return std::ranges::all_of(members, [&](const Member& member) {

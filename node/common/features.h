@@ -15,6 +15,9 @@ namespace coterie {
 /// Returns true if only nodes that know the feature can be members in this epoch.
 [[nodiscard]] bool epoch_uses(const EpochContents& epoch, std::uint64_t feature);
 
+/// Returns true if the epoch has buckets for transactions, but does not allow them yet.
+[[nodiscard]] bool lacks_transactions(const EpochContents& epoch);
+
 /// For a member that is down, the last version in `view` counts. An unknown member knows nothing.
 [[nodiscard]] bool all_members_know(std::span<const Member> members, const RingView& view,
                                     std::uint64_t feature);

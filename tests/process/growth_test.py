@@ -196,7 +196,7 @@ class Growth(unittest.TestCase):
                 peer.kill()
             _, status, _ = run([ADMIN, "status", "--node", first.address("admin")])
             self.assertIn("1 copy (changing to 3)", status)
-            self.admin(first, "abort", "3")  # epoch 2 has stored the Redis database
+            self.admin(first, "abort", "2")
             self.wait_for_copies([first], 1)
             load.wait_for(50)
             load.stop()

@@ -16,6 +16,7 @@ foreach name, options : {
   'analyze': {},
   'backup': {'needs': load},
   'bench': {'needs': coterie_bench, 'suites': 'alone'},
+  'birth': {},
   'certificate_faults': {},
   'certificates': {},
   'changes': {'needs': load},

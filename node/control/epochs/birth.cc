@@ -5,6 +5,10 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/wire/feature_bits.h"
+#include "node/common/features.h"
+#include "node/common/shared_settings.h"
+#include "node/control/orders/settings_survey.h"
 #include "ring/birth.h"
 #include "ring/feeds.h"
 #include "ring/transition/resize.h"
@@ -45,7 +49,8 @@ Birth::Birth(Options options, Random random)
       random_(random),
       own_(announced(options_.config).gossip),
       own_address_(own_.text()),
-      configuration_hash_(hash_of(options_.config)) {
+      configuration_hash_(hash_of(options_.config)),
+      own_settings_(encode_settings(shared_settings_of(options_.config))) {
   for (const auto& member : options_.config.cluster.initial_members) {
     problems_[member] = "has not answered yet";
   }
@@ -64,7 +69,8 @@ wire::BirthInfoReply Birth::info(bool is_empty) const {
           .zone = options_.config.node.zone,
           .weight = options_.config.node.weight,
           .site = options_.config.node.site,
-          .is_witness = options_.config.node.is_witness};
+          .is_witness = options_.config.node.is_witness,
+          .settings = own_settings_};
 }
 
 void Birth::resume(std::shared_ptr<const Epoch> proposal) {
@@ -113,6 +119,7 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
                       "start it again";
   } else {
     problems_.erase(from);
+    settings_[from] = reply->settings;
     infos_[from] = {.id = reply->node,
                     .zone = std::string(reply->zone),
                     .weight = reply->weight,
@@ -137,12 +144,28 @@ void Birth::propose_if_complete() {
   const auto sites = first_sites(first.members, first.replicas);
   if (sites) first.sites = *sites;
   auto epoch = sites ? first_epoch(std::move(first)) : std::unexpected(sites.error());
+  if (epoch) epoch = with_settings(*epoch);
   if (!epoch) {
     problems_[own_] = epoch.error().message;
     infos_.clear();
     return;
   }
   fresh_ = std::make_shared<const Epoch>(*std::move(epoch));
+}
+
+Result<Epoch> Birth::with_settings(const Epoch& bare) const {
+  std::vector<redis::NodeFile> files;
+  for (const auto& [address, encoded] : settings_) {
+    const auto settings = decode_settings(encoded);
+    if (!settings) return bare;  // that member would refuse any other epoch
+    files.push_back({.settings = settings->redis, .nodes = {infos_.at(address).id}});
+  }
+  EpochContents first = bare.contents();
+  first.has_transactions = lacks_transactions(first);
+  // A bucket that gets its number may end the dispute about another number.
+  while (redis::adopt_choices(first, redis::choose_for_empty(first.buckets, files))) {
+  }
+  return Epoch::make(std::move(first));
 }
 
 void Birth::on_accepted(const Address& from) {
@@ -184,8 +207,14 @@ Result<void> Birth::admits(const Epoch& epoch) const {
     bucket = transition::resized(bucket, {config.cluster.replicas, replicas});
   }
   carry_feeds({}, wanted);
+  // The Redis settings come from the files of all members.
+  const auto is_alike = [](Bucket held, const Bucket& own) {
+    held.redis_database = own.redis_database;
+    held.redis_layout = own.redis_layout;
+    return held == own;
+  };
   if (epoch.replicas() != replicas || epoch.partitions() != config.cluster.partitions ||
-      !std::ranges::equal(epoch.buckets(), wanted.buckets)) {
+      !std::ranges::equal(epoch.buckets(), wanted.buckets, is_alike)) {
     return refuse("the epoch was made with another configuration than that of this node");
   }
   return {};
@@ -216,6 +245,19 @@ std::vector<std::string> Birth::blockers() const {
   }
   for (const auto& [address, problem] : problems_) out.push_back(address.text() + " " + problem);
   return out;
+}
+
+bool awaits_epochs(const RingView& view) {
+  EpochContents next = view.epoch->contents();
+  const bool is_born_complete = next.number.number == 1 && next.has_transactions;
+  if (is_born_complete || std::ranges::none_of(next.buckets, &Bucket::suits_redis)) return false;
+  const auto is_unheard = [](const PeerView& peer) { return peer.meta.shards == 0; };
+  const RedisFiles known = redis_files(view);
+  if (known.is_fetching || std::ranges::any_of(view.peers, is_unheard)) return true;
+  if (lacks_transactions(next) && all_members_know(next.members, view, wire::transactions_feature))
+    return true;
+  return known.is_complete &&
+         redis::adopt_choices(next, redis::choose_for_empty(next.buckets, known.files));
 }
 
 }  // namespace coterie

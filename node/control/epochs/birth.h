@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/random.h"
 #include "base/wire/messages.h"
+#include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "ring/epoch.h"
 
@@ -25,6 +26,9 @@ namespace coterie {
 /// So there is at most one first epoch, whichever nodes crash. A proposer that has lost its disk
 /// stops at step 1 when it finds members that are not empty. If the cluster has grown and all its
 /// initial members have lost their disks, only the later members know of it; see has_outgrown().
+///
+/// The epoch has the Redis settings of the members' files, and allows transactions. If a member
+/// runs an older release, later epochs add both; see awaits_epochs().
 ///
 /// This class does no I/O: the caller sends the requests, stores the proposal and reports the
 /// answers.
@@ -86,17 +90,23 @@ class Birth {
 
  private:
   void propose_if_complete();
+  [[nodiscard]] Result<Epoch> with_settings(const Epoch& bare) const;
 
   Options options_;
   Random random_;
   Address own_;
   std::string own_address_;  // this node's gossip address as text; info() points into it
   std::uint64_t configuration_hash_ = 0;
+  Bytes own_settings_;
   std::map<Address, Member> infos_;
+  std::map<Address, Bytes> settings_;  // the encoded SharedSettings of each member
   std::map<Address, std::string> problems_;
   std::map<Address, bool> accepted_;
   std::shared_ptr<const Epoch> fresh_;     // a proposed first epoch, not yet durable
   std::shared_ptr<const Epoch> proposal_;  // the proposed first epoch, once it is durable
 };
+
+/// Returns true if a new, empty cluster may still make an epoch by itself.
+[[nodiscard]] bool awaits_epochs(const RingView& view);
 
 }  // namespace coterie

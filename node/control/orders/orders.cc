@@ -117,20 +117,10 @@ void Orders::on_epoch() {
 
 void Orders::look_at_versions() {
   const auto is_due = [this](const EpochContents& epoch) {
-    const auto is_used = [](const Bucket& each) {
-      return each.is_linearizable() && !each.is_system();
-    };
-    return !epoch.has_transactions && std::ranges::any_of(epoch.buckets, is_used) &&
+    return lacks_transactions(epoch) &&
            all_members_know(epoch.members, *view_(), wire::transactions_feature);
   };
   if (is_allowing_transactions_ || !is_due(epochs_.newest()->contents())) return;
-  // The second epoch of a cluster that serves Redis usually allows them; see adopt_redis().
-  constexpr unsigned looks_for_second_epoch = 5;
-  const auto serves_redis = [](const PeerView& peer) { return peer.meta.redis.port != 0; };
-  if (epochs_.newest()->number().number == 1 && std::ranges::any_of(view_()->peers, serves_redis) &&
-      ++looks_in_first_epoch_ < looks_for_second_epoch) {
-    return;
-  }
   const auto alive = members_.alive();
   const auto is_before = [this](NodeId node) {
     return node < members_.self() && epochs_.newest()->member(node) != nullptr;

@@ -99,7 +99,6 @@ class Orders {
   ForcedLineage forced_lineage_;
   std::size_t under_way_ = 0;  // the number of orders in progress
   bool is_allowing_transactions_ = false;
-  unsigned looks_in_first_epoch_ = 0;
 };
 
 }  // namespace coterie

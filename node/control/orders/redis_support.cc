@@ -21,11 +21,7 @@ Result<void> create_with_redis(EpochContents& next, Bucket bucket, const RingVie
   const RedisFiles known = redis_files(view);
   if (!supported || !known.is_complete) return {};
   const BucketId id = next.buckets.back().id;
-  redis::Findings empty;
-  for (const auto layout : {RedisLayout::none, RedisLayout::tags, RedisLayout::atomic}) {
-    empty[{.bucket = id, .layout = layout}] = false;
-  }
-  auto choices = redis::choose_databases(next.buckets, known.files, empty);
+  auto choices = redis::choose_for_empty(next.buckets, known.files);
   std::erase_if(choices, [id](const redis::Choice& choice) { return choice.bucket != id; });
   redis::adopt_choices(next, choices);
   return {};
@@ -51,9 +47,6 @@ Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& orde
 Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
                          const RingView& view) {
   if (auto fine = check_may_use(view, wire::redis_layout_feature); !fine) return fine;
-  // A new cluster needs no epoch of its own for this.
-  if (all_members_know(next.members, view, wire::transactions_feature))
-    next.has_transactions = true;
   if (redis::adopt_choices(next, order.choices)) return {};
   return fail(ErrorCode::refused, "the buckets already have their Redis settings");
 }

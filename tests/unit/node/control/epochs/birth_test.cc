@@ -124,6 +124,41 @@ TEST_CASE("an epoch without this node, or of another configuration, is not kept"
   CHECK_FALSE(member(1, odd).admits(*epoch));
 }
 
+TEST_CASE("the first epoch has the Redis settings on which the founders agree, unless one is old") {
+  // The proposer has no Redis port.
+  const auto founder = [](std::size_t index) {
+    Config config = sample_config(index);
+    config.buckets = {{.id = BucketId{1}, .name = "a", .kind = BucketKind::linearizable},
+                      {.id = BucketId{2}, .name = "b", .kind = BucketKind::linearizable},
+                      {.id = BucketId{3}, .name = "c", .kind = BucketKind::linearizable}};
+    if (index == 0) return member(index, config);
+    config.redis = {.listen = Address{.host = "127.0.0.1", .port = 6379},
+                    .databases = {"c", "b", "a"},
+                    .atomic = {"a"}};
+    if (index == 2) config.redis.atomic.emplace_back("b");
+    return member(index, config);
+  };
+  for (const bool has_old : {false, true}) {
+    Birth first = founder(0);
+    for (std::size_t i = 0; i < 3; ++i) {
+      const Birth other = founder(i);
+      auto info = other.info(true);
+      if (has_old && i == 2) info.settings = {};
+      first.on_info(gossip_address(i), info);
+    }
+    const auto epoch = first.take_proposal();
+    REQUIRE(epoch != nullptr);
+    for (std::size_t i = 0; i < 3; ++i) CHECK(founder(i).admits(*epoch));
+    CHECK(epoch->contents().has_transactions == !has_old);
+    CHECK(std::ranges::count_if(epoch->buckets(), &Bucket::has_redis_settings) ==
+          (has_old ? 0 : 2));
+    if (has_old) continue;
+    CHECK(epoch->bucket("a")->redis_database == 2U);
+    CHECK(epoch->bucket("a")->redis_layout == RedisLayout::atomic);
+    CHECK(epoch->bucket("c")->redis_layout == RedisLayout::tags);
+  }
+}
+
 TEST_CASE("the files of the founders may give a bucket a feed") {
   const auto founder = [](std::size_t index) {
     Config config = sample_config(index);
