@@ -115,12 +115,14 @@ Result<void> check_may_use(const RingView& view, std::uint64_t feature) {
 
 Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
                                   const std::string& address) {
-  const auto lacking = std::ranges::find_if(feature_rows, [&](const FeatureRow& row) {
-    return (known & row.bit) == 0 && epoch_uses(epoch.contents(), row.bit);
-  });
-  if (lacking == feature_rows.end()) return {};
+  std::string lacking;
+  for (const FeatureRow& row : feature_rows) {
+    if ((known & row.bit) != 0 || !epoch_uses(epoch.contents(), row.bit)) continue;
+    lacking.append(lacking.empty() ? "" : " and ").append(row.name);
+  }
+  if (lacking.empty()) return {};
   return fail(ErrorCode::refused,
-              "this cluster has " + std::string(lacking->name) + ", but the node at " + address +
+              "this cluster has " + lacking + ", but the node at " + address +
                   " runs a version which does not know them; install a newer version there, start "
                   "the node again, and repeat this command");
 }
