@@ -34,7 +34,9 @@ class Test:
 
     @property
     def again(self):
-        return f"meson test -C {self.build.directory} -v '{self.name}'"
+        slowness = self.build.slowness
+        scaled = f"COTERIE_TEST_SLOWNESS={slowness} " if slowness > 1 else ""
+        return f"{scaled}meson test -C {self.build.directory} -t 0 -v '{self.name}'"
 
 
 class Build:
@@ -79,8 +81,7 @@ class Build:
 
     def run_meson(self, jobs: int) -> str | None:
         stamp = os.path.join(self.directory, "check-options")
-        options = [*self.options, "-Dplanted_bugs=true",
-                   "-Dunity=" + ("on" if self.together else "off")]
+        options = [*self.options, "-Dunity=" + ("on" if self.together else "off")]
         wanted = " ".join([self.environment()["CXX"], *options])
         if os.path.exists(stamp) and os.path.exists(os.path.join(self.directory, "build.ninja")):
             with open(stamp) as file:

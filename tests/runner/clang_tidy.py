@@ -29,9 +29,10 @@ def check(build, options, tally, may_advance=True):
         tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
         return
     names = lint_mark.sources_for(changed, files(".cc"))
-    sample = lint_mark.sample()
-    say(f"  clang-tidy checks {len(names)} changed files, and again {', '.join(sample)}")
-    names = sorted({*names, *sample})
+    if not options.long:
+        sample = lint_mark.sample()
+        say(f"  clang-tidy checks {len(names)} changed files, and again {', '.join(sample)}")
+        names = sorted({*names, *sample})
     flags = {name: flags_of(sources[name]) for name in names if name in sources}
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = pool.map(lambda bundle: check_bundle(build, bundle, flags.get(bundle[0])),

@@ -11,6 +11,7 @@ from .programs import run_limited
 # A test shares the cores with others, so it gets more time than Meson would give it.
 LIMIT_FACTOR = 3
 LEAST_LIMIT_S = 900
+PROCESS_TESTS_MOST = 8  # they share one disk
 # A test prints such a line for a run that must be the same in every build, with any compiler.
 TRACE = re.compile(r"^TRACE (\S+) ([0-9a-f]+)$", re.M)
 
@@ -23,7 +24,7 @@ class Lanes:
         self.jobs = jobs
         self.tally = tally
         self.traces = {}
-        self.pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
+        self.pool = concurrent.futures.ThreadPoolExecutor(min(jobs + 1, PROCESS_TESTS_MOST))
         self.begun = []
 
     def begin(self, tests, scale):

@@ -10,9 +10,11 @@ MARK = "tests/runner/tested_commit"
 BUILD_FILES = ("meson.build", "meson_options.txt", "tests/setup")
 # Each test, and how the paths of its code begin.
 TESTS = {
-    "process bench": ("bench/", "tests/process/bench_test.py"),
+    "process bench": ("bench/", "client/core/", "node/config/", "tests/process/bench_test.py"),
     "process packages": (*BUILD_FILES, "packaging/", "configs/", "docs/guides/install.md",
                          "node/config/", "node/main.cc", "node/process/", "tests/debian_tree",
+                         "client/admin_tool/", "client/cli/", "node/accounts/",
+                         "tests/process/cluster.py",
                          "tests/process/debian_machine.py", "tests/process/packages_test.py"),
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
                     "docs/guides/sdk.md", "tests/process/sdk_test.py"),
@@ -45,15 +47,21 @@ class Changes:
             for name in git("ls-files", "-z", f"{folder}/*.cc").split("\0") if os.path.exists(name))
 
 
+def are_marks(names):
+    return all(name.endswith("_commit") for name in names)
+
+
 def clean_head():
     """Returns the current commit, or None if other files than the marks differ from it."""
     head = git("rev-parse", "HEAD")
-    return head if head and all(name.endswith("_commit") for name in differing("HEAD")) else None
+    return head if head and are_marks(differing("HEAD")) else None
 
 
 def advance(tested):
     """Moves the mark to the commit with which the run began, if the tree is still the same."""
-    if tested is None or tested != clean_head():
+    changes = Changes(is_long=False)
+    if tested is None or tested != clean_head() or (
+            not changes.is_all and are_marks(changes.names)):
         return False
     with open(MARK, "w", encoding="utf-8") as file:
         file.write(tested)

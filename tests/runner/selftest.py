@@ -241,6 +241,7 @@ class LintMark(unittest.TestCase):
         tested = occasional.clean_head()
         self.assertTrue(occasional.advance(tested))
         self.assertEqual(due(), (False, False))
+        self.assertFalse(occasional.advance(tested))
         self.assertTrue(occasional.Changes(is_long=True).is_due("process bench"))
         self.write({"bench/new": "\n"})
         self.assertEqual(due(), (True, False))

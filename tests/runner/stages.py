@@ -20,6 +20,8 @@ SCALED_TESTS = ("unit gossip", "unit explore")
 
 # -O3 would take a fifth longer.
 COARSE = ["-Doptimization=2", "-Ddebug=false"]
+# The stages tsan and house check the code as users get it, without the bugs.
+PLANTED = "-Dplanted_bugs=true"
 # Only as much debug information as a stack trace needs. More would take a sixth longer.
 LINES = "-gline-tables-only"
 # Without the check object-size, which takes a quarter more time. ASan finds the same errors.
@@ -57,7 +59,9 @@ class Run:
         self.lanes.wait()
         say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
         say(left_out(self.known - self.chosen, stages))
-        if "release" in stages and not self.tally.failed and occasional.advance(head):
+        has_passed = not self.tally.failed and self.tally.unproven.isdisjoint(
+            f"release: {name}" for name in occasional.TESTS)
+        if "release" in stages and has_passed and occasional.advance(head):
             say(f"{occasional.MARK} now names this commit. Commit it, to spare the next run work.")
 
     def choose(self, build, is_chosen, required):
@@ -155,7 +159,8 @@ def release(run):
 
 def release_build(options):
     # g++ collects its garbage only above 768 MiB, which saves time and does not change the code.
-    return Build("release", "g++", [*COARSE, "-Dcpp_args=--param=ggc-min-heapsize=786432"],
+    return Build("release", "g++",
+                 [*COARSE, "-Dcpp_args=--param=ggc-min-heapsize=786432", PLANTED],
                  together=not options.long)
 
 
@@ -163,8 +168,8 @@ def sanitizers(run):
     """ASan and UBSan: unit tests, S3 and Redis, fuzzing, short simulations"""
     is_long = run.options.long
     build = Build("sanitizers", "clang++-19",
-                  [*COARSE, *(ASAN if is_long else ASAN_FASTER), "-Dfuzz=true"], slowness=3,
-                  together=not is_long)
+                  [*COARSE, *(ASAN if is_long else ASAN_FASTER), "-Dfuzz=true", PLANTED],
+                  slowness=3, together=not is_long)
 
     def is_chosen(test):
         if is_long or test.kind == "fuzz" or "asan" in test.suites:
@@ -193,8 +198,9 @@ def tsan(run):
     def is_chosen(test):
         return "tsan" in test.suites or (is_long and test.kind in ("unit", "process"))
 
-    run.test(build, run.choose(build, is_chosen, ["unit", "process s3", "process redis_port"]),
-             "normal" if is_long else "small")
+    required = ["unit base", "unit env", "unit admin", "unit storage threads", "unit node threads",
+                "unit client threads", "process s3", "process redis_port"]
+    run.test(build, run.choose(build, is_chosen, required), "normal" if is_long else "small")
 
 
 def style(run):

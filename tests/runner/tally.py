@@ -21,6 +21,7 @@ class Tally:
         self.passed = 0
         self.failed = 0
         self.skipped = 0
+        self.unproven = set()  # the tests of which no case passed
         self.failures = []  # (name, how to run it again, the lines that tell why)
 
     def ok(self, name, note=""):
@@ -38,6 +39,8 @@ class Tally:
         self.passed += counts.passed
         self.failed += counts.failed
         self.skipped += len(counts.skips)
+        if not counts.passed:
+            self.unproven.add(name)
         if counts.failed:
             self.failures.append((name, again, CAUSE.findall(output)[:4]))
             say(f"  FAIL  {name}: {note}")
