@@ -9,6 +9,7 @@
 namespace coterie::tool {
 
 void RecordWriter::attempt(RecordWrite& write) {
+  if (write.context) return send(write, *write.context, write.values);
   if (!write.overwrites && !write.is_in_doubt) return send(write, {}, write.values);
   // A write in doubt may be on one owner only. If the read missed it, older nodes would keep it.
   read(write, write.is_in_doubt && !calls_.replaces_in_doubt());
@@ -25,7 +26,8 @@ void RecordWriter::read(RecordWrite& write, bool asks_all) {
       return std::ranges::count(write.values, stored.value, &client::Sibling::value) > 0;
     };
     const bool replaces = write.overwrites || std::ranges::all_of(found->siblings, is_own);
-    send(write, replaces ? std::move(found->context) : client::Context(), write.values);
+    write.context = replaces ? std::move(found->context) : client::Context();
+    attempt(write);
   });
 }
 
@@ -41,7 +43,10 @@ void RecordWriter::send(RecordWrite& write, client::Context context,
     time_to_live = std::clamp<milliseconds>(left, milliseconds(1), limits::time_to_live_most);
   }
   const auto on_answer = [this, &write, count = values.size()](Result<client::PutResult> written) {
-    if (!written && client::in_doubt(written.error())) write.is_in_doubt = true;
+    const bool is_in_doubt = !written && client::in_doubt(written.error());
+    write.is_in_doubt |= is_in_doubt;
+    if (written || is_in_doubt || written.error().code == ErrorCode::condition_failed)
+      write.context.reset();
     if (!written || count <= 1) return std::exchange(write.done, {})(std::move(written));
     const bool is_linearizable = written->revision != 0;
     send(write, is_linearizable ? written->context : client::Context(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
 
 #include "base/env/clock.h"
@@ -18,6 +19,8 @@ struct RecordWrite {
   std::move_only_function<bool(const client::GetResult&)> goes_on{};
   client::Callback<client::PutResult> done{};
   bool is_in_doubt = false;  // true if an earlier attempt may have been executed
+  /// The context of a refused attempt. The next one uses it instead of reading again.
+  std::optional<client::Context> context{};
 };
 
 /// Writes records so that a failed attempt can be repeated. The caller decides when to do so.

@@ -77,6 +77,7 @@ void try_job(ItemJob& job, RecordWriter& writer, Result<void>& round) {
       round = std::unexpected(written.error());
     }
   };
+  job.write.context.reset();  // an item replaces all values, also after a long wait
   writer.attempt(job.write);
 }
 
@@ -88,7 +89,6 @@ Result<void> store_items(std::vector<Item>& items, const Arguments& arguments,
   ClientCalls calls(client, {}, {.w = arguments.w});
   RecordWriter writer(calls, clock);
   std::vector<ItemJob> jobs = jobs_for(items, arguments.bucket);
-  if (jobs.empty()) return {};
   const auto run_round = [&] {
     Result<void> round;
     for (ItemJob& job : jobs) {

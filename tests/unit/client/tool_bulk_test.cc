@@ -185,6 +185,17 @@ TEST_CASE("a write of unknown outcome leaves the other values of its key") {
   CHECK(flow.tally().good == 2);
 }
 
+TEST_CASE("an overwrite that was refused is repeated without another read") {
+  Fixture fixture;
+  fixture.add(1);
+  fixture.store.fates = {{}, {ErrorCode::overloaded}};
+  auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
+  fixture.run(flow);
+  CHECK(fixture.store.gets == 1);
+  CHECK(fixture.store.writes == 2);
+  CHECK(fixture.store.blind_writes == 0);
+}
+
 TEST_CASE("what passes is tried again for a time, what does not is not") {
   Fixture fixture;
   fixture.add(1);
