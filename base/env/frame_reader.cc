@@ -20,8 +20,6 @@ constexpr std::size_t own_bytes_least = std::size_t{64} << 10;
 /// Before the next read, it is copied back into the loop's shared scratch buffer.
 constexpr std::size_t beginning_bytes_most = std::size_t{4} << 10;
 
-// This macro plants a deliberate bug by disabling the frame length check. The fuzzer must find it.
-
 /// A frame of up to trusted_bytes_most gets a buffer of its final size once it is at most
 /// trust_factor times as long as the part that has arrived. So a header that merely announces a
 /// large frame costs little memory.

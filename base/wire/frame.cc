@@ -17,8 +17,6 @@ namespace {
 static_assert(std::endian::native == std::endian::little,
               "frames are copied as they lie in memory");
 
-// A bug planted on purpose, which the fuzzer must find: the frame's length is not checked.
-
 template <class T>
 T read_at(BytesView bytes, std::size_t offset) {
   T value;

@@ -41,16 +41,13 @@ void PartitionCopy::raise_purged(Generation generation) {
 
 namespace {
 
-Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope& scope,
-                             [[maybe_unused]] Use use) {
+Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope& scope, Use use) {
   if (copy == nullptr) {
     return fail(ErrorCode::not_owner, "this node does not own partition " +
                                           std::to_string(scope.partition.value) +
                                           "; fetch the ring again");
   }
   check(copy->partition() == scope.partition, "the copy is of the scope's partition");
-  // Defining this macro plants a bug that a test must catch: the copy accepts requests of an older
-  // configuration.
   if (!transition::passes_fence(copy->configuration(), scope.configuration) &&
       !is_planted("unfenced replica")) {
     return fail(ErrorCode::stale_configuration,
@@ -62,8 +59,6 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
     return fail(ErrorCode::unsure, "this node does not know the partition's configuration " +
                                        std::to_string(scope.configuration.value) + " yet");
   }
-  // Defining this macro plants a bug that a test must catch: the copy accepts records that were
-  // read before its last purge.
   if (use == Use::write && scope.generation < copy->purged() && !is_planted("purge ungenerated")) {
     return std::unexpected(
         Error{.code = ErrorCode::stale_configuration,
@@ -93,10 +88,7 @@ Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& sc
   return {};
 }
 
-Result<void> check_listed([[maybe_unused]] const PartitionCopy& copy,
-                          [[maybe_unused]] ActorId listed) {
-  // Defining this macro plants a bug that a test must catch: a purge goes ahead even though the
-  // copy was emptied after its records were listed.
+Result<void> check_listed(const PartitionCopy& copy, ActorId listed) {
   if (copy.actor() != listed && !is_planted("purge unlisted")) {
     return fail(ErrorCode::unsure, "this copy was emptied after its records were listed");
   }

@@ -256,6 +256,7 @@ bool LogWriter::is_reusable(const LogSegment& segment) const {
 /// Overwrites an outdated segment with zeros. Returns false if that fails. Removing the segment
 /// would be simpler, but a full disk may have no room for a new one.
 bool LogWriter::wipe(LogSegment& segment) {
+  segment.tail.clear();
   if (!segment.is_outdated) return true;
   const bool is_wiped =
       segment.file->write_at(0, Bytes(segment.size_bytes, '\0')) && segment.file->sync();

@@ -74,8 +74,7 @@ Record::Siblings surviving(const Record& a, const Record& b) {
 /// Returns true if `merged`, the result of merging `mine` and `other`, has lost nothing from
 /// `mine`. Its context must cover the context of `mine`. A sibling of `mine` may be missing only if
 /// `other` has overwritten it, or if another sibling won in an lww bucket.
-[[maybe_unused]] bool keeps(const Record& merged, const Record& mine, const Record& other,
-                            Resolver resolver) {
+bool keeps(const Record& merged, const Record& mine, const Record& other, Resolver resolver) {
   const auto is_right = [&](const Sibling& sibling) {
     const bool is_overwritten = overwrites(other.context, sibling) && !holds(other, sibling.dot);
     if (holds(merged, sibling.dot)) return !is_overwritten;
@@ -180,7 +179,7 @@ Record sync(const Record& a, const Record& b, Resolver resolver) {
   std::ranges::set_union(a.optional_fields, b.optional_fields,
                          std::back_inserter(out.optional_fields));
   if (resolver == Resolver::lww) keep_winner(out);
-  // Skip this check in the build with a deliberate bug, so that a test has to find the bug.
+  // The tests must find the planted bug without this check.
   if (!is_planted("keep covered")) {
     check(keeps(out, a, b, resolver) && keeps(out, b, a, resolver),
           "a merge keeps what neither record knows to be overwritten, and no more");

@@ -201,7 +201,7 @@ Result<ValueReference> ValueFiles::copy(BytesView value, Draft& draft) {
 }
 
 /// Makes the files and their names durable. No reference may reach the table before that.
-Result<void> ValueFiles::sync([[maybe_unused]] Draft& draft) {
+Result<void> ValueFiles::sync(Draft& draft) {
   Result<void> done;
   if (std::exchange(draft.has_copied, false) && !is_planted("unsynced values"))
     done = collecting_.file->sync();

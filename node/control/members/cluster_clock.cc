@@ -14,9 +14,8 @@ Duration base_of(Instant now, WallTime wall) {
 
 /// Returns the median of all clocks, including `own`. With an even number of clocks, the result is
 /// the range between the two in the middle.
-ClockBounds median(Duration own, [[maybe_unused]] const std::vector<gossip::ClockReading>& peers) {
+ClockBounds median(Duration own, const std::vector<gossip::ClockReading>& peers) {
   std::vector<Duration> all = {own};
-  // Defining this macro plants a bug that a test must catch: other nodes' clocks are ignored.
   if (!is_planted("lone clock")) {
     for (const auto& peer : peers) all.push_back(peer.base);
   }

@@ -28,7 +28,7 @@ bool is_lasting(const Error& error) {
 
 /// Returns the number that a ticket must exceed to commit. A purge may have erased the register and
 /// its bar. That bar was below the floor, so the floor counts as a bar too.
-std::uint64_t bar_of(const TransactionMarks& marks, [[maybe_unused]] std::uint64_t floor) {
+std::uint64_t bar_of(const TransactionMarks& marks, std::uint64_t floor) {
   if (is_planted("floor is no bar")) return marks.bar;
   return std::max(marks.bar, floor);
 }

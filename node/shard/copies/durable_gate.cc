@@ -9,18 +9,14 @@
 namespace coterie {
 
 bool DurableGate::is_durable(LogPosition position, Durability durability) const {
-  // Defining this macro plants a bug that a test must catch: answers do not wait for the disk.
   if (is_planted("early answer") && position <= store_.last()) return true;
   return position <= (durability == Durability::commit ? store_.synced() : store_.written());
 }
 
 /// Stops the process if the log up to `position` is not yet as durable as the bucket requires. Call
 /// this before sending an answer or reporting a vote that depends on that part of the log.
-void DurableGate::check_durable([[maybe_unused]] LogPosition position,
-                                [[maybe_unused]] Durability durability) {
-  // This macro plants a bug: answers do not wait for the disk. The checks below are then left out,
-  // so that the tests must find the bug on their own.
-  if (is_planted("early answer")) return;
+void DurableGate::check_durable(LogPosition position, Durability durability) {
+  if (is_planted("early answer")) return;  // the tests must find the bug without these checks
   const LogPosition synced = store_.synced();
   check(synced >= synced_before_, "what was synced stays synced");
   synced_before_ = synced;

@@ -33,8 +33,6 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   LogPosition position = stored->rests_on;
   if (minted->is_known) {
     minted_ = *stored->value;
-    // Defining this macro plants a bug that a test must catch: a retried put does not wait until
-    // its first attempt is durable.
     if (is_planted("early noop")) position = LogPosition{};
   } else {
     give_back(std::exchange(minted_, std::move(minted->record)));
@@ -113,8 +111,6 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
   if (merged->outcome == replica::MergeOutcome::unchanged) {
     ++counters_.merges_unchanged;
-    // Defining this macro plants a bug that a test must catch: a merge that changes nothing does
-    // not wait until the stored record is durable.
     if (is_planted("early noop")) return LogPosition{};
     return stored->rests_on;
   }

@@ -145,8 +145,6 @@ bool Purge::begin_partition(PartitionId partition) {
   }
   ++serial_;
   partition_ = partition;
-  // Defining this macro enables a deliberate bug that the tests must catch: purging while an owner
-  // is down.
   if (away && !is_planted("purge away")) {
     count_waiting(partition, *away, {});
     return true;
