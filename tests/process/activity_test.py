@@ -8,7 +8,7 @@ import time
 import unittest
 
 from cluster import COTERIE, PATIENCE, run, wait_until
-from redis_cluster import BUCKETS, RedisCluster, wait_for_databases
+from redis_cluster import BUCKETS, RedisCluster
 
 
 def redis(peer, *commands):
@@ -31,7 +31,6 @@ class Activity(unittest.TestCase):
         settings = BUCKETS + '[log]\nformat = "json"\nslow_ms = 200\n'
         self.cluster = self.enterContext(RedisCluster(shards=2, extra=settings))
         self.cluster.start()
-        wait_for_databases(self.cluster.peers)
         self.first = self.cluster.peers[0]
         wait_until(lambda: all(self.cluster.states(i) == ["alive"] * 3 for i in range(3)),
                    "the nodes know each other")

@@ -18,7 +18,7 @@ from accounts_test import Guarded
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from load import Load
 from ports import free_ports
-from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster, wait_for_databases
+from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster
 
 FIELDS = 2000  # A hash of this size needs several calls of a backup.
 PADDING = "x" * 300
@@ -105,7 +105,6 @@ class Backups(unittest.TestCase):
         extra += 'compression = "zstd"\n'
         with RedisCluster(shards=2, extra=extra, partitions=16) as old:
             old.start()
-            wait_for_databases(old.peers)
             directory = old.path("backups")
             client = connect(old)
             fill(client, "bank")
@@ -163,7 +162,6 @@ class Backups(unittest.TestCase):
     def test_compressed_buckets_are_backed_up_with_a_key_that_can_be_changed(self) -> None:
         with RedisCluster(partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             directory = pathlib.Path(cluster.path("backups"))
             keys = {"old": "1" * 64, "new": "2" * 64, "both": "2" * 64 + "\n" + "1" * 64}
             for name, text in keys.items():
@@ -208,7 +206,6 @@ class Backups(unittest.TestCase):
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             directory = pathlib.Path(cluster.path("backups"))
             client, plain = connect(cluster), connect(cluster, EVENTUAL)
             fill(client, "hash")
@@ -262,7 +259,6 @@ class Backups(unittest.TestCase):
     def test_expiring_hashes_between_large_strings_are_restored(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             client = connect(cluster, ATOMIC)
             hashes = client.pipeline()
             for i in range(200):
@@ -281,7 +277,6 @@ class Backups(unittest.TestCase):
         extra = BUCKETS + '[[bucket]]\nname = "strict"\nr = 3\nw = 3\n'
         with RedisCluster(extra=extra, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             directory = pathlib.Path(cluster.path("backups"))
             connect(cluster, EVENTUAL).mset({i: "v" * 30000 for i in range(40)})
             has_begun = (directory / "unfinished.backup").exists
@@ -312,7 +307,6 @@ class Backups(unittest.TestCase):
     def test_a_restore_that_fails_leaves_no_staging_bucket(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             directory, client = cluster.path("backups"), connect(cluster)
             fill(client, "hash", 2 * FIELDS)
             admin(cluster, "backup", directory)
@@ -327,7 +321,6 @@ class Backups(unittest.TestCase):
     def test_a_restore_deletes_a_staging_bucket_whose_order_came_late(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             directory = cluster.path("backups")
             fill(connect(cluster), "hash", 2 * FIELDS)
             admin(cluster, "backup", directory)
@@ -403,7 +396,6 @@ class Backups(unittest.TestCase):
     def test_a_deleted_bucket_goes_everywhere_and_its_name_is_used_again(self):
         with RedisCluster(partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             client = connect(cluster)
             fill(client, "hash", 500)
             tool(cluster, "put", "--bucket=relaxed", "kept", "value")

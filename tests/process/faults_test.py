@@ -85,7 +85,7 @@ class Links(unittest.TestCase):
                 # Twice the number of writes that would be possible if each waited for the peer.
                 return done > 2 * IN_FLIGHT * (time.monotonic() - begin) / round_trip_s
 
-            wait_until(outruns_the_slow_peer, "writes that do not wait for the slow peer")
+            self.assertTrue(any(outruns_the_slow_peer() for _ in range(3)))
             report = load.stop()
             self.assertEqual(report["failed"], 0)
             load.verify(self)

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
-from redis_cluster import RedisCluster, wait_for_databases
+from redis_cluster import RedisCluster
 
 
 def objects(text):
@@ -24,7 +24,6 @@ class FeedCase(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster(cls.peers, partitions=16))
         cls.cluster.start()
-        wait_for_databases(cls.cluster.peers)
 
     def path(self, name):
         return self.cluster.path(f"{self._testMethodName}-{name}")

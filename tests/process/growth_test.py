@@ -10,7 +10,7 @@ import unittest
 
 from cluster import ADMIN, DOORS, PATIENCE, run, wait_until
 from load import Load
-from redis_cluster import RedisCluster, wait_for_databases
+from redis_cluster import RedisCluster
 
 PACKAGED = pathlib.Path(__file__).parents[2] / "packaging/node.toml"
 
@@ -184,7 +184,6 @@ class Growth(unittest.TestCase):
     def test_an_abort_needs_none_of_the_new_nodes(self):
         with Packaged(peers=1) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
             first = cluster.peers[0]
             load = Load(cluster, in_flight=4, a_second=400)
             self.addCleanup(load.process.kill)

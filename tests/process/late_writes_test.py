@@ -11,7 +11,7 @@ import unittest
 import redis
 
 from cluster import COTERIE, PATIENCE, run, wait_until
-from redis_cluster import EVENTUAL, RedisCluster, wait_for_databases
+from redis_cluster import EVENTUAL, RedisCluster
 
 KEYS = [f"key{number}" for number in range(100)]
 
@@ -20,7 +20,6 @@ class LateWrites(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(RedisCluster(peers=4))
         self.cluster.start()
-        wait_for_databases(self.cluster.peers)
         self.frozen = self.cluster.peers[3]
         self.seed = self.cluster.seeds()[0]
 

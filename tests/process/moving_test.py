@@ -21,7 +21,7 @@ from unittest import mock
 import redis
 from cluster import COTERIE, PATIENCE, wait_until
 from ports import free_ports
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, answers_ping, wait_for_databases
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, answers_ping
 
 SERVER = os.environ.get("COTERIE_REDIS_SERVER", "redis-server")
 DONE, FAILED, USAGE, UNAVAILABLE = 0, 1, 2, 5
@@ -156,7 +156,6 @@ class Moving(WithRedis):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster(partitions=16))
         cls.cluster.start()
-        wait_for_databases(cls.cluster.peers)
 
     def setUp(self):
         super().setUp()
@@ -410,7 +409,6 @@ class Detours(WithRedis):
         with open(cls.cluster.peers[0].config, "a", encoding="utf-8") as config:
             config.write(f'[advertise]\nredis = "{cls.address}"\n')
         cls.cluster.start()
-        wait_for_databases(cls.cluster.peers)
 
     def test_a_server_that_is_no_node_gets_no_data_and_no_password(self):
         self.theirs().set("key", "old")

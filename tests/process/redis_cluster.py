@@ -47,17 +47,6 @@ class RedisCluster(Cluster):
         wait_until(lambda: all(map(answers_ping, self.redis_ports)), "every Redis port ready")
 
 
-def wait_for_databases(peers):
-    """Waits for the epochs in which a new cluster stores all its Redis databases."""
-    def has_them(peer):
-        ring = peer.get("/v1/ring?partition=0") or {"buckets": []}
-        stored = [bucket["redis_database"] is not None for bucket in ring["buckets"]
-                  if bucket["name"].startswith("redis")]
-        return stored and all(stored)
-
-    wait_until(lambda: all(map(has_them, peers)), "the Redis databases in the epoch")
-
-
 def answers_ping(port):
     try:
         with socket.create_connection(("127.0.0.1", port), Peer.answer_seconds) as connection:

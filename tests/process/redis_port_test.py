@@ -9,7 +9,7 @@ import unittest
 import redis
 
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
 
 
 class WithCluster(unittest.TestCase):
@@ -91,7 +91,6 @@ class Commands(WithCluster):
         self.assertEqual(self.client(1).blpop("left", PATIENCE), (b"left", b"kept"))
 
     def test_the_command_coterie_reads_strings_and_says_how_to_do_the_rest(self):
-        wait_for_databases(self.cluster.peers)
         for database, bucket in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
             def coterie(*words):
                 return run([COTERIE, *words, "--bucket", bucket, *self.cluster.seeds()])

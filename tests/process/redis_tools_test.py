@@ -8,7 +8,7 @@ import unittest
 import redis
 
 from cluster import ADMIN, PATIENCE, SLOWNESS, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
 
 
 class Tools(unittest.TestCase):
@@ -16,7 +16,6 @@ class Tools(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster(shards=2, partitions=16))
         cls.cluster.start()
-        wait_for_databases(cls.cluster.peers)
 
     def setUp(self):
         self.client().flushall()
@@ -142,7 +141,6 @@ class ManyShards(unittest.TestCase):
     def test_a_key_remembers_all_shards_of_a_node_as_one_client(self):
         with RedisCluster(peers=1, shards=4, partitions=16) as cluster:
             cluster.start()
-            wait_for_databases(cluster.peers)
 
             def stored_bytes_after(connections):
                 for _ in range(connections):

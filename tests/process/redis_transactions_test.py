@@ -215,7 +215,7 @@ class Faults(unittest.TestCase):
             cluster.start()
             clients = [self.enterContext(connect(peer)) for peer in cluster.peers]
             # The transaction must be long beside the pause, but short beside the node's deadline.
-            for size in (150, 300, 600, 1250, 2500, 5000, 10_000):
+            for size in (2500, 5000, 10_000) if SLOWNESS == 1 else (300, 1250, 5000):
                 keys = [f"paused{number}" for number in range(1, size + 1)]
                 began = time.monotonic()
                 done = int(count(clients[0]))

@@ -239,7 +239,7 @@ class Surroundings(unittest.TestCase):
             code, _, errors = run([COTERIE, "get", "key", "--seed=dead.example:1",
                                    "--deadline=500"])
             self.assertNotEqual(code, 0)
-            self.assertLess(time.monotonic() - begin, 30, errors)
+            self.assertLess(time.monotonic() - begin, 15, errors)
             shell("umount /etc/resolv.conf")
 
 

@@ -209,7 +209,7 @@ class Tools(unittest.TestCase):
         for peer in peers:
             peer.signal(19)  # SIGSTOP
         try:
-            wait_until(lambda: seconds_of_a_try() < 10, "an end after 2 s for each silent seed")
+            self.assertTrue(any(seconds_of_a_try() < 10 for _ in range(3)))
         finally:
             for peer in peers:
                 peer.signal(18)  # SIGCONT

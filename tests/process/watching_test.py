@@ -163,6 +163,7 @@ class Watching(Checks):
             read = pool.submit(self.records, bucket="ordered", key="k")
             status = json.loads(self.cluster.http("/v1/status")[1])
             self.assertFalse(read.done(), "the status has waited as long as a read of records")
+            read.result()
         self.assertIn("cannot be read", status["feeds"][0]["trouble"])
 
 
