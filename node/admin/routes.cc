@@ -62,7 +62,7 @@ Error forming(const NodeStatus& status) {
 
 /// Returns why the node cannot serve, or nullopt if it can.
 std::optional<Error> not_ready(const NodeStatus& status) {
-  if (status.view == nullptr || status.is_forming) return forming(status);
+  if (status.view == nullptr) return forming(status);
   if (!status.blockers.empty() || status.view->epoch->member(status.node) == nullptr) {
     return Error{.code = ErrorCode::unavailable,
                  .message = status.blockers.empty()

@@ -18,8 +18,6 @@ namespace {
 /// The least timeout of a call in a cluster with several sites. The first call to a node also opens
 /// the connection, which makes it up to four round trips.
 constexpr auto wide_area_call_timeout = std::chrono::seconds(2);
-/// A founder that fails at once must not keep the others from becoming ready.
-constexpr auto forming_most = std::chrono::seconds(20);
 
 /// Returns true if the members are in different places. A witness is always in a place of its own.
 bool spans_sites(const Epoch& epoch) {
@@ -278,7 +276,6 @@ void Control::leave(std::function<void()> done) {
 /// its address in the epoch up to date, and sends and saves the nodes' marks.
 void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
-  if (!is_forming()) forming_until_.reset();
   restore_.look_further();
   if (!is_member() || restored()) return;
   // A process that runs on a cloned data directory must not write its address into the epoch, or
@@ -327,14 +324,10 @@ void Control::order(topology::Order order, Answered done) {
 }
 
 void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
-  if (!is_forming()) forming_until_.reset();  // the epoch of an operator makes no node unready
-  const bool is_birth = epochs_.newest() == nullptr && epoch->number().number == 1 &&
-                        !options_.has_data && !recovery();
   if (auto kept = epochs_.add(epoch); !kept) {
     env_.log.error("epochs", kept.error().message);
     return;
   }
-  if (is_birth) forming_until_ = env_.clock.now() + forming_most;
   const auto& newest = *epochs_.newest();
   choose_times();
   voting_.on_epoch();

@@ -214,11 +214,6 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Returns true if the newest epoch names this node, no change is removing it as dead, and its
   /// cluster was not founded by mistake. Otherwise this node must not serve.
   [[nodiscard]] bool is_member() const { return members_.is_member() && !founding_.mistake(); }
-  /// Returns true while a cluster that was founded during this run still makes epochs by itself.
-  /// The node serves meanwhile, but does not call itself ready.
-  [[nodiscard]] bool is_forming() const {
-    return forming_until_ && env_.clock.now() < *forming_until_ && awaits_epochs(*look());
-  }
   /// Returns messages that explain why this node is not in a cluster and what to do about it. The
   /// list is empty if the node is a member.
   [[nodiscard]] std::vector<std::string> blockers() const { return status_.blockers(); }
@@ -275,7 +270,6 @@ class Control final : public TransportHandler, public DatagramHandler {
   FenceRequests fences_;
   GossipNews news_;
   ControlRequests requests_;
-  std::optional<Instant> forming_until_;
 };
 
 }  // namespace coterie

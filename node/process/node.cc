@@ -233,7 +233,6 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->config = options.config;
   status->view = control.look();
   status->blockers = control.blockers();
-  status->is_forming = control.is_forming();
   status->silences = control.silences();
   status->double_trouble = control.double_trouble();
   status->fence_obstacle = control.fence_obstacle();

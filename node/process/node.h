@@ -63,7 +63,6 @@ struct NodeStatus {
   Traffic control_traffic;  // the TCP traffic of the control loop
   TlsStatus tls = {};
   FileStatus files = {};
-  bool is_forming = false;  ///< see Control::is_forming()
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.

@@ -7,7 +7,7 @@ import time
 import unittest
 import urllib.request
 
-from cluster import ADMIN, PATIENCE, Cluster, run
+from cluster import ADMIN, PATIENCE, Cluster, run, wait_until
 from ports import free_ports
 from redis_cluster import SETTINGS, RedisCluster
 from releases import LAST, node_of
@@ -71,14 +71,13 @@ class Birth(unittest.TestCase):
         time.sleep(QUIET_SECONDS)
         self.assertIn("epoch 1.1 ", run([ADMIN, "status", "--node", admin])[1])
 
-    def test_founders_of_two_releases_are_ready_after_their_last_epoch(self):
+    def test_founders_of_two_releases_store_their_databases_later(self):
         for old in (0, 1):
             with self.subTest(old=old), RedisCluster(partitions=16) as cluster:
                 cluster.peers[old].program = node_of(LAST)
                 cluster.start()
-                new = cluster.peers[2:]
-                self.assertEqual(databases_in(new[0].get("/v1/ring?partition=0")), DATABASES)
-                self.assert_stays_in(epochs_of(new)[0], new)
+                wait_until(lambda: databases_in(cluster.peers[2].get("/v1/ring")) == DATABASES,
+                           "the databases")
 
 
 if __name__ == "__main__":

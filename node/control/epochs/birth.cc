@@ -5,10 +5,9 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
-#include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/common/shared_settings.h"
-#include "node/control/orders/settings_survey.h"
+#include "redis_formats/databases.h"
 #include "ring/birth.h"
 #include "ring/feeds.h"
 #include "ring/transition/resize.h"
@@ -164,6 +163,7 @@ Result<Epoch> Birth::with_settings(const Epoch& bare) const {
   first.has_transactions = lacks_transactions(first);
   // A bucket that gets its number may end the dispute about another number.
   while (redis::adopt_choices(first, redis::choose_for_empty(first.buckets, files))) {
+    first.has_transactions = true;
   }
   return Epoch::make(std::move(first));
 }
@@ -245,19 +245,6 @@ std::vector<std::string> Birth::blockers() const {
   }
   for (const auto& [address, problem] : problems_) out.push_back(address.text() + " " + problem);
   return out;
-}
-
-bool awaits_epochs(const RingView& view) {
-  EpochContents next = view.epoch->contents();
-  const bool is_born_complete = next.number.number == 1 && next.has_transactions;
-  if (is_born_complete || std::ranges::none_of(next.buckets, &Bucket::suits_redis)) return false;
-  const auto is_unheard = [](const PeerView& peer) { return peer.meta.shards == 0; };
-  const RedisFiles known = redis_files(view);
-  if (known.is_fetching || std::ranges::any_of(view.peers, is_unheard)) return true;
-  if (lacks_transactions(next) && all_members_know(next.members, view, wire::transactions_feature))
-    return true;
-  return known.is_complete &&
-         redis::adopt_choices(next, redis::choose_for_empty(next.buckets, known.files));
 }
 
 }  // namespace coterie

@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/random.h"
 #include "base/wire/messages.h"
-#include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "ring/epoch.h"
 
@@ -28,7 +27,7 @@ namespace coterie {
 /// initial members have lost their disks, only the later members know of it; see has_outgrown().
 ///
 /// The epoch has the Redis settings of the members' files, and allows transactions. If a member
-/// runs an older release, later epochs add both; see awaits_epochs().
+/// runs an older release, later epochs add both.
 ///
 /// This class does no I/O: the caller sends the requests, stores the proposal and reports the
 /// answers.
@@ -105,8 +104,5 @@ class Birth {
   std::shared_ptr<const Epoch> fresh_;     // a proposed first epoch, not yet durable
   std::shared_ptr<const Epoch> proposal_;  // the proposed first epoch, once it is durable
 };
-
-/// Returns true if a new, empty cluster may still make an epoch by itself.
-[[nodiscard]] bool awaits_epochs(const RingView& view);
 
 }  // namespace coterie

@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "ring/epoch_codec.h"
 #include "tests/unit/node/control/ring_world.h"
 
 namespace coterie::founding_test {
@@ -53,50 +52,6 @@ TEST_CASE("a single new node founds its cluster within two seconds") {
   node.start();
   ring.run_for(2s);
   CHECK(node.control().is_member());
-}
-
-TEST_CASE("a founder waits for the epochs that follow the first epoch of an older release") {
-  RingWorld ring;
-  Node& node = ring.add(9);
-  node.config.cluster.initial_members = {RingWorld::door_of(node)};
-  node.config.cluster.replicas = 1;
-  node.config.buckets = {
-      {.id = BucketId{1}, .name = "redis", .kind = BucketKind::linearizable, .r = 1, .w = 1}};
-  node.config.redis = {.listen = Address{.host = "127.0.0.1", .port = 6379},
-                       .databases = {"redis"}};
-  const auto bare = first_epoch(
-      {.cluster = {.high = 5, .low = 5},
-       .partitions = node.config.cluster.partitions,
-       .replicas = 1,
-       .members = {{.id = node.identity.node, .address = RingWorld::door_of(node).text()}},
-       .buckets = node.config.buckets});
-  REQUIRE(replace_file(node.disk, "birth", encode_epoch(*bare)));
-  node.start();
-  ring.run_for(3s);
-  CHECK(node.control().is_forming());
-  const topology::AdoptRedis adopt{{{.bucket = BucketId{1}, .layout = RedisLayout::tags}}};
-  SUBCASE("transactions come last") {
-    REQUIRE(ring.order(node, adopt));
-    CHECK(node.control().is_forming());
-    node.control().note_copies({});
-    ring.run_for(1s);
-  }
-  SUBCASE("Redis settings come last") {
-    node.control().note_copies({});
-    ring.run_for(1s);
-    CHECK(node.control().is_forming());
-    REQUIRE(ring.order(node, adopt));
-  }
-  SUBCASE("not for ever") {
-    ring.run_for(20s);
-  }
-  SUBCASE("not after a restart") {
-    node.crash();
-    node.start();
-    ring.run_for(2s);
-  }
-  CHECK(node.control().is_member());
-  CHECK_FALSE(node.control().is_forming());
 }
 
 TEST_CASE("a first node that lost its disk founds no cluster, however long it was down") {
