@@ -101,8 +101,8 @@ Result<void> check_members_know(std::span<const Member> members, const RingView&
   if (!old.empty()) why += "; install a newer version on these nodes first: " + old;
   if (!silent.empty()) {
     why +=
-        "; the version of these nodes is unknown, so start them, or remove them if they are "
-        "lost: " +
+        "; the version of these nodes is unknown, because they do not answer; start them, or "
+        "remove them if they are lost: " +
         silent;
   }
   return fail(ErrorCode::refused, why);

@@ -61,7 +61,7 @@ class Files(WithCluster):
     def test_a_file_that_contradicts_the_epoch_is_ignored_and_named(self):
         self.start(3)
         self.assertTrue(self.client(peer=1).set("lock", "B", nx=True))
-        wait_until(lambda: self.stored("redis") == (0, "tags"), "the layout in the epoch")
+        self.assertEqual(self.stored("redis"), (0, "tags"))
         self.edit(2, SETTINGS, 'databases = ["redis-atomic", "redis"]\natomic = ["redis"]\n'
                   "[limits]\nvalue_bytes = 5000\n")
         self.restart(2)
@@ -121,7 +121,7 @@ class Files(WithCluster):
         self.start(1, settings="")
         self.admin("bucket", "create", "jobs", "--kind", "linearizable",
                    "--redis-database", "5", "--redis-layout", "atomic")
-        wait_until(lambda: self.stored("redis") == (0, "tags"), "database 0 in the epoch")
+        self.assertEqual(self.stored("redis"), (0, "tags"))
         self.client().function_load(
             "#!lua name=one\nredis.register_function('one', function() return 1 end)")
         self.client().config_set("notify-keyspace-events", "K$")

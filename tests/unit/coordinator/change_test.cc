@@ -50,7 +50,7 @@ struct World : Cluster {
   [[nodiscard]] std::vector<std::size_t> holders() const {
     std::vector<std::size_t> out;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-      if (nodes[i]->records.contains(::key)) out.push_back(i);
+      if (nodes[i]->records.contains(change_test::key)) out.push_back(i);
     }
     return out;
   }
