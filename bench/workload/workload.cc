@@ -86,10 +86,10 @@ Bytes Workload::next_value() {
 }
 
 Kind Workload::next_kind() {
-  double unit = random_.unit();
-  if ((unit -= mix_.read) < 0) return Kind::read;
-  if ((unit -= mix_.update) < 0) return Kind::update;
-  if ((unit -= mix_.insert) < 0) return Kind::insert;
+  const double unit = random_.unit();
+  if (unit < mix_.read) return Kind::read;
+  if (unit < mix_.read + mix_.update) return Kind::update;
+  if (unit < mix_.read + mix_.update + mix_.insert) return Kind::insert;
   if (mix_.read_modify_write > 0) return Kind::read_modify_write;
   // Reached only if rounding makes the probabilities in `mix_` add up to slightly less than 1.
   return mix_.read > 0 ? Kind::read : Kind::update;

@@ -118,11 +118,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .timers = env_.timers,
                .calls = calls_,
                .keys = keys_,
-               .on_event =
-                   [this](const auto& event) {
-                     names_.heard(event.member);
-                     news_.take(event);
-                   },
+               .on_event = [this](const auto& event) { on_gossip(event); },
                .on_step = [this](bool has_events) { views_.on_step(has_events); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
@@ -163,7 +159,6 @@ Control::Control(Environment environment, Options options, Random random, OnView
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
-      news_({env_.log, unheard_nodes_, fetcher_}, options_.identity.node),
       requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
                  changes_, restore_, mark_keeper_, survey_}) {}
 
@@ -286,6 +281,11 @@ void Control::on_interval() {
   restore_.tell_members();
   mark_keeper_.on_interval();
   names_.ask_for_missing();
+}
+
+void Control::on_gossip(const gossip::Event& event) {
+  names_.heard(event.member);
+  GossipNews({env_.log, unheard_nodes_, fetcher_}, options_.identity.node).take(event);
 }
 
 OpenOrders Control::open_orders() const {

@@ -240,6 +240,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   void begin();
   void choose_times();
   void on_interval();
+  void on_gossip(const gossip::Event& event);
   void on_unheard(const Address& door, std::optional<Silence> why);
   void adopt(const std::shared_ptr<const Epoch>& epoch);
   void learn(const std::shared_ptr<const Epoch>& epoch);
@@ -268,7 +269,6 @@ class Control final : public TransportHandler, public DatagramHandler {
   Orders orders_;
   AddressCorrection address_;
   FenceRequests fences_;
-  GossipNews news_;
   ControlRequests requests_;
 };
 

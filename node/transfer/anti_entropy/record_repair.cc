@@ -49,9 +49,9 @@ Result<std::uint64_t> RecordRepair::digest_here(BytesView key) const {
 
 bool RecordRepair::step(Instant now) {
   if (!pushes_.empty() && pushing_ < limits::repair_window) {
-    Push next = std::move(pushes_.front());
+    const Push next = std::move(pushes_.front());
     pushes_.pop_front();
-    push(std::move(next));
+    push(next);
     return true;
   }
   // Do not compare more keys while the send queue is full, because most comparisons add records to
@@ -159,7 +159,7 @@ void RecordRepair::take(Suspect suspect, const wire::RecordAnswer& answer, Gener
                      .is_pulled = is_pulled});
 }
 
-void RecordRepair::push(Push push) {
+void RecordRepair::push(const Push& push) {
   const auto stored = env_.store.get(Space::records, push.suspect.key);
   if (!stored) return fail_with(push.suspect, stored.error());
   if (!*stored) {

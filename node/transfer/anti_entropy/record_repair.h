@@ -86,7 +86,7 @@ class RecordRepair {
   void ask(std::vector<Suspect> suspects);
   void take(std::vector<Suspect> suspects, const wire::ReplicaRecordsReply& reply);
   void take(Suspect suspect, const wire::RecordAnswer& answer, Generation theirs);
-  void push(Push push);
+  void push(const Push& push);
   void try_again(Suspect suspect, const Error& error);
   void finish(const Suspect& suspect, RepairedKey::Outcome outcome, bool is_pulled, bool is_pushed);
   void fail_with(const Suspect& suspect, const Error& error);
