@@ -320,8 +320,11 @@ TEST_CASE("a purge waits for the hints that an owner keeps from its time as a fa
   LocalReplicas owner(world.store, world.gate, {}, 0, random);
   owner.set_epoch(world.epoch, world.owner(key, 1), ShardIndex{0}, 1);
   while (owner.hints().has_work()) REQUIRE(owner.hints().work(now));
-  const wire::PurgeRaise raise{.scope = world.scope(key, 5)};
-  CHECK_FALSE(owner.raise(raise));
+  wire::PurgeRaise raise{.scope = world.scope(key, 5)};
+  raise.actor = owner.held().copy(raise.scope.partition)->actor();
+  const auto early = owner.raise(raise);
+  REQUIRE_FALSE(early);
+  CHECK(early.error().message == "it still keeps 1 hints with writes for the owners");
   owner.hints().erase(world.only_hint(), transfer::RecordHints::Why::held);
   CHECK(owner.raise(raise));
 }
