@@ -5,7 +5,7 @@ if get_option('b_sanitize').contains('undefined')
   test_args += '-fno-sanitize=alignment'
 endif
 unit_options = []
-if get_option('optimization') in ['2', '3']
+if get_option('optimization') in ['1', '2', '3']
   unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? 'g' : '0')
 endif
 

@@ -26,8 +26,9 @@ PLANTED = "-Dplanted_bugs=true"
 LINES = "-gline-tables-only"
 # Without the check object-size, which takes a quarter more time. ASan finds the same errors.
 ASAN = ["-Db_sanitize=address,undefined", f"-Dcpp_args={LINES} -fno-sanitize=object-size"]
-# ASan also finds uses of null pointers.
-ASAN_FASTER = [ASAN[0], ASAN[1] + ",null"]
+# ASan also finds uses of null pointers. Code that never goes on after a report compiles faster.
+ASAN_FASTER = ["-Doptimization=1", "-Ddebug=false", ASAN[0],
+               ASAN[1] + ",null -fno-sanitize-recover=all"]
 
 
 def chosen_stages(options):
@@ -168,7 +169,7 @@ def sanitizers(run):
     """ASan and UBSan: unit tests, S3 and Redis, fuzzing, short simulations"""
     is_long = run.options.long
     build = Build("sanitizers", "clang++-19",
-                  [*COARSE, *(ASAN if is_long else ASAN_FASTER), "-Dfuzz=true", PLANTED],
+                  [*(COARSE + ASAN if is_long else ASAN_FASTER), "-Dfuzz=true", PLANTED],
                   slowness=3, together=not is_long)
 
     def is_chosen(test):
