@@ -35,7 +35,7 @@ test('sim cluster corpus', sim_cluster, args: ['--corpus', files('corpus')],
 # begins just before that seed. If changed code makes the seed pass, the search tries the next ones.
 foreach bug, first : {
   'early answer': '1', 'vote twice': '1', 'no merge': '1', 'keep covered': '1', 'lone dot': '1', 'kept actor': '1',
-  'early noop': '78', 'early parked': '68', 'old batch': '36', 'purge away': '1', 'aged hint': '216',
+  'early noop': '78', 'early parked': '204', 'old batch': '36', 'purge away': '1', 'aged hint': '216',
   'purge ungenerated': '352',
 }
   plants += [['sim cluster', bug, sim_cluster, ['--first', first, '--seeds', '500', '--until-failure', '--jobs', '1']]]

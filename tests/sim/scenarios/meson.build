@@ -22,12 +22,12 @@ foreach name, arguments : {
 endforeach
 
 foreach bug, arguments : {
-  'arbitrary source': 'changes --first 1601 --seeds 1000',
+  'arbitrary source': 'changes --first 1731 --seeds 1000',
   'skipped fence': 'changes --first 1948 --seeds 1000',
   'fences by w': 'changes --first 1601 --seeds 1000',
   'early delete': 'changes --first 1601 --seeds 1000',
   'kept actor': 'changes --first 1797 --seeds 1000',
-  'unfenced replica': 'changes --first 1687 --seeds 1000',
+  'unfenced replica': 'changes --first 1928 --seeds 1000',
   'unnoticed restore': 'changes --first 1601 --seeds 1000',
   'quorums of now': 'changes --beside --seeds 400',
   'lone clock': 'clock --seeds 40',
