@@ -36,7 +36,7 @@ class Test:
     def again(self):
         slowness = self.build.slowness
         scaled = f"COTERIE_TEST_SLOWNESS={slowness} " if slowness > 1 else ""
-        return f"{scaled}meson test -C {self.build.directory} -t 0 -v '{self.name}'"
+        return f"{scaled}meson test -C {self.build.directory} -t {3 * slowness} -v '{self.name}'"
 
 
 class Build:

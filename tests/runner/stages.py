@@ -60,9 +60,12 @@ class Run:
         self.lanes.wait()
         say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
         say(left_out(self.known - self.chosen, stages))
-        has_passed = not self.tally.failed and self.tally.unproven.isdisjoint(
-            f"release: {name}" for name in occasional.TESTS)
-        if "release" in stages and has_passed and occasional.advance(head):
+        if "release" not in stages or self.tally.failed:
+            return
+        skipped = [name for name in occasional.TESTS if f"release: {name}" in self.tally.unproven]
+        if skipped:
+            say(f"{occasional.MARK} stays, because of skips in: {', '.join(skipped)}.")
+        elif occasional.advance(head):
             say(f"{occasional.MARK} now names this commit. Commit it, to spare the next run work.")
 
     def choose(self, build, is_chosen, required):
