@@ -26,7 +26,8 @@ PLANTED = "-Dplanted_bugs=true"
 LINES = "-gline-tables-only"
 # Without the check object-size, which takes a quarter more time. ASan finds the same errors.
 ASAN = ["-Db_sanitize=address,undefined", f"-Dcpp_args={LINES} -fno-sanitize=object-size"]
-# ASan also finds uses of null pointers. Code that never goes on after a report compiles faster.
+# These options compile faster. The check `null` is left out, because ASan finds the same errors.
+# The first report ends a test anyway, so the compiler need not add code that continues after it.
 ASAN_FASTER = ["-Doptimization=1", "-Ddebug=false", ASAN[0],
                ASAN[1] + ",null -fno-sanitize-recover=all"]
 
