@@ -43,6 +43,8 @@ constexpr std::size_t busy_probes_most = 4;
 /// A node counts as unreached after its link has failed for this long. Gossip normally suspects a
 /// node that is down sooner.
 constexpr Duration unreached_after = std::chrono::seconds(2);
+/// A node counts as lost after this long. A quick restart or a false suspicion is over sooner.
+constexpr Duration lost_after = std::chrono::milliseconds(1500);
 
 /// Returns true if the node should answer on its peer port. A starting node refuses connections,
 /// and announces all its copies as unsure.
@@ -75,10 +77,10 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
   }
   view_ = std::move(view);
   slow_ = view_->slow_nodes();
-  peers_.clear();
+  std::vector<Peer> peers;
   for (const PeerView& seen : view_->peers) {
     const auto liveness = seen.liveness;
-    peers_.push_back(
+    peers.push_back(
         {.node = seen.node,
          .is_alive = liveness == wire::Liveness::alive,
          .is_dead = liveness == wire::Liveness::dead || liveness == wire::Liveness::left,
@@ -86,7 +88,12 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
          .takes_large_frames = (seen.meta.features & wire::large_frames_feature) != 0,
          .shards = seen.meta.shards,
          .links = {}});
+    if (peers.back().is_alive) continue;
+    const Peer* before = peer(seen.node);
+    peers.back().absent_since =
+        before == nullptr || before->is_alive ? clock_.now() : before->absent_since;
   }
+  peers_ = std::move(peers);
   for (const auto& [target, link] : links_)
     static_cast<void>(this->link(peer(target.node), target));
 }
@@ -294,6 +301,20 @@ void PeerLinks::look_at_idle() {
   if (quietest != nullptr && quietest != slow && now - quietest->heard_at > idle_probe_after)
     probe(*quietest);
   measure_busy();
+  look_at_absent();
+}
+
+/// Does what requests would do, because a node without a quorum sends none: finds out whether the
+/// links to a suspect still work, and renews those to a lost node.
+void PeerLinks::look_at_absent() {
+  const std::vector<NodeId> lost = lost_nodes();
+  for (const Peer& known : peers_) {
+    const bool is_lost = std::ranges::binary_search(lost, known.node);
+    for (Link* link : known.links) {
+      if (link == nullptr || (is_lost && has_ended(link->target, *link, known.is_dead))) continue;
+      if (!known.is_alive && link->may_be_probed()) probe(*link);
+    }
+  }
 }
 
 void PeerLinks::look_at_sites(NodeId self) {
@@ -384,6 +405,22 @@ std::vector<Unreached> PeerLinks::unreached() const {
     if (!out.empty() && out.back().node == target.node) continue;
     if (!should_answer(view_->peer(target.node))) continue;
     out.push_back({.node = target.node, .is_silent = link.watch == Link::Watch::silent});
+  }
+  return out;
+}
+
+std::vector<NodeId> PeerLinks::lost_nodes() const {
+  const Instant latest = clock_.now() - lost_after;
+  std::vector<NodeId> out;
+  for (const Peer& known : peers_) {
+    Instant since = known.absent_since.value_or(Instant::max());
+    bool answers = false;
+    for (const Link* link : known.links) {
+      if (link == nullptr) continue;
+      answers = answers || (link->is_open && !link->is_doubted);
+      since = std::min(since, link->failing_since.value_or(Instant::max()));
+    }
+    if (!answers && since <= latest) out.push_back(known.node);
   }
   return out;
 }

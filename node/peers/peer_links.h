@@ -84,6 +84,9 @@ class PeerLinks {
   [[nodiscard]] bool is_long(const Target& target) const;
   /// Returns the live nodes to which a link has been silent or lost for some seconds, sorted by id.
   [[nodiscard]] std::vector<Unreached> unreached() const;
+  /// Returns the nodes that have not answered on any link for a while, sorted by id. If a node has
+  /// no links, gossip decides.
+  [[nodiscard]] std::vector<NodeId> lost_nodes() const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;
   /// Returns true if the node is alive according to the view.
@@ -189,6 +192,7 @@ class PeerLinks {
     std::uint16_t shards = 0;
     // For each shard of the node, a pointer into links_, or null if that shard was never contacted.
     std::vector<Link*> links;
+    std::optional<Instant> absent_since = {};  // set while the node is not alive
   };
   struct Dialled {
     Target target;
@@ -203,6 +207,7 @@ class PeerLinks {
   void probe(Link& link);
   void measure(NodeId node);
   void measure_busy();
+  void look_at_absent();
   void look_at_site(const std::vector<NodeId>& nodes);
   void hear(Link& link);
   bool hear_part_of_frame(Link& link);

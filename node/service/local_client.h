@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/wire/messages_registers.h"
+#include "node/service/standing.h"
 
 namespace coterie::service {
 
@@ -39,6 +40,9 @@ class LocalClient {
     /// If not 0, only this many bytes of the arguments are sent again after a timeout. The id
     /// stays, so either the long or the short call takes effect, and the answer is that call's.
     std::size_t essential_bytes = 0;
+    /// If true, the call waits for a lacking quorum as long as it can, because no client would
+    /// repeat it at another node.
+    bool is_patient = false;
   };
 
   virtual ~LocalClient() = default;
@@ -52,6 +56,9 @@ class LocalClient {
   [[nodiscard]] virtual bool is_in_reach(BucketId /*bucket*/, BytesView /*partition_key*/) const {
     return true;
   }
+  [[nodiscard]] virtual Standing standing(Audience /*audience*/) const { return Standing::serving; }
+  /// Returns true if the node has not answered this shard for a while.
+  [[nodiscard]] virtual bool is_lost(NodeId /*node*/) const { return false; }
 };
 
 }  // namespace coterie::service

@@ -23,6 +23,10 @@ inline constexpr auto local_transaction_time = std::chrono::seconds(3);
 inline constexpr auto local_key_time = std::chrono::milliseconds(1);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);
+/// How long a shard relies on its list of lost nodes.
+inline constexpr auto quorum_look = std::chrono::milliseconds(50);
+/// A request without a quorum is refused after this pause, so that no loop of retries spins.
+inline constexpr auto local_refusal_pause = std::chrono::milliseconds(1);
 /// A request that waits until a register changes, as for BLPOP, is answered after this time at the
 /// latest. Its sender then renews it.
 inline constexpr auto local_watch_time = std::chrono::seconds(5);

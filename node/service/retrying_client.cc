@@ -129,8 +129,34 @@ void RetryingClient::take_number(Pending& pending) {
   takes_from(*own_numbers_);
 }
 
+bool RetryingClient::is_lost(NodeId node) const {
+  return std::ranges::binary_search(parts_.service.quorums().lost(parts_.clock.now()), node);
+}
+
+/// A user can go to another node. Background work, whose clients have no name, keeps trying.
+bool RetryingClient::is_hopeless(const Pending& pending) const {
+  if (name_.empty() || pending.call.is_patient ||
+      parts_.service.quorums().lost(parts_.turns.began()).empty())
+    return false;
+  const wire::Key key{.bucket = pending.call.bucket, .partition_key = pending.call.partition_key};
+  return parts_.service.lacks_quorum(pending.plain ? pending.plain->request()
+                                                   : wire::Apply{.key = key});
+}
+
+void RetryingClient::refuse(std::uint64_t id) {
+  finish(
+      id,
+      fail(pending_.find(id)->may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+           "this node reaches too few owners of the key for a quorum; see: cluster-admin status"));
+}
+
 void RetryingClient::try_once(std::uint64_t id) {
   Pending& pending = *pending_.find(id);
+  if (is_hopeless(pending)) {
+    parts_.service.count_failure();
+    pending.pause = parts_.timers.start(limits::local_refusal_pause, [this, id] { refuse(id); });
+    return;
+  }
   ++pending.tries;
   if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
     take_number(pending);

@@ -45,6 +45,10 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const override {
     return parts_.service.is_in_reach(bucket, partition_key);
   }
+  [[nodiscard]] Standing standing(Audience audience) const override {
+    return parts_.service.quorums().standing(audience);
+  }
+  [[nodiscard]] bool is_lost(NodeId node) const override;
 
   [[nodiscard]] Result<Answer> to_answer(const wire::GetReply& reply) const override;
   [[nodiscard]] Result<Answer> to_answer(const wire::PutReply& reply) const override;
@@ -82,6 +86,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   template <class Reply>
   void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
   void take_number(Pending& pending);
+  [[nodiscard]] bool is_hopeless(const Pending& pending) const;
+  void refuse(std::uint64_t id);
   void try_once(std::uint64_t id);
   void try_after_pause(std::uint64_t id);
   void serve(std::uint64_t id, Pending& pending);

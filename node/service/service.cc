@@ -91,7 +91,8 @@ Service::Service(const Parts& parts, const Options& options)
             return start_anew(client, request, deadline);
           },
           parts.settle),
-      meter_(parts.log, options.slow) {}
+      meter_(parts.log, options.slow),
+      quorums_(options.node, parts.clock, parts.links) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -361,6 +362,28 @@ bool Service::is_in_reach(BucketId bucket, BytesView partition_key) const {
   const Bucket* known = epoch.bucket(bucket);
   return known == nullptr ||
          parts_.placements.has_majority(epoch.partition(epoch.token(*known, partition_key)));
+}
+
+bool Service::lacks_quorum(const AnyRequest& request) const {
+  const Epoch& epoch = *view_->epoch;
+  const auto lacks = [&]<class Request>(const Request& typed) {
+    constexpr bool is_scan = std::is_same_v<Request, wire::Scan>;
+    constexpr bool is_put = std::is_same_v<Request, wire::Put>;
+    wire::Quorum asked;
+    if constexpr (requires { typed.r; }) asked = typed.r;
+    if constexpr (is_put) asked = typed.w;
+    wire::Key key;
+    if constexpr (is_scan) key = {.bucket = typed.bucket, .partition_key = typed.partition_key};
+    if constexpr (!is_scan) key = typed.key;
+    const Bucket* bucket = epoch.bucket(key.bucket);
+    if (bucket == nullptr || asked != wire::Quorum()) return false;
+    PartitionId partition = epoch.partition(epoch.token(*bucket, key.partition_key));
+    if constexpr (is_scan) partition = key.partition_key.empty() ? typed.partition : partition;
+    return partition.value < epoch.partitions() &&
+           !quorums_.map().has_quorum(*bucket, partition,
+                                      is_put ? QuorumMap::Use::write : QuorumMap::Use::read);
+  };
+  return std::visit(lacks, request);
 }
 
 /// Passes an owner's answer to a forwarded request on to the client.

@@ -22,6 +22,7 @@
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
+#include "node/service/quorum_watch.h"
 
 namespace coterie::service {
 
@@ -50,6 +51,7 @@ class Service {
     std::function<void()> settle;
   };
   struct Options {
+    NodeId node;
     ShardIndex shard;
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
@@ -96,6 +98,7 @@ class Service {
   ProtocolId add(ClientProtocol& protocol);
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
+    quorums_.set_view(view);
     view_ = std::move(view);
   }
   [[nodiscard]] bool was_deleted(BucketId bucket) const {
@@ -148,6 +151,12 @@ class Service {
   [[nodiscard]] Result<wire::Apply> without_rivalry(wire::Apply apply, const NodeId* sender) const;
   /// Returns false if too few owners of the register are likely to answer.
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const;
+  /// Returns true if the request needs lost nodes. Call QuorumWatch::lost() first.
+  [[nodiscard]] bool lacks_quorum(const AnyRequest& request) const;
+  [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
+  /// Counts a request that its client has refused without calling serve().
+  void count_failure() { ++counters_.failed; }
+  void announce_stop() { quorums_.announce_stop(); }
 
   [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
@@ -274,6 +283,7 @@ class Service {
   coordinator::Slab<Client> clients_;
   Counters counters_;
   activity::RequestMeter meter_;
+  QuorumWatch quorums_;
 };
 
 }  // namespace coterie::service

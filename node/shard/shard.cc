@@ -11,6 +11,20 @@
 
 namespace coterie {
 
+namespace {
+
+void warn_of_doubt(std::size_t in_doubt, ShardIndex shard, Log& log) {
+  if (in_doubt == 0) return;
+  log.warn("repair", "shard " + std::to_string(shard.value) +
+                         ": the machine restarted while this node ran, so the last writes "
+                         "to interval buckets may be lost. " +
+                         std::to_string(in_doubt) +
+                         " partition copies answer no reads of these buckets until they "
+                         "have been compared with the other owners");
+}
+
+}  // namespace
+
 Shard::Shard(const Environment& environment, Options options, Random random,
              std::shared_ptr<const RingView> view)
     : clock_(environment.clock),
@@ -35,7 +49,8 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       parked_(env_.store, env_.timers, env_.clock),
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
-      service_(service_parts(), {.shard = options_.shard,
+      service_(service_parts(), {.node = options_.node,
+                                 .shard = options_.shard,
                                  .shards = options_.shards,
                                  .value_bytes = options_.value_bytes,
                                  .admission = options_.admission,
@@ -70,14 +85,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
   copies().set_gain_handler(
       [this](PartitionId partition) { upkeep_.on_gained(partition, *view_->epoch); });
   set_view(std::move(view));
-  if (const auto in_doubt = copies().copies_in_doubt(); in_doubt > 0) {
-    env_.log.warn("repair", "shard " + std::to_string(options_.shard.value) +
-                                ": the machine restarted while this node ran, so the last writes "
-                                "to interval buckets may be lost. " +
-                                std::to_string(in_doubt) +
-                                " partition copies answer no reads of these buckets until they "
-                                "have been compared with the other owners");
-  }
+  warn_of_doubt(copies().copies_in_doubt(), options_.shard, env_.log);
   env_.store.set_progress_handler([this] { on_store_progress(); });
   store_news_.tell_encryption(env_.store.status().encryption, options_.shard, env_.log);
 }
@@ -479,6 +487,9 @@ ShardStatus Shard::status() const {
   out.copies = copies().copies();
   out.unsure_copies = copies().unsure_copies();
   out.copies_in_doubt = copies().copies_in_doubt();
+  out.standing = service_.quorums().has_met_quorum()
+                     ? service_.quorums().standing(service::Audience::everybody)
+                     : service::Standing::cut_off;
   out.connections = connections_.size();
   out.operations = coordinator_.operations();
   out.waiting_for_log = gate_.waiting();

@@ -110,6 +110,8 @@ class Shard final : public TransportHandler {
   /// nodes, but keeps serving requests. Call this only once. `done` is called once: when nothing is
   /// in progress and all clients have disconnected, or after limits::drain_most.
   void drain(std::move_only_function<void()> done);
+  /// Makes the health checks fail. The shard goes on serving.
+  void announce_stop() { service_.announce_stop(); }
 
   /// Returns the purge component, so that admin commands can start, pause or resume it.
   [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }

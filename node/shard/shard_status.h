@@ -12,6 +12,7 @@
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/parts.h"
 #include "node/service/activity/report.h"
+#include "node/service/standing.h"
 #include "node/shard/copies/local_replicas.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "node/transfer/hinted_handoff/handoff.h"
@@ -31,6 +32,7 @@ struct ShardStatus {
   // The number of copies that may have lost writes in a power failure. They refuse reads only for
   // buckets with interval durability.
   std::size_t copies_in_doubt = 0;
+  service::Standing standing = service::Standing::serving;
   std::size_t connections = 0;
   std::size_t operations = 0;
   std::size_t waiting_for_log = 0;

@@ -182,9 +182,11 @@ void Blocked::put_back(BytesView reply) {
   reader.feed(reply);
   const Words popped = reader.peek().value_or(Words());
   if (popped.size() != 2) return finish(Bytes(reply));
+  auto push = call_for(context_, database_, database_.partition_key(popped[0]),
+                       {.commands = {{is_left ? "lpush" : "rpush", popped[0], popped[1]}}});
+  push.is_patient = true;
   context_.requests.apply(
-      call_for(context_, database_, database_.partition_key(popped[0]),
-               {.commands = {{is_left ? "lpush" : "rpush", popped[0], popped[1]}}}),
+      std::move(push),
       [self = shared_from_this()](const Result<wire::ApplyReply>&) { self->finish({}); });
 }
 

@@ -319,3 +319,25 @@ TEST_CASE("a change of a register is refused after its window, when its answer m
   owner.hear(ShardWorld::client, change);
   CHECK(ShardWorld::error(owner.take(ShardWorld::client).at(0)) == ErrorCode::expired);
 }
+
+TEST_CASE("a local client waits through a short outage, and refuses at once in a long one") {
+  LocalWorld world(3);
+  auto alone = std::make_shared<RingView>(*world.view());
+  alone->peers[1].liveness = alone->peers[2].liveness = wire::Liveness::dead;
+  world.shard.set_view(alone);
+  world.write("a", "value");
+  const auto pass_a_second = [&world] {
+    for (int step = 0; step < 100; ++step) world.timers.advance(10ms);
+  };
+  pass_a_second();
+  CHECK_FALSE(world.failure);
+  CHECK(world.shard.status().standing == service::Standing::serving);
+  pass_a_second();
+  CHECK(std::exchange(world.failure, std::nullopt) == ErrorCode::unavailable);
+  CHECK(world.shard.status().standing == service::Standing::cut_off);
+  world.read("a");
+  world.timers.advance(limits::local_refusal_pause);
+  CHECK(world.failure == ErrorCode::unavailable);
+  world.shard.set_view(world.view());
+  CHECK(world.shard.status().standing == service::Standing::serving);
+}

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "node/peers/peer_links.h"
+#include "node/service/quorum_map.h"
+#include "node/service/standing.h"
+
+namespace coterie::service {
+
+/// Keeps track of the nodes that one shard has lost, and of what it can serve without them. It is
+/// cheap enough to be asked for each request.
+class QuorumWatch {
+ public:
+  QuorumWatch(NodeId self, const Clock& clock, PeerLinks& links)
+      : self_(self), clock_(clock), links_(links) {}
+
+  void set_view(std::shared_ptr<const RingView> view);
+  void announce_stop() { is_stopping_ = true; }
+
+  /// Returns PeerLinks::lost_nodes(), which may be a moment old.
+  [[nodiscard]] const std::vector<NodeId>& lost(Instant now) const;
+  /// Call lost() first. The result is valid until the current event has been handled.
+  [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
+  [[nodiscard]] Standing standing(Audience audience) const;
+  /// Returns true if enough members have been alive at some time. In a node's first moments, none
+  /// of them counts as lost yet.
+  [[nodiscard]] bool has_met_quorum() const { return has_met_quorum_; }
+
+ private:
+  [[nodiscard]] bool serves(Audience audience, const std::vector<NodeId>& lost) const;
+
+  NodeId self_;
+  const Clock& clock_;
+  PeerLinks& links_;
+  std::shared_ptr<const RingView> view_;
+  bool is_stopping_ = false;
+  bool has_met_quorum_ = false;
+  mutable Instant fresh_until_ = Instant::min();
+  mutable std::vector<NodeId> lost_;
+  mutable std::map<Audience, bool> served_;  // the results of serves() for `view_` and `lost_`
+};
+
+}  // namespace coterie::service
