@@ -73,8 +73,9 @@ constexpr std::string_view shown_fields[] = {"action",
                                              "feed_s"};
 
 bool is_public(const HttpRequest& request) {
-  return !request.is_post && (request.path == "/healthz" || request.path == "/" ||
-                              request.path.starts_with("/console/"));
+  return !request.is_post &&
+         (request.path == "/healthz" || request.path == "/livez" || request.path == "/readyz" ||
+          request.path == "/" || request.path.starts_with("/console/"));
 }
 
 std::optional<Error> objection(const User& user, const HttpRequest& request) {

@@ -20,6 +20,7 @@
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/console.h"
 #include "node/admin/health/facts.h"
+#include "node/admin/health/readiness.h"
 #include "node/admin/health/verdict.h"
 #include "node/admin/metrics/metrics.h"
 #include "node/config/cluster_settings.h"
@@ -86,6 +87,18 @@ std::optional<Error> not_ready(const NodeStatus& status) {
 
 HttpAnswer health(const NodeStatus& status, const HttpRequest&, const Source&) {
   if (const auto error = not_ready(status)) return refusal(*error);
+  return {.body = health_document(status)};
+}
+
+/// The control loop has answered. A restart would mend nothing else that is wrong.
+HttpAnswer liveness(const NodeStatus& status, const HttpRequest&, const Source&) {
+  return {.body = liveness_document(status)};
+}
+
+HttpAnswer readiness(const NodeStatus& status, const HttpRequest&, const Source&) {
+  if (const auto error = not_ready(status)) return refusal(*error);
+  if (const auto why = why_unready(status))
+    return refusal({.code = ErrorCode::unavailable, .message = std::string(*why)});
   return {.body = health_document(status)};
 }
 
@@ -237,6 +250,8 @@ struct Route {
 
 constexpr Route all_routes[] = {
     {"/healthz", "status 200 if this node serves requests, otherwise 503 and the reason", health},
+    {"/livez", "status 200 while this process works, also if it cannot serve", liveness},
+    {"/readyz", "status 200 if this node has a quorum, and its copies count and vote", readiness},
     {"/metrics", "metrics in the text format of Prometheus", metrics},
     {"/v1/status", "the state of the cluster as this node sees it", status},
     {"/v1/activity", "load, latencies, hot keys and slow requests of all nodes; ?keys=false",

@@ -34,6 +34,7 @@ struct Config {
     std::string name;  // empty means the host name
     std::string site = {};
     bool is_witness = false;
+    std::uint32_t stop_delay_s = 0;
   } node;
   struct Doors {
     Address client{.host = "127.0.0.1", .port = 7400};
@@ -63,6 +64,7 @@ struct Config {
     bool ordered_pipelines = true;
     // If true, cluster clients see every node as a master. If false, they see only one master.
     bool route_to_owners = false;
+    std::vector<std::string> master_names = {"mymaster"};
   } redis;
   struct S3 {
     std::optional<Address> listen;

@@ -95,6 +95,15 @@ void add_node(std::vector<Setting>& out) {
        [](const Config& c) { return std::to_string(c.node.weight); }});
 }
 
+void add_stop(std::vector<Setting>& out) {
+  out.push_back({"node", "stop_delay_s", "seconds",
+                 "How long a node that is told to stop goes on serving while its health checks "
+                 "fail, so that load balancers can leave it first.",
+                 set_with(
+                     whole(0, 20), [](Config & c) -> auto& { return c.node.stop_delay_s; }),
+                 [](const Config& c) { return std::to_string(c.node.stop_delay_s); }});
+}
+
 void add_doors(std::vector<Setting>& out) {
   const auto door = [&out](std::string_view key, std::string_view meaning,
                            Address Config::Doors::*member) {
@@ -203,6 +212,21 @@ void add_redis(std::vector<Setting>& out) {
        set_with(
            truth, [](Config & c) -> auto& { return c.redis.route_to_owners; }),
        [](const Config& c) { return std::string(c.redis.route_to_owners ? "true" : "false"); }});
+}
+
+Result<std::vector<std::string>> master_names(const SettingValue& value) {
+  auto names = bucket_names(value);
+  if (names) return names;
+  return should_be(R"(a list of different names without spaces, as in ["mymaster"])");
+}
+
+void add_sentinel(std::vector<Setting>& out) {
+  out.push_back({"redis", "master_names", "names",
+                 "The names that `SENTINEL MASTERS` lists, besides `cluster.name`. redis-py and "
+                 "Celery look for their master in this list; other clients may use any name.",
+                 set_with(
+                     master_names, [](Config & c) -> auto& { return c.redis.master_names; }),
+                 [](const Config& c) { return list_of(c.redis.master_names); }});
 }
 
 Result<std::vector<std::string>> domain_names(const SettingValue& value) {
@@ -489,9 +513,11 @@ const std::vector<Setting>& all_settings() {
   static const std::vector<Setting> settings = [] {
     std::vector<Setting> out;
     add_node(out);
+    add_stop(out);
     add_doors(out);
     add_advertise(out);
     add_redis(out);
+    add_sentinel(out);
     add_s3(out);
     add_admin(out);
     add_cluster(out);

@@ -326,6 +326,17 @@ bool Lifecycle::report_slow(ShardIndex from, const std::vector<SlowNode>& nodes)
   });
 }
 
+void Lifecycle::stop_after_delay() {
+  if (std::exchange(is_stop_announced_, true)) return;
+  if (!has_begun() || is_stopping_) return stop();
+  for_each_shard([this](ShardIndex shard) { (void)post(shard, &Shard::announce_stop); });
+  const std::uint32_t seconds = options_.config.node.stop_delay_s;
+  if (seconds == 0) return stop();
+  parts_.log.info("node",
+                  "this node is no longer ready, and stops in " + std::to_string(seconds) + " s");
+  parts_.timers.start(std::chrono::seconds(seconds), [this] { stop(); });
+}
+
 void Lifecycle::stop() {
   if (std::exchange(is_stopping_, true)) return;
   parts_.log.info("node", "stopping");

@@ -61,6 +61,8 @@ class Lifecycle final : public Mesh {
   /// Finishes the requests in progress (waiting at most limits::drain_most), leaves the cluster's
   /// gossip, closes the shards, and then calls Parts::exit. Calling stop() more than once is safe.
   void stop();
+  /// Makes the health checks fail, serves for `node.stop_delay_s`, and then calls stop().
+  void stop_after_delay();
   /// Returns an error if the node has to exit for any reason other than stop(). `refused` means
   /// that the node must not be restarted with this data directory.
   [[nodiscard]] const Result<void>& outcome() const { return outcome_; }
@@ -143,6 +145,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, std::vector<SlowNode>> slow_;
   std::map<ShardIndex, Unconfirmed> unconfirmed_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
+  bool is_stop_announced_ = false;
   bool is_stopping_ = false;
   bool is_finished_ = false;  // shutdown has ended everything except the shards
   // The number of components (each shard, plus gossip) that are still shutting down after stop().

@@ -149,7 +149,7 @@ Result<void> Node::run() {
 }
 
 void Node::stop() {
-  const bool posted = loop_.mailbox().post([this] { lifecycle_.stop(); });
+  const bool posted = loop_.mailbox().post([this] { lifecycle_.stop_after_delay(); });
   if (!posted) loop_.stop();
 }
 

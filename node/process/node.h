@@ -98,9 +98,9 @@ class Node {
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
-  /// Finishes the requests in progress (for at most limits::drain_most), leaves the cluster's
-  /// gossip and writes checkpoints. Then run() returns. This may be called from any thread, and
-  /// more than once.
+  /// Serves for `node.stop_delay_s`, finishes the requests in progress (for at most
+  /// limits::drain_most), leaves the cluster's gossip and writes checkpoints. Then run() returns.
+  /// This may be called from any thread, and more than once.
   void stop();
   /// Reloads the TLS certificates without closing any connections. On failure, logs and returns the
   /// error, and the node keeps its old certificates. May be called from any thread.

@@ -517,6 +517,13 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
   return text_of(out);
 }
 
+std::string liveness_document(const NodeStatus& status) {
+  Json out = document();
+  out["alive"] = true;
+  out["node"] = to_hex(status.node);
+  return text_of(out);
+}
+
 std::string health_document(const NodeStatus& status) {
   Json out = document();
   out["ready"] = true;

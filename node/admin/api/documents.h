@@ -25,6 +25,7 @@ namespace coterie::admin {
                                         std::optional<PartitionId> partition);
 /// Returns the answer to a health check. Call this only if the node can serve requests.
 [[nodiscard]] std::string health_document(const NodeStatus& status);
+[[nodiscard]] std::string liveness_document(const NodeStatus& status);
 [[nodiscard]] std::string config_document(const Config& config);
 [[nodiscard]] std::string error_document(const Error& error);
 
