@@ -163,4 +163,12 @@ inline constexpr auto redis_census_short_patience = std::chrono::milliseconds(10
 inline constexpr unsigned redis_census_rest = 10;
 inline constexpr auto redis_census_quick = std::chrono::seconds(1);
 
+/// How often a shard looks whether its clients, or those of another node, must fail over.
+inline constexpr auto redis_failover_look = std::chrono::milliseconds(250);
+/// A node that has lost its quorum gives running commands this long before it closes their
+/// connections.
+inline constexpr auto redis_failover_grace = std::chrono::milliseconds(500);
+/// A shard remembers this many master names that clients of Sentinel have asked for.
+inline constexpr std::size_t redis_master_names = 16;
+
 }  // namespace coterie::limits

@@ -178,7 +178,7 @@ Group server_commands() {
       data_row("time", 1, fast, tell_time, "Returns the time in seconds and microseconds.",
                no_keys),
       local_row("info", -1, 0, "Returns facts about this node."),
-      local_row("role", 1, fast, "Answers master, because every node takes writes."),
+      local_row("role", 1, fast, "Answers master, unless this node lacks a quorum or stops."),
       local_row("slowlog", -2, admin, "Shows this node's slow commands: GET, LEN, RESET.",
                 Control::none,
                 [](Words words) {
@@ -198,6 +198,8 @@ Group server_commands() {
                 "Returns how many further nodes hold every acknowledged write."),
       local_row("cluster", -2, 0,
                 "Describes the cluster: SLOTS, SHARDS, NODES, KEYSLOT, INFO, MYID."),
+      local_row("sentinel", -2, 0,
+                "Names a node that can serve, as Redis Sentinel names a master."),
       local_row("readonly", 1, fast, "Changes nothing, because every node serves every key."),
       local_row("readwrite", 1, fast, "Changes nothing, like READONLY."),
   };

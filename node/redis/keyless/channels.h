@@ -23,6 +23,10 @@ class Channels final : public Extension {
   std::size_t deliver(BytesView channel, BytesView message);
   /// Returns true if deliver() would reach a subscriber.
   [[nodiscard]] bool is_heard(BytesView channel) const;
+  /// Like is_heard(), but patterns do not count.
+  [[nodiscard]] bool has_subscriber(BytesView channel) const {
+    return channels_.by_name.contains(channel);
+  }
 
  private:
   using Subscribers = std::map<ConnectionId, const Caller*>;

@@ -46,11 +46,6 @@ struct SlotMap {
   }
 };
 
-/// Returns the node's id as a 40-digit string, the format that Redis Cluster clients expect.
-Bytes cluster_name_of(NodeId node) {
-  return to_hex(node) + "00000000";
-}
-
 /// Assigns a master to each Redis Cluster hash slot. With redis.route_to_owners, it is the slot's
 /// first live owner, because that node coordinates its writes. If no owner accepts Redis clients,
 /// another node is chosen and forwards the commands.
@@ -175,6 +170,10 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   if (!chosen) return reply.append(chosen.error());
   if (*chosen == "keyslot") return reply.integer(slot_of(words[2]));
   if (*chosen == "myid") return reply.bulk(cluster_name_of(context.self));
+  const bool is_cut_off = context.standing() == Standing::cut_off;
+  // With this node's map, a client would stay here.
+  if (is_cut_off && *chosen != "info")
+    return reply.error("CLUSTERDOWN " + Bytes(text_of(Standing::cut_off)));
   const SlotMap slots = map_slots(context, caller);
   if (*chosen == "slots") return write_slots(slots, reply);
   if (*chosen == "shards") return write_shards(slots, reply);
@@ -187,9 +186,8 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   const auto line = [](BytesView name, const Bytes& value) {
     return "cluster_" + Bytes(name) + ":" + value + "\r\n";
   };
-  // Always report the state "ok". Otherwise clients would refuse to connect, even if the keys that
-  // they need are available.
-  reply.bulk(line("state", "ok") + line("slots_assigned", std::to_string(cluster_slots)) +
+  reply.bulk(line("state", is_cut_off ? "fail" : "ok") +
+             line("slots_assigned", std::to_string(cluster_slots)) +
              line("known_nodes", std::to_string(context.view().epoch->members().size())) +
              line("size", std::to_string(slots.masters())) + line("current_epoch", epoch) +
              line("my_epoch", epoch));

@@ -16,15 +16,28 @@ namespace {
 
 using NamedTexts = std::vector<std::pair<BytesView, Bytes>>;
 
+/// A node that clients should leave answers like a replica without a master.
+void write_role(Standing standing, Reply& reply) {
+  if (standing == Standing::serving) {
+    reply.array(3);
+    reply.bulk("master");
+    reply.integer(0);
+    return reply.array(0);
+  }
+  reply.array(5);
+  reply.bulk("slave");
+  reply.bulk("?");
+  reply.integer(0);
+  reply.bulk("connect");
+  reply.integer(-1);
+}
+
 }  // namespace
 
 bool Facts::execute(const Command& command, Words words, Caller& caller, Done& done) {
   Reply reply(caller.version);
   if (command.name == "role") {
-    reply.array(3);
-    reply.bulk("master");
-    reply.integer(0);
-    reply.array(0);
+    write_role(context_.standing(), reply);
   } else if (command.name == "config") {
     config(command, words, reply);
   } else if (command.name == "command") {

@@ -19,6 +19,11 @@ class Facts final : public Extension {
   Context& context_;
 };
 
+/// Returns the node's id in the format that Redis clients expect, with 40 digits.
+[[nodiscard]] inline Bytes cluster_name_of(NodeId node) {
+  return to_hex(node) + "00000000";
+}
+
 /// Implements the Redis command COMMAND. Defined in command_facts.cc.
 void describe_commands(const Command& command, Words words, Reply& reply);
 /// Implements the Redis command CLUSTER. Defined in cluster_facts.cc.

@@ -227,7 +227,10 @@ void Info::answer(Question question) {
   }
   if (wants(stats)) add_section(text, stats, stats_fields());
   if (wants(replication)) {
-    add_section(text, replication, field("role", "master") + field("connected_slaves", "0"));
+    const Bytes role = context_.standing() == Standing::serving
+                           ? field("role", "master")
+                           : field("role", "slave") + field("master_link_status", "down");
+    add_section(text, replication, role + field("connected_slaves", "0"));
   }
   if (wants(cpu)) add_section(text, cpu, info_text::cpu_fields());
   // INFO reports both cluster_enabled:1, which cluster clients require, and redis_mode:standalone,

@@ -43,6 +43,9 @@ void ping(Call& call) {
   if (call.words.size() > 2) {
     return call.reply.error("ERR wrong number of arguments for 'ping' command");
   }
+  if (call.context.standing() == Standing::cut_off) {
+    return call.reply.error("MASTERDOWN " + Bytes(text_of(Standing::cut_off)));
+  }
   const bool has_text = call.words.size() == 2;
   if (call.caller.subscriptions > 0 && call.caller.version == Version::resp2) {
     call.reply.array(2);

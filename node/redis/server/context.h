@@ -33,6 +33,8 @@ struct User;
 
 namespace coterie::redis {
 
+using service::Standing;
+
 class Observer;
 struct Observers;
 
@@ -69,6 +71,7 @@ struct Caller {
   /// True after a command with which libraries set up a connection, such as HELLO, PING or CLIENT
   /// SETNAME. AUTH does not count.
   bool has_greeted = false;
+  bool has_used_data = false;
 };
 
 /// The bucket that a Redis database number maps to.
@@ -135,6 +138,7 @@ struct Context {
   SharedHomes shared_homes = {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
+  [[nodiscard]] Standing standing() const { return requests.standing(service::Audience::redis); }
   /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
   /// says how to fix that.
   [[nodiscard]] Refusable<Database> database(std::size_t number) const;

@@ -6,6 +6,7 @@
 #include "node/redis/keyless/info.h"
 #include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
+#include "node/redis/keyless/sentinel.h"
 #include "node/redis/keyless/whole_database.h"
 #include "node/shard/shard.h"
 
@@ -25,6 +26,7 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
     out.push_back(std::make_unique<KeyEvents>(context, requests, broadcasts, *channels));
     out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
+    out.push_back(std::make_unique<Sentinel>(context, *channels));
     out.push_back(std::move(channels));
     out.push_back(std::move(catalog));
     out.push_back(std::make_unique<WholeDatabase>(context));

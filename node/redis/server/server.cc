@@ -15,6 +15,9 @@ constexpr auto silence_look = std::chrono::seconds(1);
 constexpr std::size_t gathered_bytes = 16U << 10;
 constexpr auto gather_time = std::chrono::milliseconds(20);
 
+/// Load balancers need about this long to notice that a node has lost its quorum.
+constexpr auto hang_up_time = std::chrono::seconds(2);
+
 }  // namespace
 
 Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
@@ -37,10 +40,12 @@ Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
                    }
                  }),
       silence_alarm_(context_.clock, context_.timers, [this] { close_silent(); }),
-      review_alarm_(context_.clock, context_.timers, [this] { review_users(); }) {
+      review_alarm_(context_.clock, context_.timers, [this] { review_users(); }),
+      quorum_alarm_(context_.clock, context_.timers, [this] { look_at_quorum(); }) {
   context_.push = [this](ConnectionId id, BytesView bytes) { push(id, bytes); };
   context_.observer = observer_.get();
   observer_->join();
+  quorum_alarm_.set(context_.clock.now() + limits::redis_failover_look);
   extensions_ = make_extensions(context_);
   if (context_.accounts != nullptr) review_users();
 }
@@ -169,6 +174,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     }
     step = session.step();
   }
+  if (withhold_error(session.output())) step = Step::ended;
   if (!keeps_gathering(connection, step)) flush(id, session);
   if (step == Step::ended) return close_connection(id, connection);
   if (!without_user_.empty() && !session.must_log_in()) without_user_.erase(id);
@@ -248,6 +254,37 @@ void Server::review_users() {
   for (auto& [id, connection] : connections_) {
     if (connection.session != nullptr && !connection.session->may_go_on()) dismiss(id, connection);
   }
+}
+
+/// Closes the connections of a node that has lost its quorum, because clients look for another node
+/// only when they connect. A later connection stays until it uses data, so operators can look
+/// around.
+void Server::look_at_quorum() {
+  const Instant now = context_.clock.now();
+  quorum_alarm_.set(now + limits::redis_failover_look);
+  if (context_.standing() != Standing::cut_off) return cut_off_since_.reset();
+  if (!cut_off_since_) cut_off_since_ = now;
+  for (auto& [id, connection] : connections_) {
+    if (connection.session == nullptr) continue;
+    const Caller& caller = connection.session->caller();
+    if (caller.since >= *cut_off_since_ && !caller.has_used_data) continue;
+    if (connection.closes_at < cut_off_since_)
+      connection.closes_at = now + limits::redis_failover_grace;
+    if (now >= *connection.closes_at) dismiss(id, connection);
+  }
+}
+
+/// Cuts the replies off before the first error if the node has only just lost its quorum. Returns
+/// true if it did; the connection must then end. Libraries recover from a closed connection, but an
+/// error ends some programs, such as a worker of Celery.
+bool Server::withhold_error(Bytes& replies) const {
+  if (replies.empty() || context_.standing() != Standing::cut_off) return false;
+  if (cut_off_since_ && context_.clock.now() > *cut_off_since_ + hang_up_time) return false;
+  // This may also match within a value. The client then sees an incomplete reply, as after a crash.
+  const std::size_t error = ("\r\n" + replies).find("\r\n-");
+  if (error == Bytes::npos) return false;
+  replies.resize(error);
+  return true;
 }
 
 void Server::dismiss(ConnectionId id, Connection& connection) {

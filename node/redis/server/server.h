@@ -53,6 +53,7 @@ class Server final : public PortServer {
     // True if the connection is queued in due_, so that a later event continues its commands.
     bool is_due = false;
     bool has_lost_message = false;
+    std::optional<Instant> closes_at = {};  // set if the client must go to another node
   };
 
   [[nodiscard]] Connection* find(ConnectionId id);
@@ -67,6 +68,8 @@ class Server final : public PortServer {
   void cut_off(ConnectionId id);
   void close_silent();
   void review_users();
+  void look_at_quorum();
+  [[nodiscard]] bool withhold_error(Bytes& replies) const;
   /// Counts the bytes that a client sends before logging in. Returns false if they exceed the
   /// limit.
   [[nodiscard]] bool count_early_bytes(ConnectionId id, Session& session, std::size_t bytes);
@@ -92,6 +95,8 @@ class Server final : public PortServer {
   Alarm due_alarm_;
   Alarm silence_alarm_;
   Alarm review_alarm_;
+  Alarm quorum_alarm_;
+  std::optional<Instant> cut_off_since_;
   std::size_t held_bytes_ = 0;
   bool is_draining_ = false;
 };

@@ -195,6 +195,7 @@ void Session::dispatch(Words words) {
     return reject(command, "ERR Command not allowed inside a transaction");
   }
   stopwatch_.begin(*command, words);
+  caller_.has_used_data = caller_.has_used_data || uses_database(*command);
   if (run_in_transaction(*command, words)) return;
   if (goes_in_batch(*command, words)) return begin_batch(*command, words);
   if ((command->flags & blocking) != 0 && takes_keys(*command)) return block(*command, words);

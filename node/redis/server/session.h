@@ -33,6 +33,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   Session(const Parts& parts, Caller caller);
 
+  [[nodiscard]] const Caller& caller() const { return caller_; }
   [[nodiscard]] Reader& input() { return input_; }
   /// The bytes to send to the client. The buffer never ends in the middle of a reply, so a pub/sub
   /// message can be appended at any time.
