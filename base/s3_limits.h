@@ -91,4 +91,8 @@ inline constexpr std::size_t access_keys_a_user = 4;
 /// The status of a node lists this many buckets of the file store, the largest first.
 inline constexpr std::size_t s3_buckets_shown = 100;
 
+/// A health check looks this long for a public object with its path. One slow partition must not
+/// fail the checks of all nodes.
+inline constexpr auto s3_health_look_up = std::chrono::milliseconds(250);
+
 }  // namespace coterie::limits

@@ -1,6 +1,7 @@
 # Tests of the S3 port with real processes.
 foreach name, suites : {
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
+  'readiness': 'asan',
 }
   process_tests += [['s3 ' + name, files(name + '_test.py'), {'suites': suites}]]
 endforeach

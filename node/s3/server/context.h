@@ -32,6 +32,9 @@ struct Context {
   /// Downloads have slots of their own, so that slow readers cannot hold up all other requests.
   Slots download_slots{store.clock, store.timers};
 
+  [[nodiscard]] service::Standing standing() const {
+    return store.requests.standing(service::Audience::files);
+  }
   [[nodiscard]] std::uint64_t now_ms() const {
     return static_cast<std::uint64_t>(store.clock.wall_now().time_since_epoch().count());
   }

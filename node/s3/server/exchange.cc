@@ -1,6 +1,7 @@
 #include "node/s3/server/exchange.h"
 
 #include "node/s3/documents/cors.h"
+#include "node/s3/server/health_checks.h"
 
 namespace coterie::s3 {
 namespace {
@@ -28,13 +29,23 @@ Exchange::Exchange(Context& context, Connection& connection, Request request)
       id_(to_hex(context.random.next())) {}
 
 void Exchange::start() {
+  auto target = target_of(request_, context_.domains);
+  // A public object may have the path of a health check, so the check is answered by refuse().
+  is_health_check_ = target && !target->is_host_style && is_health_check(request_);
+  if (is_health_check_ && context_.standing() != service::Standing::serving) {
+    return refuse({Fault::service_unavailable});
+  }
+  if (is_health_check_) {
+    context_.store.timers.start(limits::s3_health_look_up, lifeline_.guard([this] {
+      if (!connection_.has_begun_answer()) refuse({Fault::slow_down});
+    }));
+  }
   if (context_.accounts.mode() == AccountsMode::off &&
       !context_.hosts.check(request_.header("host"), "")) {
     return refuse({Fault::access_denied,
                    "without accounts, this node accepts only its own host names; use its IP "
                    "address, or add the name to s3.domains in its configuration file"});
   }
-  auto target = target_of(request_, context_.domains);
   if (!accepts(target)) return;
   target_ = *std::move(target);
   if (!target_.bucket.empty() && !is_bucket_name(target_.bucket)) {
@@ -115,6 +126,9 @@ Outcome<void> Exchange::check_right() {
 void Exchange::with_bucket(std::move_only_function<void()> then) {
   // An anonymous client does not make the cluster create the file store.
   if (caller_.user == nullptr && !context_.opener.ids()) return refuse({Fault::no_such_bucket});
+  if (!context_.opener.ids() && context_.standing() == service::Standing::cut_off) {
+    return refuse({Fault::service_unavailable, Bytes(text_of(service::Standing::cut_off))});
+  }
   context_.opener.open(
       lifeline_.guard([this, kept = std::move(then)](const Outcome<FileStore>& ids) mutable {
         if (!accepts(ids)) return;
@@ -236,6 +250,7 @@ void Exchange::respond(XmlWriter& xml, Pairs headers) {
 }
 
 void Exchange::refuse(const Failure& failure, Pairs headers) {
+  if (is_health_check_) return respond(health_response(request_, context_.standing()));
   // The index knows only that the bucket is not public. The caller wants to know what it lacks.
   const bool lacks_role =
       needs_public_ && failure.fault == Fault::access_denied && failure.message.empty();
@@ -249,6 +264,7 @@ void Exchange::end(int status) {
   if (status < 400 && upload_ != nullptr) upload_->stop();
   cancel();
   context_.ledger.update([&](FileStatus& files) {
+    if (is_health_check_) return;
     auto& answers = files.answers[operation_ == nullptr ? "Unknown" : operation_->name];
     ++(status < 400                    ? answers.good
        : status < 500 || status == 501 ? answers.refused

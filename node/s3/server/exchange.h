@@ -114,6 +114,7 @@ class Exchange {
   Caller caller_;
   bool needs_public_ = false;
   bool is_allowed_page_ = false;
+  bool is_health_check_ = false;
   bool is_over_ = false;
   Pairs cors_headers_;
   std::optional<BucketClient> bucket_;
