@@ -50,5 +50,5 @@ install_data('../base/wire/messages.fbs', install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
 install_subdir('../configs/three-machines', install_dir: documents / 'configs')
 install_data('../configs/one.toml', '../configs/two.toml', '../configs/three.toml',
-  '../configs/four.toml',
+  '../configs/four.toml', '../configs/haproxy.cfg',
   install_dir: documents / 'configs')

@@ -2,6 +2,7 @@
 hiredis_client = executable('hiredis_client', 'hiredis_client.cc', dependencies: hiredis)
 process_tests += [
   ['redis clients', files('real_clients_test.py'), {'needs': hiredis_client}],
+  ['failover', files('failover_test.py'), {'sanitize': false}],
   ['redis comparison', files('comparison_test.py'), {'priority': 50}],
   ['redis programs', files('programs_test.py'), {'sanitize': false}],
 ]

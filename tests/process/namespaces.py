@@ -13,8 +13,9 @@ import unittest
 
 from cluster import DOORS, Cluster, Peer, run
 
+import bridge  # cluster.py has put its folder on the path
+
 INSIDE = "--in-namespaces"
-BRIDGE = "10.99.0.1"
 SLOW_LINK = os.path.join(os.path.dirname(os.path.abspath(__file__)), "slow_link.py")
 
 outside = "its namespaces were not entered"  # why tests are skipped; empty within namespaces
@@ -54,22 +55,14 @@ class NamespacedCluster(Cluster):
             raise unittest.SkipTest(outside)
         self.disk_mib = disk_mib
         self.proxies = []
-        shell("ip link add bridge type bridge")
-        shell("ip link set bridge up")
-        shell(f"ip address add {BRIDGE}/24 dev bridge")
+        bridge.add()
         super().__init__(**options)
 
     def make_peers(self, count):
         peers = []
         for index in range(count):
-            name, host = f"peer{index}", f"10.99.0.{11 + index}"
-            shell(f"ip netns add {name}")
-            shell(f"ip link add {name} type veth peer name inside netns {name}")
-            shell(f"ip link set {name} master bridge up")
-            for words in (f"ip address add {host}/24 dev inside", "ip link set inside up",
-                          "ip link set lo up", "nft add table inet cut",
-                          "nft add chain inet cut input {type filter hook input priority 0;}"):
-                shell(f"ip netns exec {name} {words}")
+            name = f"peer{index}"
+            host = bridge.add_host(name, index)
             peer = Peer(self.directory, name, range(7400, 7400 + len(DOORS)), host,
                         ["ip", "netns", "exec", name])
             if self.disk_mib:
@@ -99,8 +92,7 @@ class NamespacedCluster(Cluster):
 
     def cut(self, sender, receiver):
         """From now on, `receiver` gets nothing that `sender` sends."""
-        shell(f"ip netns exec {receiver.name} nft add rule inet cut input "
-              f"ip saddr {sender.host} drop")
+        bridge.cut(sender.host, receiver.name)
 
     def cut_port(self, sender, receiver, door, verdict="drop"):
         """Applies the nft verdict to all that `sender` sends to this TCP port of `receiver`."""
@@ -117,7 +109,7 @@ class NamespacedCluster(Cluster):
     def join(self):
         """Repairs all links."""
         for peer in self.peers:
-            shell(f"ip netns exec {peer.name} nft flush chain inet cut input")
+            bridge.heal(peer.name)
 
     def slow_down(self, peer, door, delay_ms):
         """Delays new connections to this door of the peer, by `delay_ms` each way. Existing

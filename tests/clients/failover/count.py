@@ -1,0 +1,73 @@
+"""Counts up for a while, and prints each value: count.py CLIENT HOST...
+
+Like an application, it goes on after an error, and leaves the connections to its library."""
+
+import os
+import sys
+import time
+
+import redis
+
+PORT = 6379
+TIMEOUT_S = 3
+
+
+def by_sentinel(hosts):
+    sentinels = redis.Sentinel([(host, PORT) for host in hosts], socket_timeout=TIMEOUT_S)
+    client = sentinels.master_for("mymaster")
+    return lambda _: client.incr("sentinel")
+
+
+def by_balancer(hosts):
+    clients = [redis.Redis("127.0.0.1", PORT) for _ in hosts]  # one for each node, without timeouts
+    return lambda _: [client.incr("balancer") for client in clients][-1]
+
+
+def by_s3(hosts):
+    os.environ.update(AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull,
+                      AWS_SHARED_CREDENTIALS_FILE=os.devnull)
+    import boto3
+    from botocore.config import Config
+    clients = [boto3.client("s3", "us-east-1", endpoint_url="http://127.0.0.1:9000",
+                            aws_access_key_id="any", aws_secret_access_key="any",
+                            config=Config(proxies={})) for _ in hosts]
+    clients[0].create_bucket(Bucket="counts")
+
+    def step(turn):
+        for client in clients:
+            client.put_object(Bucket="counts", Key="count", Body=str(turn).ljust(20000))
+        return int(clients[0].get_object(Bucket="counts", Key="count")["Body"].read())
+    return step
+
+
+def celery_task(hosts):
+    import celery
+    app = celery.Celery(broker=";".join(f"sentinel://{host}:{PORT}" for host in hosts))
+    app.conf.broker_transport_options = {"master_name": "mymaster", "socket_timeout": TIMEOUT_S}
+
+    @app.task(name="note")
+    def note(turn):
+        print(turn, file=sys.__stdout__, flush=True)
+    return note
+
+
+def by_celery(hosts):
+    task = celery_task(hosts)
+    return lambda turn: task.delay(turn) and turn
+
+
+def main(client, *hosts):
+    if client == "celery-worker":
+        celery_task(hosts).app.worker_main(["--quiet", "worker", "--pool=solo"])
+        return
+    step = globals()["by_" + client](hosts)
+    for turn in range(3000):
+        try:
+            print(step(turn), flush=True)
+        except Exception as error:
+            print(repr(error), file=sys.stderr)
+        time.sleep(0.05)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
