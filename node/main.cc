@@ -118,9 +118,36 @@ coterie::s3::OrderFileStore file_store_order_for(const std::unique_ptr<coterie::
   };
 }
 
+coterie::Result<Config> settings_from(const std::string& path,
+                                      const std::vector<std::string>& options, bool is_member) {
+  const auto refuse = [](const std::string& why) {
+    return coterie::fail(coterie::ErrorCode::invalid_argument, "coterie-node: " + why);
+  };
+  coterie::Overrides overrides;
+  for (char** entry = environ; *entry != nullptr; ++entry) overrides.add_variable(*entry);
+  for (const std::string& option : options) {
+    if (!overrides.add_option(option))
+      return refuse("--set needs a value, as in --set node.zone=a");
+  }
+  if (path.empty() && overrides.settings.empty() && overrides.warnings.empty()) {
+    return refuse("name a configuration file: --config FILE; or give settings: --set NAME=VALUE");
+  }
+  return coterie::load_config(path, overrides, is_member);
+}
+
+void report_good(const Config& config, const std::string& config_path) {
+  auto warnings = config.warnings;
+  for (const auto& secret : {config.tls.key, config.storage.key_file}) {
+    if (const auto warning = coterie::secret_file_warning(secret)) warnings.push_back(*warning);
+  }
+  for (const auto& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  std::printf("%s: good\n", config_path.empty() ? "settings" : config_path.c_str());
+}
+
 int run_node(Config config, const std::string& config_path) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
+  for (const std::string& warning : config.warnings) (*log)->warn("node", warning);
   coterie::warn_of_permissions(config, config_path, **log);
   report_bus_errors();
   coterie::raise_descriptor_limit();
@@ -188,7 +215,12 @@ int main(int argc, char** argv) {
   bool check_only = false;
   bool print = false;
   app.add_option("-c,--config", config_path, "the configuration file (TOML)");
-  app.add_flag("--check-config", check_only, "check the configuration file and exit");
+  std::vector<std::string> options;
+  app.add_option("--set", options,
+                 "a setting, as in node.zone=a; the variable COTERIE__NODE__ZONE=a does the same")
+      ->type_name("NAME=VALUE")
+      ->allow_extra_args(false);
+  app.add_flag("--check-config", check_only, "check the settings and exit");
   app.add_flag("--print-settings", print, "print every setting, its default and meaning, and exit");
   coterie::RecoverOrder recovery;
   bool only_prepares = false;
@@ -214,11 +246,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "coterie-node: %s\n", mistake.c_str());
     return exit_usage;
   }
-  if (config_path.empty()) {
-    std::fprintf(stderr, "coterie-node: name a configuration file: --config FILE\n");
-    return exit_usage;
-  }
-  auto config = coterie::load_config(config_path, !recovery.node.empty());
+  auto config = settings_from(config_path, options, !recovery.node.empty());
   if (!config) {
     complain(config.error());
     return exit_usage;
@@ -236,12 +264,7 @@ int main(int argc, char** argv) {
     return check_only ? exit_usage : code;
   }
   if (check_only) {
-    for (const auto& secret : {config->tls.key, config->storage.key_file}) {
-      if (const auto warning = coterie::secret_file_warning(secret)) {
-        std::fprintf(stderr, "warning: %s\n", warning->c_str());
-      }
-    }
-    std::printf("%s: good\n", config_path.c_str());
+    report_good(*config, config_path);
     return 0;
   }
   if (!recovery.node.empty()) {

@@ -69,6 +69,7 @@ std::string missing_protection(const Door& door, const Config& config) {
   if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";
   if (config.tls.certificate.empty()) out = "tls.certificate";
   const bool is_for_nodes = door.key == "peer" || door.key == "gossip";
+  if (!is_for_nodes && config.doors.passwords_without_tls) out.clear();
   if (is_for_nodes || config.accounts.mode == AccountsMode::required) return out;
   return out + (out.empty() ? "" : " and ") + "accounts.mode = \"required\"";
 }
@@ -105,7 +106,16 @@ void check_announced(const Door& door, std::vector<Complaint>& out) {
   }
 }
 
+bool is_born(const Config& config, const Surroundings& surroundings) {
+  return surroundings.is_member && surroundings.is_member(config.node.data_directory);
+}
+
 }  // namespace
+
+bool is_unlisted(const Config& config, const Surroundings& surroundings) {
+  return std::ranges::count(config.cluster.initial_members, announced(config).gossip) == 0 &&
+         !is_born(config, surroundings);
+}
 
 std::vector<Complaint> check_doors(const Config& config, const Surroundings& surroundings) {
   std::vector<Complaint> out;
@@ -177,11 +187,18 @@ std::vector<Complaint> check_members(const Config& config, const Surroundings& s
                "; the list needs gossip addresses, and that of this node is " + own.text());
     }
   }
-  const bool is_born = surroundings.is_member && surroundings.is_member(config.node.data_directory);
-  if (out.empty() && !is_born && std::ranges::find(members, own) == members.end()) {
+  if (out.empty() && !config.cluster.others_wait && is_unlisted(config, surroundings)) {
     complain("does not contain the gossip address that this node advertises, " + own.text() +
              "; add it to the list, or set advertise.gossip to the address in the list that "
-             "belongs to this node");
+             "belongs to this node; a node that shall join later needs cluster.others_wait = true");
+  }
+  // A cluster may have grown since it was made.
+  if (!is_born(config, surroundings) && config.cluster.replicas > members.size()) {
+    out.push_back(
+        {"cluster", "replicas",
+         std::to_string(config.cluster.replicas) +
+             " copies need as many nodes; the number of nodes in cluster.initial_members is " +
+             std::to_string(members.size())});
   }
   return out;
 }

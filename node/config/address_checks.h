@@ -23,5 +23,7 @@ struct Complaint {
 /// inconsistencies with this node's own addresses.
 [[nodiscard]] std::vector<Complaint> check_members(const Config& config,
                                                    const Surroundings& surroundings);
+/// Returns true if the node is neither a member nor one of the initial members.
+[[nodiscard]] bool is_unlisted(const Config& config, const Surroundings& surroundings);
 
 }  // namespace coterie

@@ -56,6 +56,7 @@ Config with_cluster(Config config, const Epoch& epoch) {
   config.cluster.replicas =
       sites.empty() ? epoch.replicas() : std::ranges::max(sites, {}, &Site::copies).copies;
   config.cluster.partitions = epoch.partitions();
+  config.stated["cluster.replicas"] = config.stated["cluster.partitions"] = "cluster";
   config.buckets.assign(epoch.buckets().begin(), epoch.buckets().end());
   return config;
 }

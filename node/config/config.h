@@ -2,8 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,13 +17,13 @@
 #include "base/security_modes.h"
 #include "base/wire/feed_limits.h"
 #include "base/wire/site_limits.h"
+#include "node/config/overrides.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "ring/bucket.h"
 
 namespace coterie {
 
-/// The content of a node's configuration file. docs/reference/configuration.md explains every
-/// setting.
+/// The settings of a node. docs/reference/configuration.md explains each of them.
 struct Config {
   struct Node {
     std::string data_directory;
@@ -42,6 +42,7 @@ struct Config {
     Address gossip{.host = "127.0.0.1", .port = 7402};
     Address admin{.host = "127.0.0.1", .port = 7403};
     bool insecure = false;
+    bool passwords_without_tls = false;
   } doors;
   /// The addresses that this node advertises to other nodes and clients, if they differ from the
   /// listening addresses in `doors`. docs/reference/configuration.md says when they are needed.
@@ -82,6 +83,7 @@ struct Config {
     std::uint32_t replicas = 3;
     std::uint32_t partitions = limits::partitions_default;
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
+    bool others_wait = false;
   } cluster;
   /// The settings of the section [tls]. Each string is the path of a PEM file.
   struct Tls {
@@ -91,6 +93,9 @@ struct Config {
     std::string client_authority;
     TlsVersion oldest_version = TlsVersion::v1_3;
     TlsMode mode = TlsMode::require;
+    std::string public_certificate = {};
+    std::string public_certificate_key = {};
+    std::vector<std::string> public_ports = {"redis", "s3", "admin"};
   } tls;
   struct Storage {
     std::string key_file;
@@ -100,9 +105,23 @@ struct Config {
   struct Accounts {
     AccountsMode mode = AccountsMode::off;
   } accounts;
+  /// What a new cluster makes, once.
+  struct FirstStart {
+    std::string admin_user = "root";
+    std::string admin_password;
+    std::string access_key;
+    std::string secret_key;
+    std::string redis_password;
+    std::vector<std::string> s3_buckets;
+
+    [[nodiscard]] bool has_credentials() const {
+      return !admin_password.empty() || !secret_key.empty() || !redis_password.empty();
+    }
+  } first_start;
   struct Limits {
     std::uint64_t value_bytes = limits::value_bytes_default;
     std::uint64_t in_flight_bytes = limits::in_flight_bytes_a_shard;
+    std::uint64_t memory_bytes = 0;
   } limits;
   struct Handoff {
     std::uint64_t bytes_a_second = limits::handoff_rate_bytes;
@@ -145,9 +164,10 @@ struct Config {
   } log;
   // The buckets that the file defines, sorted by name. Their ids are 1, 2, 3 and so on.
   std::vector<Bucket> buckets;
-  /// The names of the settings that the file contains, such as "node.shards" or "bucket.NAME.w".
+  /// For each setting that is stated, such as "node.shards" or "bucket.NAME.w", where it is stated.
   /// All other settings have their defaults.
-  std::set<std::string> stated;
+  std::map<std::string, std::string> stated;
+  std::vector<std::string> warnings;
 };
 
 /// The addresses at which others reach a node's doors.
@@ -172,15 +192,20 @@ struct Surroundings {
   std::function<Result<std::vector<Address>>(const Address&)> look_up = {};
   /// Returns true if the data directory belongs to a member of a cluster.
   std::function<bool(const std::string& data_directory)> is_member = {};
+  std::string host_name = {};
 };
 
-/// Reads and validates a configuration file. The error message has one line per mistake, giving the
-/// file, line and setting, the problem and the fix. Set `is_member` to treat the node as a cluster
-/// member even if its data directory does not show that.
-[[nodiscard]] Result<Config> load_config(const std::string& path, bool is_member = false);
+[[nodiscard]] std::string machine_name();
+
+/// Reads and validates the settings; `path` may be empty. The error message has one line per
+/// mistake, giving the source and setting, the problem and the fix. Set `is_member` to treat the
+/// node as a cluster member even if its data directory does not show that.
+[[nodiscard]] Result<Config> load_config(const std::string& path, const Overrides& overrides = {},
+                                         bool is_member = false);
 /// Reads and checks a configuration given as text. `name` is used as the file's name in messages.
 [[nodiscard]] Result<Config> parse_config(std::string_view text, std::string_view name,
-                                          const Surroundings& surroundings = {});
+                                          const Surroundings& surroundings = {},
+                                          const Overrides& overrides = {});
 
 /// Describes one setting for --print-settings, the documentation and the status of a running node.
 struct SettingText {

@@ -44,6 +44,14 @@ Setting path_row(std::string_view section, std::string_view key, std::string_vie
           }};
 }
 
+template <class Place>
+Setting flag_row(std::string_view section, std::string_view key, std::string_view meaning,
+                 Place place) {
+  return {section, key, "", meaning, set_with(truth, place), [place](const Config& c) {
+            return place(c) ? "true" : "false";
+          }};
+}
+
 /// Returns the table row for an enum setting. `names` lists the names of the enum's values, in
 /// order.
 template <class Place>

@@ -130,6 +130,11 @@ void add_doors(std::vector<Setting>& out) {
                  set_with(
                      truth, [](Config & c) -> auto& { return c.doors.insecure; }),
                  [](const Config& c) { return c.doors.insecure ? "true" : "false"; }});
+  out.push_back(flag_row(
+      "listen", "passwords_without_tls",
+      "Allows the ports for clients and operators to listen beyond loopback with required "
+      "accounts, but without TLS. Whoever can read the traffic learns passwords and data.",
+      [](auto& c) -> auto& { return c.doors.passwords_without_tls; }));
 }
 
 void add_advertise(std::vector<Setting>& out) {
@@ -305,7 +310,13 @@ void add_cluster(std::vector<Setting>& out) {
        "but it does not detect forged ones.",
        set_with(
            gossip_key, [](Config & c) -> auto& { return c.cluster.gossip_key; }),
-       [](const Config& c) { return quoted(c.cluster.gossip_key.empty() ? "" : "(secret)"); }});
+       [](const Config& c) { return quoted(c.cluster.gossip_key.empty() ? "" : "(secret)"); },
+       true});
+  out.push_back(flag_row(
+      "cluster", "others_wait",
+      "If true, a new node that is not in `initial_members` waits until an operator joins it. "
+      "Otherwise it refuses to start.",
+      [](auto& c) -> auto& { return c.cluster.others_wait; }));
 }
 
 void add_anti_entropy(std::vector<Setting>& out) {
@@ -621,6 +632,7 @@ std::string settings_table() {
     if (const SettingName old = old_name_of(setting.name()); old != setting.name()) {
       meaning += " Old name: `" + old.text() + "`.";
     }
+    if (setting.is_secret) meaning += " From a file: `" + setting.name().text() + "_file`.";
     add(setting.name().text(), setting.show(config), setting.unit, meaning);
   }
   const Bucket bucket;

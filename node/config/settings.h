@@ -32,6 +32,8 @@ struct Setting {
   /// Stores a value in the Config. If the value is invalid, the error says what is expected.
   std::function<Result<void>(Config&, const SettingValue&)> set;
   std::function<std::string(const Config&)> show;
+  /// A secret is never shown. With `_file` after its key, it comes from a file.
+  bool is_secret = false;
 
   [[nodiscard]] SettingName name() const { return {section, key}; }
 };

@@ -1,9 +1,6 @@
 #include "node/process/node.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -31,12 +28,6 @@ std::uint16_t shards_wanted(const Config& config, bool is_new) {
   // was created with.
   if (!is_new) return 0;
   return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
-}
-
-std::string machine_name() {
-  std::array<char, 256> name{};
-  // Keep the buffer's last byte out of the call, so that the name is always null-terminated.
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& config) {

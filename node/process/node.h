@@ -67,8 +67,6 @@ struct NodeStatus {
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
 [[nodiscard]] std::uint16_t shards_wanted(const Config& config, bool is_new);
-/// Returns the host name of this machine.
-[[nodiscard]] std::string machine_name();
 /// Opens the data directory, and makes it if it is missing. An error says what to do.
 [[nodiscard]] Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& config);
 

@@ -79,9 +79,6 @@ std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now
 
 void warn_of_permissions(const Config& config, const std::string& config_path, Log& log) {
   using std::filesystem::perms;
-  if (!config.cluster.gossip_key.empty()) {
-    if (const auto warning = secret_file_warning(config_path)) log.warn("node", *warning);
-  }
   if (const auto warning = secret_file_warning(config.tls.key)) log.warn("tls", *warning);
   for (const std::string& path : {config_path, config.node.data_directory}) {
     std::error_code missing;

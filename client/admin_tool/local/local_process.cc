@@ -48,9 +48,15 @@ Result<int> spawn_node(const std::filesystem::path& directory) {
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
   auto words = node_command_line();
   const std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
+  // A setting in a variable would replace that of each node's file, even its data directory.
+  std::vector<char*> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    if (!std::string_view(*entry).starts_with("COTERIE__")) variables.push_back(*entry);
+  }
+  variables.push_back(nullptr);
   pid_t id = 0;
-  const int error =
-      posix_spawnp(&id, node_program().c_str(), &files, &attributes, arguments.data(), environ);
+  const int error = posix_spawnp(&id, node_program().c_str(), &files, &attributes, arguments.data(),
+                                 variables.data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (error == 0) return id;

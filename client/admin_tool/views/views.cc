@@ -266,12 +266,13 @@ std::string explain_text(const Json& document, bool use_color) {
 }
 
 std::string config_text(const Json& document, bool use_color) {
-  Table table({{"setting"}, {"value"}, {"unit"}, {"meaning"}});
+  Table table({{"setting"}, {"value"}, {"unit"}, {"source"}, {"meaning"}});
   for (const auto& setting : document.at("settings")) {
     // A node of an earlier release sends only `name`, and knows its settings only by that name.
     table.add({{text_or_dash(setting.value("documented_name", setting.at("name")))},
                {setting.at("value").dump()},
                {text_or_dash(setting.at("unit"))},
+               {text_or_dash(setting.value("source", Json()))},
                {text_or_dash(setting.at("meaning")), Color::faint}});
   }
   std::string out = table.text(use_color) + "\n";

@@ -536,11 +536,13 @@ std::string config_document(const Config& config) {
   Json out = document();
   Json settings = Json::array();
   for (const auto& setting : all_settings()) {
+    const auto stated = config.stated.find(setting.name().text());
     settings.push_back({{"name", old_name_of(setting.name()).text()},
                         {"value", value_of(setting.show(config))},
                         {"unit", setting.unit},
                         {"meaning", setting.meaning},
-                        {"documented_name", setting.name().text()}});
+                        {"documented_name", setting.name().text()},
+                        {"source", stated == config.stated.end() ? "default" : stated->second}});
   }
   out["settings"] = std::move(settings);
   Json buckets = Json::array();
