@@ -57,6 +57,7 @@ foreach name, options : {
   'rotation': {},
   'sdk': {'needs': libcoterie},
   'secrets': {},
+  'settings': {},
   'site_links': {},
   'sites': {'priority': 50},
   'soak': {'needs': load, 'priority': 50},
