@@ -78,22 +78,19 @@ class Readiness(unittest.TestCase):
     def test_a_node_that_is_refilled_is_not_ready(self):
         with AllPorts() as cluster:
             cluster.start()
-            first, _, last = cluster.peers
+            first, second, last = cluster.peers
             with redis.Redis("127.0.0.1", first.ports["redis"]) as client:
                 for key in range(100):
                     client.set(key, os.urandom(100_000))
             node = last.get("/livez")["node"]
             last.terminate()
-            usual = pathlib.Path(last.config).read_text()
-            cluster.append(last, "[anti_entropy]\nbytes_per_second = 65536\n")
+            second.terminate()  # the refill needs both other copies
             last.start(arguments=["--recover-as", node, "--discard-data"])
-            cluster.wait_ready()
+            wait_until(last.is_ready, "the empty node is healthy")
             self.assertIsNone(last.get("/readyz"))
-            last.terminate()
-            pathlib.Path(last.config).write_text(usual)
-            last.start()
+            second.start()
             wait_until(lambda: last.get("/readyz"), "the node is refilled")
-            cluster.peers[1].kill()
+            second.kill()
             for key in range(100):
                 self.assertEqual(cluster.ask(f"strlen {key}"), ":100000\n")
 
