@@ -20,6 +20,7 @@
 #include "node/admin/shard_reads.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
+#include "node/first_start/first_start.h"
 #include "node/process/log_file.h"
 #include "node/process/node.h"
 #include "node/process/node_accounts.h"
@@ -171,6 +172,9 @@ int run_node(Config config, const std::string& config_path) {
   functions.push_back(files.function);
   const std::size_t reading_port = ports.size();
   ports.push_back(coterie::admin::make_reading_port());
+  const auto first =
+      coterie::first_start::make_service(config, users, file_store_order_for(node), **log);
+  ports.push_back(first.port);
   auto opened_node = coterie::Node::open(std::move(config), std::move(ports), **log);
   if (!opened_node) {
     (*log)->error("node", opened_node.error().message);
@@ -179,6 +183,7 @@ int run_node(Config config, const std::string& config_path) {
   node = *std::move(opened_node);
   node->set_functions(functions);
   node->report_files_with(files.status);
+  node->delay_readiness_with(first.obstacle);
   if (auto opened = users.open(*node); !opened) {
     (*log)->error("accounts", opened.error().message);
     return 1;

@@ -45,6 +45,7 @@ Keeper::Keeper(Accounts& accounts, UserStore& store, Log& log,
       store_(store),
       log_(log),
       redis_buckets_(std::move(redis_buckets)),
+      has_had_users_(accounts.table() != nullptr),
       followed_at_(accounts.now()) {}
 
 void Keeper::start() {
@@ -153,6 +154,7 @@ Result<void> Keeper::carry_out(const Edit& edit) {
 void Keeper::adopt(UserTable table, std::uint64_t revision) {
   revision_ = revision;
   accounts_.publish(std::move(table));
+  has_had_users_ = true;
   keep_copy();
 }
 

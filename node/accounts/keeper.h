@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
@@ -40,6 +41,9 @@ class Keeper {
   /// Changes the cluster's user accounts. Thread-safe. `done` is called, on an arbitrary thread,
   /// once the other nodes have had time to see the change.
   void change(Edit edit, Accounts::Changed done);
+  /// Returns true once this node has a table of users that was stored, even an empty one.
+  /// Thread-safe.
+  [[nodiscard]] bool has_had_users() const { return has_had_users_; }
 
   // Reads the users from the system bucket if they have changed. The Keeper's thread calls this and
   // carry_out(). Tests call both directly instead of start().
@@ -68,6 +72,7 @@ class Keeper {
   // The revision of the user accounts that are in effect on this node, or 0 if the system bucket
   // holds none.
   std::uint64_t revision_ = 0;
+  std::atomic<bool> has_had_users_;
   bool is_copy_old_ = false;
   Instant followed_at_;
   bool is_cut_off_ = false;

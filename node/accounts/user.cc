@@ -1,22 +1,15 @@
 #include "node/accounts/user.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "base/account_limits.h"
 #include "base/limits.h"
 #include "base/s3_limits.h"
+#include "base/text/name_rules.h"
 
 namespace coterie::accounts {
 namespace {
-
-bool is_user_name(std::string_view text) {
-  const auto is_plain = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
-  return !text.empty() && text.size() <= limits::user_name_bytes && is_plain(text[0]) &&
-         std::ranges::all_of(text,
-                             [&](char c) { return is_plain(c) || BytesView("._-@").contains(c); });
-}
 
 /// Returns why the grant is invalid, or an empty string if it is valid.
 std::string fault_of(const Grant& grant) {

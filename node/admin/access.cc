@@ -104,7 +104,8 @@ void add_fields(accounts::Audit::Entry& entry, const std::string& body) {
     if (!is_listed && entry.details.size() >= limits::audit_details) continue;
     std::string text = "(hidden)";
     if (value.is_string() && is_listed) text = value.get<std::string>();
-    if ((value.is_number() || value.is_boolean()) && key != "password") text = value.dump();
+    if ((value.is_number() || value.is_boolean()) && key != "password" && key != "secret")
+      text = value.dump();
     entry.details.emplace(key, std::move(text));
   }
 }

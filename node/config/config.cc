@@ -16,6 +16,7 @@
 #include "base/env/posix/secret_file.h"
 #include "base/env/uv/look_up.h"
 #include "node/config/address_checks.h"
+#include "node/config/first_start_rows.h"
 #include "node/config/statements.h"
 #include "ring/bucket_entries.h"
 #include "ring/epoch_check.h"
@@ -155,7 +156,7 @@ std::vector<Complaint> check_whole(const Config& config, const Surroundings& sur
   }
   for (const auto& found : {check_doors(config, surroundings),
                             check_tls(config.tls, config.stated.contains("tls.mode")),
-                            check_members(config, surroundings)}) {
+                            check_members(config, surroundings), check_first_start(config)}) {
     out.insert(out.end(), found.begin(), found.end());
   }
   for (const std::string& name : config.redis.atomic) {

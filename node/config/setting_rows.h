@@ -36,6 +36,12 @@ inline std::string quoted(const std::string& text) {
   return "\"" + text + "\"";
 }
 
+inline std::string list_of(const std::vector<std::string>& list) {
+  std::string names;
+  for (const auto& name : list) names += (names.empty() ? "" : ", ") + values::quoted(name);
+  return "[" + names + "]";
+}
+
 template <class Place>
 Setting path_row(std::string_view section, std::string_view key, std::string_view meaning,
                  Place place) {

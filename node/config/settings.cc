@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/config/first_start_rows.h"
 #include "node/config/setting_rows.h"
 
 namespace coterie {
@@ -30,6 +31,8 @@ constexpr RenamedSetting renamed_settings[] = {
     {{"scrub", "bytes_per_second"}, {"scrub", "bytes_a_second"}},
 };
 
+using values::list_of;
+
 std::string list_of(const std::vector<Address>& list) {
   std::string out = "[";
   for (const auto& entry : list) {
@@ -37,12 +40,6 @@ std::string list_of(const std::vector<Address>& list) {
     out += quoted(entry.text());
   }
   return out + "]";
-}
-
-std::string list_of(const std::vector<std::string>& list) {
-  std::string names;
-  for (const auto& name : list) names += (names.empty() ? "" : ", ") + quoted(name);
-  return "[" + names + "]";
 }
 
 void add_node(std::vector<Setting>& out) {
@@ -533,6 +530,7 @@ const std::vector<Setting>& all_settings() {
     add_admin(out);
     add_cluster(out);
     add_security_rows(out);
+    add_first_start_rows(out);
     add_anti_entropy(out);
     add_streams(out);
     add_rest(out);

@@ -152,7 +152,13 @@ void Lifecycle::begin_shards() {
   look_at_unconfirmed();
   look_at_copies();
   if (parts_.look_at_machine) parts_.look_at_machine();  // reserves disk space for small files
-  parts_.log.info("node", "ready");
+  log_when_ready();
+}
+
+void Lifecycle::log_when_ready() {
+  if (is_stopping_ || !has_begun()) return;
+  if (obstacle().empty()) return parts_.log.info("node", "ready");
+  parts_.timers.start(std::chrono::milliseconds(20), [this] { log_when_ready(); });
 }
 
 void Lifecycle::look_at_logs() {

@@ -50,6 +50,9 @@ class Lifecycle final : public Mesh {
     /// Called when all shards have opened their data, which proves that the storage key is right.
     /// May be left empty.
     std::function<void()> on_shards_opened = {};
+    /// Returns why the node is not ready although its shards serve, or an empty string. May be left
+    /// empty.
+    std::function<std::string()> obstacle = {};
   };
 
   Lifecycle(Parts parts, Control::Options options, Random random);
@@ -76,6 +79,9 @@ class Lifecycle final : public Mesh {
   /// Returns true if all shards are serving and this node trusts its wall clock enough to timestamp
   /// writes.
   [[nodiscard]] bool is_serving() const { return has_begun() && control_.is_clock_settled(); }
+  [[nodiscard]] std::string obstacle() const { return parts_.obstacle ? parts_.obstacle() : ""; }
+  /// Returns true if the Redis and S3 ports take connections.
+  [[nodiscard]] bool serves_ports() const { return is_serving() && obstacle().empty(); }
   /// Checks the hello of a new connection. `role` says whether it arrived at the client door or the
   /// peer door. Returns the shard that will serve the connection, or the reason for refusing it.
   [[nodiscard]] Result<ShardIndex> admit(const wire::Hello& hello, wire::Role role) const;
@@ -105,6 +111,7 @@ class Lifecycle final : public Mesh {
   void on_shard_opened(ShardIndex shard, const Result<OwnLog>& result);
   void on_compared();
   void begin_shards();
+  void log_when_ready();
   void on_restored(const Error& why);
   void look_at_logs();
   void look_at_copies();

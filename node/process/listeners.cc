@@ -92,7 +92,7 @@ Result<void> Listeners::open_ports(int descriptors) {
 }
 
 void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
-  if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
+  if (parts_.lifecycle.serves_ports()) return parts_.shards.adopt(port, std::move(socket));
   early_sockets_.push_back({port, std::move(socket), parts_.loop.clock().now() + early_patience});
   look_at_early_sockets();
 }
@@ -101,7 +101,7 @@ void Listeners::look_at_early_sockets() {
   const Instant now = parts_.loop.clock().now();
   for (; !early_sockets_.empty(); early_sockets_.pop_front()) {
     EarlySocket& first = early_sockets_.front();
-    if (parts_.lifecycle.is_serving()) {
+    if (parts_.lifecycle.serves_ports()) {
       parts_.shards.adopt(first.port, std::move(first.socket));
       continue;
     }

@@ -63,6 +63,7 @@ struct NodeStatus {
   Traffic control_traffic;  // the TCP traffic of the control loop
   TlsStatus tls = {};
   FileStatus files = {};
+  std::string obstacle = {};  ///< see Node::delay_readiness_with()
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
@@ -93,6 +94,10 @@ class Node {
   }
   /// Sets the source of NodeStatus::files. Call this before run().
   void report_files_with(std::function<FileStatus()> report) { report_files_ = std::move(report); }
+  /// The node is not ready while `obstacle` returns a reason. Call this before run().
+  void delay_readiness_with(std::function<std::string()> obstacle) {
+    obstacle_ = std::move(obstacle);
+  }
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
@@ -151,6 +156,7 @@ class Node {
   Lifecycle lifecycle_;
   Listeners listeners_;
   std::function<FileStatus()> report_files_;
+  std::function<std::string()> obstacle_;
   activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
 };
 

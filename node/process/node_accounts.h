@@ -24,6 +24,7 @@ class NodeAccounts {
   void stop();
 
   [[nodiscard]] Accounts& accounts() { return accounts_; }
+  [[nodiscard]] bool has_had_users() const { return keeper_ && keeper_->has_had_users(); }
   /// Returns the random password of the user `@local`, which the node writes to the file
   /// "local-password" at each start. Empty if the file was not written.
   [[nodiscard]] const std::string& local_password() const { return local_password_; }

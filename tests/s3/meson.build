@@ -1,5 +1,6 @@
 # Tests of the S3 port with real processes.
 foreach name, suites : {
+  'first_start': ['asan', 'tsan'],
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
   'readiness': 'asan',
 }

@@ -52,7 +52,7 @@ ARROWS = {
 
     # Only main.cc, which puts the program together.
     "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
-             "node/registers", "node/s3"),
+             "node/registers", "node/s3", "node/first_start"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": (*ADMIN, "node/service"),
     "node/admin/api": ADMIN,
@@ -75,6 +75,8 @@ ARROWS = {
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
     "node/feed": (*SEAMS, "ring/*", "redis_formats", *STORE),
+    "node/first_start": (*NODE, "node/accounts", "node/config", "node/process", "node/s3",
+                         "node/s3/index", "node/shard"),
     "node/native": (*SHARD, "node/accounts", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",

@@ -31,6 +31,7 @@ struct UserOptions {
   std::string bucket;
   std::string prefix;
   std::string new_password_file;
+  std::string secret_key_file;
   std::string data_directory;
   bool all_buckets = false;
   bool channels = false;
@@ -44,23 +45,22 @@ std::string typed_password(const char* prompt) {
   return typed == nullptr ? "" : typed;
 }
 
-Result<std::string> new_password(const UserOptions& own) {
-  if (!own.new_password_file.empty() && own.new_password_file != "-") {
-    return tool::read_password_file(own.new_password_file);
-  }
+/// Reads a password or a secret key from the file, or else from the terminal or standard input.
+Result<std::string> new_secret(const std::string& file, const std::string& noun,
+                               const char* options) {
+  if (!file.empty() && file != "-") return tool::read_password_file(file);
   if (::isatty(STDIN_FILENO) == 1) {
-    std::string first = typed_password("New password: ");
+    std::string first = typed_password(("New " + noun + ": ").c_str());
     if (first == typed_password("The same again: ")) return first;
-    return fail(ErrorCode::invalid_argument, "the two passwords differ");
+    return fail(ErrorCode::invalid_argument, "the two " + noun + "s differ");
   }
   std::string line;
   for (char c = 0; bare_line(line).size() <= limits::password_bytes && std::cin.get(c) &&
                    c != '\n' && c != '\r';)
     line += c;
   if (!line.empty()) return line;
-  return fail(
-      ErrorCode::invalid_argument,
-      "give the new password on standard input or with --new-password-file, or say --no-password");
+  return fail(ErrorCode::invalid_argument,
+              "give the new " + noun + " on standard input or with " + options);
 }
 
 /// Builds the order from all options that the user gave. The node checks that they fit the action.
@@ -163,10 +163,16 @@ int run_user_key(const Options& options, UserOptions own) {
   if (!own.key.empty()) order["id"] = own.key;
   if (action == "list" && order.size() == (own.name.empty() ? 1 : 2))
     return list_access_keys(options, own.name);
-  if (own.name.empty() || action != (own.key.empty() ? "create" : "delete")) {
+  if (own.name.empty() || (action != "create" && (action != "delete" || own.key.empty()))) {
     return usage_error(
         options,
-        "write `user key create NAME`, `user key list [NAME]` or `user key delete NAME KEY`");
+        "write `user key create NAME [KEY]`, `user key list [NAME]` or `user key delete NAME KEY`");
+  }
+  if (action == "create" && !own.key.empty()) {
+    const auto secret = new_secret(own.secret_key_file, "secret key", "--secret-key-file");
+    if (!secret) return usage_error(options, secret.error().message);
+    if (!is_utf8(own.key) || !is_utf8(*secret)) return usage_error(options, "the key is not UTF-8");
+    order["secret"] = std::string(bare_line(*secret));
   }
   const auto door = Address::parse(options.node);
   if (!door) return usage_error(options, "--node: " + door.error().message);
@@ -208,6 +214,8 @@ int run_user(const Options& typed, const UserOptions& own) {
     if (!password) return usage_error(options, password.error().message);
     options.access.account = {.user = local_user, .password = *password};
   }
+  if (!own.secret_key_file.empty() && (own.name != "create" || own.key.empty()))
+    return usage_error(options, "--secret-key-file is for `user key create NAME KEY`");
   if (own.action == "key") return run_user_key(options, own);
   if (!own.key.empty()) return usage_error(options, "this argument is not expected: " + own.key);
   const auto roles = {"", "read", "write", "admin", "monitor"};
@@ -223,7 +231,8 @@ int run_user(const Options& typed, const UserOptions& own) {
   const bool sets_password =
       (own.action == "create" || own.action == "password") && !own.no_password;
   if (sets_password || !own.new_password_file.empty()) {
-    const auto password = new_password(own);
+    const auto password =
+        new_secret(own.new_password_file, "password", "--new-password-file, or say --no-password");
     if (!password) return usage_error(options, password.error().message);
     if (!is_utf8(*password)) return usage_error(options, "the password is not UTF-8");
     order["password"] = std::string(bare_line(*password));
@@ -249,7 +258,7 @@ void declare_user(OptionList& list, UserOptions& own) {
             .choices = {"create", "grant", "revoke", "list", "password", "delete", "key"}});
   list.add("NAME", own.name, "the user; after key: create, list or delete");
   list.add("ROLE", own.role, "read, write, admin or monitor; after key: the user");
-  list.add("KEY", own.key, "for key delete: the id of the access key");
+  list.add("KEY", own.key, "for key create and delete: the id of the access key");
   // Refuse empty values. Otherwise `--prefix "$UNSET"` in a script would give rights to all keys.
   const OptionRule filled{.may_be_empty = false};
   list.add("--bucket", own.bucket, "the role is for this bucket, and for an S3 bucket of this name",
@@ -260,6 +269,8 @@ void declare_user(OptionList& list, UserOptions& own) {
            filled);
   list.add("--new-password-file", own.new_password_file,
            "read the new password from this file, and not from standard input");
+  list.add("--secret-key-file", own.secret_key_file,
+           "read the secret of a given KEY from this file, and not from standard input");
   list.add_flag("--no-password", own.no_password, "the user logs in only with a certificate");
   list.add_flag("--keep-old", own.keep_old, "for password: the old one stays valid, too");
   list.add("--data-directory", own.data_directory,
@@ -283,6 +294,7 @@ Command user_command() {
   cluster-admin user create shop write --bucket carts
   cluster-admin user grant shop read --bucket prices --prefix eu:
   cluster-admin user key create shop          make an access key for S3 clients
+  cluster-admin user key create shop KEY      add a key that clients have already
   cluster-admin user list                     show all users and their roles)"},
       declare_user, run_user);
 }

@@ -72,6 +72,7 @@ Result<Rendered> access_keys_view(const std::string& document, bool use_color) {
                             "\nexport AWS_SECRET_ACCESS_KEY=" +
                             all.at("secret_access_key").get<std::string>() + "\n"};
   }
+  if (all.contains("access_key_id")) return Rendered{.text = "the access key is added\n"};
   if (!all.contains("keys")) return Rendered{.text = "the access key is deleted\n"};
   if (all.at("keys").empty()) return Rendered{.text = "there are no access keys\n"};
   Table table({{"user"}, {"access key"}});

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/base64.h"
+#include "base/text/name_rules.h"
 #include "base/text/text.h"
 #include "node/accounts/passwords.h"
 
@@ -86,7 +87,28 @@ Result<void> create(const Order& order, UserTable& table) {
   return {};
 }
 
-Result<void> create_key(const Order& /*order*/, User& user) {
+const User* owner_of_key(const UserTable& table, const std::string& id) {
+  for (const auto& [name, user] : table.users) {
+    if (std::ranges::count(user.access_keys, id, &accounts::AccessKey::id) > 0) return &user;
+  }
+  return nullptr;
+}
+
+Result<void> add_given_key(const Order& order, User& user) {
+  accounts::AccessKey key{.id = field(order, "id"), .secret = field(order, "secret")};
+  if (!is_access_key(key.id)) {
+    return fail(ErrorCode::invalid_argument,
+                std::string("the id of a key should be ") + access_key_rule);
+  }
+  if (!is_secret_line(key.secret)) {
+    return fail(ErrorCode::invalid_argument,
+                std::string("the secret of a key should be ") + secret_rule);
+  }
+  user.access_keys.push_back(std::move(key));
+  return {};
+}
+
+Result<void> add_random_key(const Order& /*order*/, User& user) {
   // Some programs insist on the lengths that Amazon's keys have.
   const std::string id = "CK" + upper_case(accounts::random_secret().substr(0, 18));
   user.access_keys.push_back({.id = id, .secret = accounts::random_secret().substr(0, 40)});
@@ -110,6 +132,15 @@ Result<void> on_one(const Order& order, UserTable& table) {
   return found == table.users.end() ? no_such_user(order) : Change(order, found->second);
 }
 
+Result<void> create_key(const Order& order, UserTable& table) {
+  if (!order.contains("id") && !order.contains("secret"))
+    return on_one<add_random_key>(order, table);
+  if (const User* owner = owner_of_key(table, field(order, "id"))) {
+    return fail(ErrorCode::refused, "the user " + owner->name + " has a key with this id already");
+  }
+  return on_one<add_given_key>(order, table);
+}
+
 Result<void> delete_one(const Order& order, UserTable& table) {
   return table.users.erase(field(order, "name")) > 0 ? Result<void>() : no_such_user(order);
 }
@@ -117,6 +148,11 @@ Result<void> delete_one(const Order& order, UserTable& table) {
 Result<void> import_part(const Order& order, UserTable& table) {
   auto part = accounts::decode_user_table(from_base64(field(order, "accounts")).value_or(""));
   if (!part) return fail(ErrorCode::invalid_argument, part.error().message);
+  // An id names one key, so a key that exists stays with its present user.
+  const auto is_taken = [&table](const auto& key) {
+    return owner_of_key(table, key.id) != nullptr;
+  };
+  for (auto& entry : part->users) std::erase_if(entry.second.access_keys, is_taken);
   table.users.merge(part->users);
   table.redis_buckets.merge(part->redis_buckets);
   return {};
@@ -136,7 +172,7 @@ constexpr Action actions[] = {
     {"revoke", on_one<revoke>, " name role bucket all_buckets channels prefix force "},
     {"password", on_one<set_password>, " name password no_password keep_old force "},
     {"delete", delete_one, " name force "},
-    {"create_key", on_one<create_key>, " name "},
+    {"create_key", create_key, " name id secret "},
     {"delete_key", on_one<delete_key>, " name id "},
     {"import", import_part, " accounts "},
 };

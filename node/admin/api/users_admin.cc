@@ -95,7 +95,7 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   auto edit = user_edit(*order);
   if (!edit) return std::unexpected(edit.error());
   const auto document = std::make_shared<Json>(Json{{"format", 1}, {"action", action}});
-  edit->apply = [apply = edit->apply, document, action,
+  edit->apply = [apply = edit->apply, document, action, is_given = order->contains("secret"),
                  called = field(*order, "name")](accounts::UserTable& table) {
     const std::size_t before = table.users.size();
     auto done = apply(table);
@@ -104,7 +104,7 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
     (*document)["user"] = user == nullptr ? Json() : user_json(*user);
     if (done && user != nullptr && action == "create_key") {
       (*document)["access_key_id"] = user->access_keys.back().id;
-      (*document)["secret_access_key"] = user->access_keys.back().secret;
+      if (!is_given) (*document)["secret_access_key"] = user->access_keys.back().secret;
     }
     return done;
   };

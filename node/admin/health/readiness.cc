@@ -49,6 +49,7 @@ bool must_catch_up(const NodeStatus& status) {
 }  // namespace
 
 std::optional<std::string_view> why_unready(const NodeStatus& status) {
+  if (!status.obstacle.empty()) return status.obstacle;
   for (const ShardStatus& shard : status.shards) {
     if (shard.standing != service::Standing::serving) return text_of(shard.standing);
   }

@@ -35,6 +35,19 @@ Outcome<Done> serve(Index& index, const CreateBucket& call) {
   return {};
 }
 
+Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call) {
+  if (catalog.has(Kind::witness, {})) return false;
+  for (const std::string& name : call.buckets) (void)catalog.draft().announce(name);
+  const Head head{.is_open = true, .created_ms = catalog.now_ms()};
+  for (const std::string& name : call.buckets) {
+    Index index(catalog.draft().other(name));
+    if (!index.stored_head()) index.put(Kind::head, {}, head);
+    catalog.put(Kind::entry, name, index.stored_head().value_or(head));
+  }
+  catalog.put(Kind::witness, {}, Done{});
+  return true;
+}
+
 Outcome<bool> serve(Index& index, const DeleteBucket& call) {
   if (!index.stored_head() || !index.head().is_open) return refusal(Fault::no_such_bucket);
   if (index.has_any(Kind::object)) return refusal(Fault::bucket_not_empty);

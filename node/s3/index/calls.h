@@ -57,6 +57,15 @@ struct CreateBucket {
   static auto fields(auto& self) { return std::tie(self.bucket, self.is_public); }
 };
 
+/// A call of the catalog. It creates all these buckets, unless the catalog has ever listed a
+/// bucket. Returns true if it has created them.
+struct CreateFirstBuckets {
+  using Is = Traits<bool, Use::changes, Reach::any>;
+  std::vector<std::string> buckets = {};
+
+  static auto fields(auto& self) { return std::tie(self.buckets); }
+};
+
 /// Aborts the multipart uploads of an empty bucket, and deletes it. Returns false if there were too
 /// many for one change, so that the call must be repeated.
 struct DeleteBucket {
@@ -393,7 +402,7 @@ struct CallList {
 using Calls = CallList<CreateBucket, DeleteBucket, ReadBucket, WriteSetting, SetPublic, ReadCatalog,
                        ReportSizes, Publish, Open, Renew, Abandon, Commit, Read, Amend, Delete,
                        List, BeginMultipart, CommitPart, Complete, AbortMultipart, ListParts, Tend,
-                       Forget, Expire, FindOrphans>;
+                       Forget, Expire, FindOrphans, CreateFirstBuckets>;
 
 template <class Call>
 using ReplyTo = typename Call::Is::Reply;

@@ -12,6 +12,7 @@ namespace coterie::s3 {
 
 // buckets.cc
 Outcome<Done> serve(Index& index, const CreateBucket& call);
+Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call);
 Outcome<bool> serve(Index& index, const DeleteBucket& call);
 Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call);
 Outcome<Done> serve(Index& index, const WriteSetting& call);

@@ -1,5 +1,6 @@
 #include "node/s3/server/exchange.h"
 
+#include "base/text/name_rules.h"
 #include "node/s3/documents/cors.h"
 #include "node/s3/server/health_checks.h"
 
@@ -48,7 +49,7 @@ void Exchange::start() {
   }
   if (!accepts(target)) return;
   target_ = *std::move(target);
-  if (!target_.bucket.empty() && !is_bucket_name(target_.bucket)) {
+  if (!target_.bucket.empty() && !is_s3_bucket_name(target_.bucket)) {
     const bool creates = request_.method == "PUT" && target_.name.empty();
     return refuse({creates ? Fault::invalid_bucket_name : Fault::no_such_bucket});
   }

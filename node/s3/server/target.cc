@@ -3,21 +3,11 @@
 #include <algorithm>
 
 #include "base/s3_limits.h"
+#include "base/text/name_rules.h"
 #include "base/utf8.h"
 #include "node/config/host_rules.h"
 
 namespace coterie::s3 {
-
-bool is_bucket_name(std::string_view name) {
-  const auto consists_of = [name](std::string_view letters) {
-    return name.find_first_not_of(letters) == std::string_view::npos;
-  };
-  const std::string dotted = '.' + std::string(name) + '.';
-  return name.size() >= 3 && name.size() <= 63 &&
-         consists_of("abcdefghijklmnopqrstuvwxyz0123456789.-") && !dotted.contains("..") &&
-         !dotted.contains(".-") && !dotted.contains("-.") &&
-         !(consists_of("0123456789.") && std::ranges::count(name, '.') == 3);
-}
 
 Outcome<void> check_object_name(std::string_view name) {
   if (name.size() > limits::s3_name_bytes) return refusal(Fault::key_too_long);
@@ -56,7 +46,7 @@ Outcome<Target> copy_source_of(const Request& request) {
     return refusal(Fault::invalid_argument,
                    "x-amz-copy-source must be bucket/name, percent-encoded");
   }
-  if (!is_bucket_name(bucket)) return refusal(Fault::no_such_bucket);
+  if (!is_s3_bucket_name(bucket)) return refusal(Fault::no_such_bucket);
   return Target{std::string(bucket), std::string(name)};
 }
 

@@ -21,7 +21,6 @@ struct Target {
 /// Reads the header x-amz-copy-source.
 [[nodiscard]] Outcome<Target> copy_source_of(const Request& request);
 
-[[nodiscard]] bool is_bucket_name(std::string_view name);
 [[nodiscard]] Outcome<void> check_object_name(std::string_view name);
 
 }  // namespace coterie::s3
