@@ -158,6 +158,7 @@ class Steps {
       // A cluster with a node that lacks this call is not new.
       if (!reply && reply.error().code != ErrorCode::unsupported_version)
         return end_step(std::unexpected(reply.error()), "");
+      if (!reply) node_.log.warn("first_start", "s3_buckets is skipped: a member is too old");
       const auto is_made = reply ? s3::reply_in<bool>(reply->result) : s3::Outcome<bool>(false);
       if (!is_made)
         return end_step(fail(ErrorCode::internal, Bytes(message_of(is_made.error()))), "");

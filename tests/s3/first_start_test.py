@@ -1,4 +1,4 @@
-"""What the settings of [first_start] make, that they make it once, and access keys that users bring."""
+"""What the settings of [first_start] make, that they make it once, and given access keys."""
 
 import contextlib
 import os
@@ -76,8 +76,8 @@ class FirstStart(unittest.TestCase):
                                  [{"user": "root", "access_key_id": KEY[0]}])
                 self.assertEqual(cluster.signed("PUT", "/photos/a", body=b"a", at=at).outcome, 200)
                 self.assertEqual(cluster.redis(at).incr("count"), at + 1)
-                peer.wait_for_log("node: ready")
-                self.assertIn("no effect any more", peer.log_text().partition("node: ready")[0])
+                peer.wait_for_log("node ready")
+                self.assertIn("no effect any more", peer.log_text().partition("node ready")[0])
             shown = str(cluster.admin("config")) + "".join(
                 peer.log_text() + pathlib.Path(peer.log + ".audit").read_text()
                 for peer in cluster.peers)
