@@ -33,6 +33,7 @@ Standing QuorumWatch::standing(Audience audience) const {
   const auto [served, is_new] = served_.try_emplace(audience);
   if (is_new) served->second = serves(audience, nodes);
   if (!served->second) return Standing::cut_off;
+  if (!has_met_quorum_) return Standing::starting;
   return is_stopping_ ? Standing::stopping : Standing::serving;
 }
 

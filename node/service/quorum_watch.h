@@ -26,9 +26,6 @@ class QuorumWatch {
   /// Call lost() first. The result is valid until the current event has been handled.
   [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
   [[nodiscard]] Standing standing(Audience audience) const;
-  /// Returns true if enough members have been alive at some time. In a node's first moments, none
-  /// of them counts as lost yet.
-  [[nodiscard]] bool has_met_quorum() const { return has_met_quorum_; }
 
  private:
   [[nodiscard]] bool serves(Audience audience, const std::vector<NodeId>& lost) const;

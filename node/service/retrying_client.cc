@@ -144,10 +144,10 @@ bool RetryingClient::is_hopeless(const Pending& pending) const {
 }
 
 void RetryingClient::refuse(std::uint64_t id) {
-  finish(
-      id,
-      fail(pending_.find(id)->may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
-           "this node reaches too few owners of the key for a quorum; see: cluster-admin status"));
+  finish(id,
+         fail(pending_.find(id)->may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+              std::string(no_quorum_words) +
+                  " owners of the key for a quorum; see: cluster-admin status"));
 }
 
 void RetryingClient::try_once(std::uint64_t id) {

@@ -8,6 +8,7 @@ namespace coterie::service {
 /// Says whether clients should use this node.
 enum class Standing : std::uint8_t {
   serving,
+  starting,  ///< it has not met enough nodes yet, but none counts as lost
   stopping,  ///< it still serves, but not for long
   cut_off,   ///< it lacks the quorum for most keys
 };
@@ -15,11 +16,15 @@ enum class Standing : std::uint8_t {
 /// The buckets that a Standing is about.
 enum class Audience : std::uint8_t { everybody, redis, files };
 
+/// Each refusal for a known lack of a quorum has these words.
+inline constexpr std::string_view no_quorum_words = "this node reaches too few";
+
 [[nodiscard]] constexpr std::string_view text_of(Standing standing) {
   if (standing == Standing::serving) return "this node serves requests";
-  return standing == Standing::stopping
-             ? "this node is stopping; use another node"
-             : "this node reaches too few other nodes for a quorum; use another node";
+  if (standing == Standing::starting) return "this node is still looking for the other nodes";
+  if (standing == Standing::stopping) return "this node is stopping; use another node";
+  return "this node reaches too few other nodes for a quorum; use another node";
 }
+static_assert(text_of(Standing::cut_off).starts_with(no_quorum_words));
 
 }  // namespace coterie::service

@@ -487,9 +487,7 @@ ShardStatus Shard::status() const {
   out.copies = copies().copies();
   out.unsure_copies = copies().unsure_copies();
   out.copies_in_doubt = copies().copies_in_doubt();
-  out.standing = service_.quorums().has_met_quorum()
-                     ? service_.quorums().standing(service::Audience::everybody)
-                     : service::Standing::cut_off;
+  out.standing = service_.quorums().standing(service::Audience::everybody);
   out.connections = connections_.size();
   out.operations = coordinator_.operations();
   out.waiting_for_log = gate_.waiting();

@@ -24,10 +24,12 @@ class AllPorts(S3Cluster):
         super().start()
         wait_until(lambda: all(peer.get("/readyz") for peer in self.peers), "all nodes are ready")
 
+    def connect(self):
+        return socket.create_connection(("127.0.0.1", self.peers[0].ports["redis"]), PATIENCE)
+
     def ask(self, command):
         """Returns the first node's answer on a new connection, as text."""
-        address = ("127.0.0.1", self.peers[0].ports["redis"])
-        with socket.create_connection(address, PATIENCE) as link:
+        with self.connect() as link:
             link.sendall(command.encode() + b"\r\nQUIT\r\n")
             return link.makefile().read().removesuffix("+OK\n")
 
@@ -53,13 +55,17 @@ class Readiness(unittest.TestCase):
             self.assertEqual(cluster.master(), first.address("redis"))
             self.assertEqual(cluster.s3_checks(), [200] * 4)
             self.assertEqual(cluster.signed("PUT", "/files").outcome, 200)
-            idle = self.enterContext(
-                socket.create_connection(("127.0.0.1", first.ports["redis"]), PATIENCE))
+            idle, reading, mixed = (self.enterContext(cluster.connect()) for _ in range(3))
             for peer in others:
                 peer.kill()
-            self.assertEqual(cluster.ask("echo a\r\nget a"), "$1\na\n")
+            reading.sendall(b"echo a\r\nget a\r\n")
+            mixed.sendall(b"get a\r\necho b\r\n")
+            self.assertEqual(reading.makefile().read(), "$1\na\n")
+            self.assertRegex(mixed.makefile().read(), r"^-.*too few.*\n\$1\nb\n")
             self.assertEqual(idle.recv(1), b"")
-            wait_until(lambda: cluster.ask("ping"), "the node answers with errors")
+            subscriber = self.enterContext(cluster.connect())
+            subscriber.sendall(b"subscribe news\r\n")
+            self.assertIn("news", subscriber.makefile().read())
             self.assertIsNone(first.get("/readyz"))
             self.assertTrue(first.get("/livez") and first.get("/healthz"))
             for command, text in {"ping": "-MASTERDOWN", "cluster info": "cluster_state:fail",
@@ -71,6 +77,10 @@ class Readiness(unittest.TestCase):
             self.assertEqual(cluster.master(), "")
             self.assertEqual(cluster.s3_checks(), [200, 503, 503, 503])
             self.assertIn(b"reaches too few", cluster.signed("GET", "/files").body)
+            first.kill()
+            first.start()
+            wait_until(first.is_ready, "the node has started alone")
+            self.assertIn("-NOQUORUM", cluster.ask("sentinel ckquorum any"))
             others[0].start()
             wait_until(lambda: first.get("/readyz"), "two nodes are enough")
             wait_until(lambda: cluster.ask("get a") == "$-1\n", "the refused write is absent")

@@ -137,7 +137,7 @@ std::map<NodeId, Address> Sentinel::neighbours() const {
 std::optional<Address> Sentinel::master(bool may_name_others) const {
   const Standing standing = context_.standing();
   if (standing == Standing::serving) return announced(context_.config).redis;
-  if (standing == Standing::cut_off || !may_name_others) return std::nullopt;
+  if (standing != Standing::stopping || !may_name_others) return std::nullopt;
   for (const auto& [node, address] : neighbours()) {
     if (context_.view().peer(node)->meta.unsure != all_partitions) return address;
   }

@@ -174,7 +174,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     }
     step = session.step();
   }
-  if (withhold_error(session.output())) step = Step::ended;
+  if (step == Step::needs_input && withhold_error(session.output())) step = Step::ended;
   if (!keeps_gathering(connection, step)) flush(id, session);
   if (step == Step::ended) return close_connection(id, connection);
   if (!without_user_.empty() && !session.must_log_in()) without_user_.erase(id);
@@ -267,24 +267,28 @@ void Server::look_at_quorum() {
   for (auto& [id, connection] : connections_) {
     if (connection.session == nullptr) continue;
     const Caller& caller = connection.session->caller();
-    if (caller.since >= *cut_off_since_ && !caller.has_used_data) continue;
+    if (caller.since >= *cut_off_since_ && !caller.has_used_data && caller.subscriptions == 0)
+      continue;
     if (connection.closes_at < cut_off_since_)
       connection.closes_at = now + limits::redis_failover_grace;
     if (now >= *connection.closes_at) dismiss(id, connection);
   }
 }
 
-/// Cuts the replies off before the first error if the node has only just lost its quorum. Returns
-/// true if it did; the connection must then end. Libraries recover from a closed connection, but an
-/// error ends some programs, such as a worker of Celery.
+/// Removes the refusals at the end of the replies if the node has only just lost its quorum.
+/// Returns true if it did; the connection must then end. Libraries recover from a closed
+/// connection, but an error ends some programs, such as a worker of Celery.
 bool Server::withhold_error(Bytes& replies) const {
   if (replies.empty() || context_.standing() != Standing::cut_off) return false;
   if (cut_off_since_ && context_.clock.now() > *cut_off_since_ + hang_up_time) return false;
-  // This may also match within a value. The client then sees an incomplete reply, as after a crash.
-  const std::size_t error = ("\r\n" + replies).find("\r\n-");
-  if (error == Bytes::npos) return false;
-  replies.resize(error);
-  return true;
+  const std::size_t whole = replies.size();
+  while (replies.size() > 2) {
+    const std::size_t start = replies.rfind('\n', replies.size() - 2) + 1;
+    const BytesView line = BytesView(replies).substr(start);
+    if (!line.starts_with('-') || !line.contains(service::no_quorum_words)) break;
+    replies.resize(start);
+  }
+  return replies.size() < whole;
 }
 
 void Server::dismiss(ConnectionId id, Connection& connection) {
