@@ -29,19 +29,27 @@ namespace {
 Result<SettingValue> meaning_of(const Statement& statement, const Setting& setting,
                                 const Surroundings& surroundings) {
   SettingValue value = statement.value;
+  const auto fill_in = [&](std::string& host) {
+    constexpr std::string_view mark = "{hostname}";
+    const bool is_host = setting.unit.starts_with("host") || statement.name == "node.name";
+    if (is_host && host.contains(mark))
+      host.replace(host.find(mark), mark.size(), surroundings.host_name);
+  };
+  if (auto* list = std::get_if<std::vector<std::string>>(&value))
+    std::ranges::for_each(*list, fill_in);
   auto* text = std::get_if<std::string>(&value);
   if (text == nullptr) return value;
   if (statement.names_file && !text->empty()) {
     const auto secret = read_secret_file(*text);
+    if (!secret && !text->contains('/'))  // the text may be the secret itself
+      return fail(secret.error().code,
+                  "should be the path of a file that only its owner may change");
     if (!secret) return std::unexpected(secret.error());
     const std::size_t size = secret->find_last_not_of("\r\n") + 1;
     if (size == 0) return fail(ErrorCode::invalid_argument, *text + " is empty");
     return secret->substr(0, size);
   }
-  constexpr std::string_view mark = "{hostname}";
-  const bool is_host = setting.unit.starts_with("host") || statement.name == "node.name";
-  if (is_host && text->contains(mark))
-    text->replace(text->find(mark), mark.size(), surroundings.host_name);
+  fill_in(*text);
   return value;
 }
 
@@ -52,7 +60,8 @@ std::optional<std::string> warning_about(const Statement& statement, const Setti
   if (setting.is_secret && statement.source == option_source) {
     return "every user of this machine can read a command line; use " + statement.name + "_file";
   }
-  if (!setting.is_secret && (text->contains("${") || text->contains("$("))) {
+  if (!setting.is_secret && (text->contains("${") || text->contains("$(") ||
+                             (setting.unit == "path" && text->contains("{hostname}")))) {
     return "the node does not expand variables, so it uses \"" + *text + "\" as it is";
   }
   return std::nullopt;

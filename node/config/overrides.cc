@@ -15,6 +15,7 @@ constexpr std::string_view variables_of_tools[] = {"COTERIE_TLS_AUTHORITY",
 
 /// Kubernetes makes such variables for a service with a name like `coterie--a`.
 bool describes_service(std::string_view name, std::string_view value) {
+  if (name.starts_with("COTERIE__BUCKET__")) return false;
   if (name.ends_with("_PORT") && value.contains("://")) return true;
   return name.ends_with("_SERVICE_HOST") || name.contains("_SERVICE_PORT") ||
          (name.contains("_PORT_") && (name.contains("_TCP") || name.contains("_UDP")));

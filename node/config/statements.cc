@@ -65,6 +65,7 @@ struct Spelling {
   std::string name;
   std::string setting;  // its present name
   std::string example;  // its default value
+  bool is_secret = false;
   bool names_file = false;
 };
 
@@ -74,9 +75,9 @@ std::vector<Spelling> all_spellings() {
   for (const Setting& setting : all_settings()) {
     const std::string name = setting.name().text();
     const std::string example = setting.show(defaults);
-    out.push_back({name, name, example});
+    out.push_back({name, name, example, setting.is_secret});
     out.push_back({old_name_of(setting.name()).text(), name, example});
-    if (setting.is_secret) out.push_back({name + "_file", name, example, true});
+    if (setting.is_secret) out.push_back({name + "_file", name, example, true, true});
   }
   for (const BucketSetting& setting : bucket_settings()) {
     const std::string name = "bucket." + std::string(setting.key);
@@ -134,6 +135,8 @@ class StatementReader {
     if (section == "bucket") return read_of_bucket(given, rest);
     const Spelling* known = find(given.name);
     if (known == nullptr) return complain_of_name(given);
+    // Compose turns a variable that is not set into an empty one. That must not remove a secret.
+    if (given.value.empty() && given.source != option_source && known->is_secret) return;
     const auto earlier = out_.by_name.find(known->setting);
     // The environment has no order.
     if (earlier != out_.by_name.end() && given.source != option_source &&

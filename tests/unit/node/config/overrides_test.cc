@@ -53,8 +53,17 @@ TEST_CASE("every setting can come from a variable") {
     const auto config = overridden(
         {variable_of(name) + "=" + value},
         name == "tls.mode" ? "[tls]\ncertificate = 'c'\nkey = 'k'\nauthority = 'a'\n" : "");
-    CHECK(config.value().stated.at(name) == variable_of(name));
+    REQUIRE(config);
+    if (!value.empty()) CHECK(config->stated.at(name) == variable_of(name));
   }
+}
+
+TEST_CASE("an empty variable removes no secret, and an error shows none") {
+  const std::string key(32, 'a');
+  CHECK(overridden({"COTERIE__CLUSTER__GOSSIP_KEY=" + key, "COTERIE__CLUSTER__GOSSIP_KEY_FILE="})
+            .value()
+            .cluster.gossip_key == key);
+  CHECK_FALSE(refusal_of_overrides({"cluster.gossip_key_file=" + key}).contains(key));
 }
 
 TEST_CASE("the text of an override stays text, and lists have two forms") {
@@ -121,7 +130,7 @@ TEST_CASE("founders and later nodes can have the same settings") {
                        "cluster.initial_members=" + members})
         .value();
   };
-  CHECK(with("db-2.peers:7402,db-3.peers:7402").cluster.initial_members.size() == 2);
+  CHECK(with("db-2.peers:7402,{hostname}.peers:7402").cluster.initial_members.size() == 2);
   CHECK(with("db-1.peers:7402,db-2.peers:7402").cluster.initial_members.empty());
   CHECK(refusal_of_overrides({"cluster.initial_members=a:1"}).contains("cluster.others_wait"));
 }
