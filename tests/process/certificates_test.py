@@ -47,6 +47,14 @@ class Certificates(unittest.TestCase):
         for key in ("authority.key", "node-one.key"):
             self.assertEqual((self.folder / key).stat().st_mode & 0o777, 0o600)
 
+    def test_a_wildcard_stands_for_one_label(self):
+        self.command("issue", "pods", "--host", "*.peers.test")
+        self.command("issue", "pods", "--renew")
+        self.assertTrue(self.is_valid("node-pods", "-verify_hostname", "pod-0.peers.test"))
+        self.assertFalse(self.is_valid("node-pods", "-verify_hostname", "a.b.peers.test"))
+        for host in ("*", "*.test", "a*.b.test", "*.*.b.test", "*.a_b.test", "*.b.test."):
+            self.assertIn("a wildcard such as", self.command("issue", "x", "--host", host, code=2))
+
     def test_a_user_is_no_server_and_expires(self):
         self.command("issue-user", "app", "--days", "2")
         self.assertEqual(self.subject("user-app"), "CN=app,OU=user,O=shop")

@@ -101,15 +101,22 @@ Result<std::string> sign_certificate(const CertificateDraft& draft, X509* issuer
   return to_pem([&made](BIO* out) { return PEM_write_bio_X509(out, made.get()); });
 }
 
+/// Returns true for the wildcards that OpenSSL can match, such as "*.example.org".
+bool is_matchable_wildcard(const std::string& host) {
+  return host.starts_with("*.") && is_host_name(host.substr(2)) &&
+         std::ranges::count(host, '.') >= 2 && !host.ends_with('.') && !host.contains('_');
+}
+
 /// Returns the hosts as a list in OpenSSL's syntax, such as "DNS:localhost,IP:127.0.0.1".
 Result<std::string> alternative_names(const std::vector<std::string>& hosts) {
   std::string out;
   for (const auto& host : hosts) {
-    if (is_wildcard_host(host) || (!is_numeric_host(host) && !is_host_name(host))) {
+    const bool is_name = is_host_name(host) || is_matchable_wildcard(host);
+    if (is_wildcard_host(host) || (!is_numeric_host(host) && !is_name)) {
       return fail(ErrorCode::invalid_argument,
                   "\"" + host +
                       "\" is not the name or IP address of a machine; give --host NAME, "
-                      "without a port");
+                      "without a port, or a wildcard such as '*.example.org'");
     }
     if (!out.empty()) out += ',';
     out += (is_numeric_host(host) ? "IP:" : "DNS:") + host;
