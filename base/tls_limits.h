@@ -30,6 +30,8 @@ inline constexpr std::size_t tls_refusals = 16;
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
 // A node logs a warning if a certificate expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};
+// The same for a public certificate. Programs usually renew those only 30 days before their end.
+inline constexpr std::chrono::days tls_public_expiry_warning{14};
 // How often a node, or a client that connects, looks whether its TLS files have changed.
 inline constexpr std::chrono::seconds tls_look_interval{1};
 // A change of a TLS file is noticed if it is within this many bytes from the beginning.

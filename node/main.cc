@@ -119,6 +119,12 @@ coterie::s3::OrderFileStore file_store_order_for(const std::unique_ptr<coterie::
   };
 }
 
+coterie::IsOwnHost s3_names_of(const std::unique_ptr<coterie::Node>& node) {
+  return [&node](std::string_view host) {
+    return coterie::is_public_name("s3", node->tls().get(), host);
+  };
+}
+
 coterie::Result<Config> settings_from(const std::string& path,
                                       const std::vector<std::string>& options, bool is_member) {
   const auto refuse = [](const std::string& why) {
@@ -138,7 +144,8 @@ coterie::Result<Config> settings_from(const std::string& path,
 
 void report_good(const Config& config, const std::string& config_path) {
   auto warnings = config.warnings;
-  for (const auto& secret : {config.tls.key, config.storage.key_file}) {
+  for (const auto& secret :
+       {config.tls.key, config.tls.public_certificate_key, config.storage.key_file}) {
     if (const auto warning = coterie::secret_file_warning(secret)) warnings.push_back(*warning);
   }
   for (const auto& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
@@ -166,8 +173,8 @@ int run_node(Config config, const std::string& config_path) {
   if (config.redis.listen) {
     ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(node)));
   }
-  const auto files =
-      coterie::s3::make_file_service(config, users.accounts(), file_store_order_for(node), **log);
+  const auto files = coterie::s3::make_file_service(
+      config, users.accounts(), file_store_order_for(node), **log, s3_names_of(node));
   ports.push_back(files.port);
   functions.push_back(files.function);
   const std::size_t reading_port = ports.size();

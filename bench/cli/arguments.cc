@@ -105,7 +105,7 @@ Result<void> interpret_mix(const Raw& raw, Settings& out) {
 
 Result<void> check_protocol(const Settings& settings) {
   if (settings.protocol == "coterie") return {};
-  if (settings.access.loaded_tls != nullptr || !settings.access.account.user.empty()) {
+  if (settings.access.public_ports_tls != nullptr || !settings.access.account.user.empty()) {
     return wrong(
         "TLS and accounts need --protocol coterie; for the Redis port, use redis-benchmark");
   }

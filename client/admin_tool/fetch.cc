@@ -61,7 +61,7 @@ Error failure_of(httplib::Error error, bool is_in_time) {
 class DoorClient final : public httplib::ClientImpl {
  public:
   DoorClient(const tool::Access& access, const Address& door, Duration wait)
-      : ClientImpl(door.host, door.port), tls_(access.loaded_tls), door_(door), wait_(wait) {
+      : ClientImpl(door.host, door.port), tls_(access.public_ports_tls), door_(door), wait_(wait) {
     set_connection_timeout(connect_patience);
     set_tcp_nodelay(true);
     if (!access.account.user.empty()) set_basic_auth(access.account.user, access.account.password);

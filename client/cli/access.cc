@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/env/posix/secret_file.h"
+#include "base/env/tls/tls.h"
 #include "base/utf8.h"
 
 namespace coterie::tool {
@@ -21,10 +22,14 @@ struct AccessOption {
   std::string& value;
 };
 
-std::array<AccessOption, 5> access_options(Access& access) {
+std::array<AccessOption, 6> access_options(Access& access) {
   return {
       {{"--tls-authority", "FILE", "COTERIE_TLS_AUTHORITY",
         "use TLS, and trust the nodes that this authority has signed", access.tls.authority},
+       {"--tls-public-authority", "FILE", "COTERIE_TLS_PUBLIC_AUTHORITY",
+        "only at admin and Redis ports: use TLS, and trust public certificates of these "
+        "authorities",
+        access.public_authority},
        {"--tls-certificate", "FILE", "COTERIE_TLS_CERTIFICATE",
         "log in with this certificate of a user", access.tls.certificate},
        {"--tls-key", "FILE", "COTERIE_TLS_KEY", "private key of the certificate", access.tls.key},
@@ -53,6 +58,29 @@ Result<std::string> password_of(const Access& access) {
               "the user needs a password: give --password-file, or set COTERIE_PASSWORD");
 }
 
+Result<void> load_tls_files(Access& access) {
+  client::TlsOptions files = access.tls;
+  // With only a public authority, the client port has no TLS, and so no use for a certificate.
+  if (!access.public_authority.empty() && files.authority.empty() &&
+      files.certificate.empty() == files.key.empty()) {
+    access.tls = {};
+  }
+  auto tls = client::load_tls(access.tls);
+  if (!tls) return std::unexpected(tls.error());
+  access.loaded_tls = *tls;
+  if (!files.key.empty()) warn_of_secret_file(files.key);
+  if (!access.public_authority.empty()) {
+    tls = Tls::load({.authority = std::move(files.authority),
+                     .certificate = std::move(files.certificate),
+                     .key = std::move(files.key),
+                     .reloads_at_dial = true,
+                     .public_authority = access.public_authority});
+    if (!tls) return std::unexpected(tls.error());
+  }
+  access.public_ports_tls = *std::move(tls);
+  return {};
+}
+
 }  // namespace
 
 void add_access_options(CLI::App& command, Access& access) {
@@ -79,11 +107,7 @@ Result<void> complete_access(Access& access) {
   } else if (is_password_typed) {
     return fail(ErrorCode::invalid_argument, "--password-file needs --user");
   }
-  auto tls = client::load_tls(access.tls);
-  if (!tls) return std::unexpected(tls.error());
-  access.loaded_tls = *std::move(tls);
-  if (!access.tls.key.empty()) warn_of_secret_file(access.tls.key);
-  return {};
+  return load_tls_files(access);
 }
 
 Result<std::string> read_password_file(const std::string& path) {

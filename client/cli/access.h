@@ -21,6 +21,10 @@ struct Access {
   std::string password_file{};
   /// The certificates and keys loaded from the files that `tls` names. Null without TLS.
   std::shared_ptr<Tls> loaded_tls{};
+  /// The file with the authorities of the nodes' public certificates.
+  std::string public_authority{};
+  /// Replaces `loaded_tls` at the admin and Redis ports, and also trusts `public_authority`.
+  std::shared_ptr<Tls> public_ports_tls{};
 };
 
 /// Adds the options for TLS and accounts, which are the same in all tools.

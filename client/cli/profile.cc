@@ -32,7 +32,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* all_keys =
-    "seeds, admin, tls_authority, tls_certificate, tls_key, user and password_file";
+    "seeds, admin, tls_authority, tls_public_authority, tls_certificate, tls_key, user and "
+    "password_file";
 
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
@@ -72,8 +73,9 @@ Result<void> take(std::string_view key, const toml::node& value, Profile& out) {
     return {};
   }
   Access& access = out.access;
-  const std::array<std::pair<std::string_view, std::string*>, 5> texts = {
+  const std::array<std::pair<std::string_view, std::string*>, 6> texts = {
       {{"tls_authority", &access.tls.authority},
+       {"tls_public_authority", &access.public_authority},
        {"tls_certificate", &access.tls.certificate},
        {"tls_key", &access.tls.key},
        {"user", &access.account.user},
@@ -90,7 +92,7 @@ Result<void> take(std::string_view key, const toml::node& value, Profile& out) {
 
 bool has_settings(const Access& access) {
   return !(access.tls.authority + access.tls.certificate + access.tls.key + access.account.user +
-           access.password_file)
+           access.password_file + access.public_authority)
               .empty();
 }
 
@@ -109,6 +111,9 @@ void lend(const Access& stored, Access& access) {
   };
   if (given(access.tls.authority, "COTERIE_TLS_AUTHORITY").empty()) {
     access.tls.authority = stored.tls.authority;
+  }
+  if (given(access.public_authority, "COTERIE_TLS_PUBLIC_AUTHORITY").empty()) {
+    access.public_authority = stored.public_authority;
   }
   const std::string user = given(access.account.user, "COTERIE_USER");
   const bool is_other_user = !user.empty() && user != stored.account.user;

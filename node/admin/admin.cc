@@ -1,10 +1,12 @@
 #include "node/admin/admin.h"
 
+#include <string_view>
 #include <utility>
 
 #include "node/admin/access.h"
 #include "node/admin/api/activity_admin.h"
 #include "node/admin/routes.h"
+#include "node/process/node_tls.h"
 
 namespace coterie::admin {
 
@@ -12,10 +14,14 @@ Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& u
                                            std::size_t reading_port) {
   std::unique_ptr<Admin> admin(new Admin(node, reading_port));
   node.report_activity_with(activity_report);
+  const auto tls = tls_at("admin", node.tls());
+  HostRules hosts = host_rules(node.config(), machine_name());
+  hosts.also_accept(
+      [tls](std::string_view host) { return is_public_name("admin", tls.get(), host); });
   auto door = HttpServer::open(node.config().doors.admin,
                                guarded(routes(admin->asker_.source()), users.accounts(),
                                        users.local_password(), users.proof_directory()),
-                               host_rules(node.config(), machine_name()), node.tls());
+                               hosts, tls);
   if (!door) return std::unexpected(door.error());
   admin->door_ = *std::move(door);
   return admin;

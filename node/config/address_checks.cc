@@ -67,7 +67,13 @@ bool is_loopback(const Address& address, const Surroundings& surroundings) {
 std::string missing_protection(const Door& door, const Config& config) {
   std::string out;
   if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";
-  if (config.tls.certificate.empty()) out = "tls.certificate";
+  if (config.tls.certificate.empty()) {
+    if (std::ranges::count(config.tls.public_ports, door.key) == 0) {
+      out = "tls.certificate";
+    } else if (config.tls.public_certificate.empty()) {
+      out = "tls.certificate (or tls.public_certificate)";
+    }
+  }
   const bool is_for_nodes = door.key == "peer" || door.key == "gossip";
   if (!is_for_nodes && config.doors.passwords_without_tls) out.clear();
   if (is_for_nodes || config.accounts.mode == AccountsMode::required) return out;
@@ -154,9 +160,14 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
 }
 
 std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
-  const bool has_files =
-      !(tls.certificate + tls.key + tls.authority + tls.client_authority).empty();
-  if (!has_files && !is_mode_stated) return {};
+  if (tls.public_certificate.empty() != tls.public_certificate_key.empty()) {
+    return {{"tls",
+             tls.public_certificate.empty() ? "public_certificate" : "public_certificate_key",
+             "is missing; set both tls.public_certificate and tls.public_certificate_key"}};
+  }
+  const bool has_files = !(tls.certificate + tls.key + tls.authority).empty();
+  const bool needs_certificate = is_mode_stated || !tls.client_authority.empty();
+  if (!has_files && (!needs_certificate || !tls.public_certificate.empty())) return {};
   const std::string what =
       "is missing; TLS needs tls.certificate, tls.key and tls.authority, which `cluster-admin "
       "certificates` can make";

@@ -50,7 +50,8 @@ bool HostRules::is_known(std::string_view name) const {
 Result<void> HostRules::check(std::string_view host, std::string_view origin) const {
   const std::string asked = host_of(host);
   const bool is_local = asked == "localhost" || asked.ends_with(".localhost");
-  if (!host.empty() && !is_local && !is_ip_address(asked) && !is_known(asked)) {
+  if (!host.empty() && !is_local && !is_ip_address(asked) && !is_known(asked) &&
+      !(is_own_ && is_own_(asked))) {
     return fail(ErrorCode::refused, "this node does not accept requests for the host name " +
                                         shown(host) +
                                         "; use its IP address, or add the name to "

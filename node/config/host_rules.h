@@ -1,7 +1,9 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -13,6 +15,9 @@ namespace coterie {
 /// removes a trailing dot.
 [[nodiscard]] std::string host_of(std::string_view text);
 
+/// Says whether a host name belongs to this node now. Any thread may call it.
+using IsOwnHost = std::function<bool(std::string_view host)>;
+
 /// Checks the `Host` and `Origin` headers of requests to the admin door. A web page cannot forge
 /// these headers. So other sites cannot use the admin door through an operator's browser, even if
 /// an attacker's host name resolves to this node (DNS rebinding). This class does no I/O.
@@ -21,6 +26,10 @@ class HostRules {
   /// Accepts IP addresses, localhost and the host names in `names`. "*.example.org" stands for all
   /// names that end with ".example.org".
   explicit HostRules(std::vector<std::string> names = {});
+
+  /// Accepts further names in `Host`, but not as the `Origin` of another host: a wildcard
+  /// certificate also names other people's sites.
+  void also_accept(IsOwnHost is_own) { is_own_ = std::move(is_own); }
 
   /// Checks a request's `Host` and `Origin` headers. Pass an empty string for a missing header. If
   /// the request is not allowed, returns `refused` with a message that names the setting that would
@@ -31,6 +40,7 @@ class HostRules {
   [[nodiscard]] bool is_known(std::string_view name) const;
 
   std::vector<std::string> names_;
+  IsOwnHost is_own_;
 };
 
 /// Returns the rules for a node. They accept the host names in the sections [doors] and [advertise]

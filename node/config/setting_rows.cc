@@ -1,11 +1,47 @@
 #include "node/config/setting_rows.h"
 
+#include <algorithm>
+
 namespace coterie::values {
+namespace {
+
+Result<std::vector<std::string>> public_port_names(const SettingValue& value) {
+  auto names = host_names(value);
+  const auto is_port = [](const std::string& name) {
+    return name == "redis" || name == "s3" || name == "admin";
+  };
+  if (names && !names->empty() && std::ranges::all_of(*names, is_port)) return names;
+  return should_be(R"(a list with one or more of "redis", "s3" and "admin")");
+}
+
+void add_public_certificate_rows(std::vector<Setting>& out) {
+  out.push_back(path_row(
+      "tls", "public_certificate",
+      "A certificate from a public authority, with its chain, as PEM. Clients of "
+      "`tls.public_ports` get it. It also works without `tls.certificate`.",
+      [](auto& c) -> auto& { return c.tls.public_certificate; }));
+  out.push_back(path_row(
+      "tls", "public_certificate_key", "The private key of the public certificate, as PEM.",
+      [](auto& c) -> auto& { return c.tls.public_certificate_key; }));
+  out.push_back({"tls", "public_ports", "names", "The ports that use the public certificate.",
+                 set_with(
+                     public_port_names, [](Config & c) -> auto& { return c.tls.public_ports; }),
+                 [](const Config& c) {
+                   std::string names;
+                   for (const auto& name : c.tls.public_ports) {
+                     names += (names.empty() ? "" : ", ") + values::quoted(name);
+                   }
+                   return "[" + names + "]";
+                 }});
+}
+
+}  // namespace
 
 void add_security_rows(std::vector<Setting>& out) {
   out.push_back(path_row(
       "tls", "certificate",
-      "This node's certificate, as PEM. If it is empty, the node uses no TLS.",
+      "This node's certificate, as PEM. If it is empty, only a public certificate gives a port "
+      "TLS.",
       [](auto& c) -> auto& { return c.tls.certificate; }));
   out.push_back(path_row(
       "tls", "key", "The private key of the certificate, as PEM.",
@@ -27,6 +63,7 @@ void add_security_rows(std::vector<Setting>& out) {
       "With `require`, a node with a certificate refuses plain traffic. For an upgrade, `accept` "
       "and `send` take both kinds; only `send` encrypts what goes to other nodes.",
       {"accept", "send", "require"}, [](auto& c) -> auto& { return c.tls.mode; }));
+  add_public_certificate_rows(out);
   out.push_back(path_row(
       "storage", "key_file",
       "The file with the key for encryption at rest. If it is empty, the data is not encrypted.",

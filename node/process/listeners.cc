@@ -8,6 +8,7 @@
 
 #include "base/env/uv/look_up.h"
 #include "base/env/uv/uv_byte_streams.h"
+#include "node/process/node_tls.h"
 
 namespace coterie {
 namespace {
@@ -30,7 +31,8 @@ Result<Address> to_listen_on(const std::string& setting, const Address& address)
 
 Listeners::Listeners(const Parts& parts)
     : parts_(parts),
-      gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}),
+      gossip_transport_(parts.loop, parts.lifecycle.control(),
+                        {.tls = tls_at("gossip", parts.tls)}),
       early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
@@ -43,7 +45,7 @@ Result<void> Listeners::open(const Config::Doors& at) {
   auto datagrams = UvDatagrams::open(parts_.loop, *gossip_at, parts_.lifecycle.control());
   if (!datagrams) return std::unexpected(datagrams.error());
   datagrams_ = *std::move(datagrams);
-  const UvListener::Options for_nodes{.tls = parts_.tls, .is_for_nodes = true};
+  const UvListener::Options for_nodes{.tls = tls_at("peer", parts_.tls), .is_for_nodes = true};
   auto gossip = UvListener::listen(
       parts_.loop, *gossip_at, [this](GreetedSocket socket) { on_gossip_hello(std::move(socket)); },
       for_nodes);
@@ -62,7 +64,7 @@ Result<void> Listeners::open(const Config::Doors& at) {
   auto client = UvListener::listen(
       parts_.loop, *client_at,
       [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::client); },
-      {.descriptors = static_cast<int>(for_clients), .tls = parts_.tls});
+      {.descriptors = static_cast<int>(for_clients), .tls = tls_at("client", parts_.tls)});
   if (!client) return std::unexpected(client.error());
   client_ = *std::move(client);
   return open_ports(static_cast<int>(for_clients));
@@ -76,12 +78,15 @@ Result<void> Listeners::open_ports(int descriptors) {
     }
     const auto at = to_listen_on(port.setting, *port.address);
     if (!at) return std::unexpected(at.error());
-    auto listener = UvListener::listen(
-        parts_.loop, *at,
-        [this, index = ports_.size()](GreetedSocket socket) {
-          on_port_socket(index, std::move(socket));
-        },
-        {.descriptors = descriptors, .foreign_refusal = port.refusal, .tls = parts_.tls});
+    const std::string section = port.setting.substr(0, port.setting.find('.'));
+    auto listener = UvListener::listen(parts_.loop, *at,
+                                       [this, index = ports_.size()](GreetedSocket socket) {
+                                         on_port_socket(index, std::move(socket));
+                                       },
+                                       {.descriptors = descriptors,
+                                        .foreign_refusal = port.refusal,
+                                        .tls = tls_at(section, parts_.tls),
+                                        .port = section});
     if (!listener) {
       return fail(listener.error().code, port.setting + ": " + listener.error().message);
     }

@@ -100,7 +100,7 @@ Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<Posi
       tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(options.config.node.data_directory, std::move(ports), tls_, log),
+      shards_(options.config.node.data_directory, std::move(ports), tls_at("peer", tls_), log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       listeners_({.loop = loop_,
                   .worker = worker_,

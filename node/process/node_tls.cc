@@ -16,7 +16,7 @@
 namespace coterie {
 
 Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
-  if (config.tls.certificate.empty()) return nullptr;
+  if (config.tls.certificate.empty() && config.tls.public_certificate.empty()) return nullptr;
   const Announced doors = announced(config);
   auto tls = Tls::load({.authority = config.tls.authority,
                         .certificate = config.tls.certificate,
@@ -25,10 +25,21 @@ Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
                         .cluster = config.cluster.name,
                         .hosts = {doors.peer.host, doors.gossip.host},
                         .oldest_version = config.tls.oldest_version,
-                        .mode = config.tls.mode},
+                        .mode = config.tls.mode,
+                        .public_certificate = config.tls.public_certificate,
+                        .public_key = config.tls.public_certificate_key,
+                        .public_ports = config.tls.public_ports},
                        log);
   if (!tls) return fail(tls.error().code, "[tls]: " + tls.error().message);
   return tls;
+}
+
+std::shared_ptr<Tls> tls_at(std::string_view port, const std::shared_ptr<Tls>& tls) {
+  return tls != nullptr && (tls->has_own_certificate() || tls->is_public(port)) ? tls : nullptr;
+}
+
+bool is_public_name(std::string_view port, Tls* tls, std::string_view host) {
+  return tls != nullptr && tls->is_public_name(port, host);
 }
 
 namespace {
@@ -58,12 +69,18 @@ std::optional<Result<void>> follow_node_tls(Tls& tls, Log& log) {
 }
 
 void log_next_expiry(Tls& tls, Log& log) {
-  const auto next =
-      std::ranges::min(tls.status().certificates, {}, &TlsStatus::Certificate::expires);
+  const auto all = tls.status().certificates;
+  const auto next = std::ranges::min(all, {}, &TlsStatus::Certificate::expires);
   const WallTime now = SystemClock().wall_now();
-  const std::string words = expiry_words(next, now);
-  if (next.expires - now > limits::tls_expiry_warning) return log.info("tls", words);
-  log.warn("tls", words + "; replace the file");
+  for (const auto& each : all) {
+    const auto soon = each.what == "public_certificate" ? limits::tls_public_expiry_warning
+                                                        : limits::tls_expiry_warning;
+    if (each.expires - now <= soon) {
+      log.warn("tls", expiry_words(each, now) + "; replace the file");
+    } else if (each.what == next.what) {
+      log.info("tls", expiry_words(each, now));
+    }
+  }
 }
 
 std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now) {
@@ -79,7 +96,9 @@ std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now
 
 void warn_of_permissions(const Config& config, const std::string& config_path, Log& log) {
   using std::filesystem::perms;
-  if (const auto warning = secret_file_warning(config.tls.key)) log.warn("tls", *warning);
+  for (const std::string& key : {config.tls.key, config.tls.public_certificate_key}) {
+    if (const auto warning = secret_file_warning(key)) log.warn("tls", *warning);
+  }
   for (const std::string& path : {config_path, config.node.data_directory}) {
     std::error_code missing;
     const perms mode = std::filesystem::status(path, missing).permissions();

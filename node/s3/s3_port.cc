@@ -23,6 +23,7 @@ struct NodeState {
   accounts::Accounts& accounts;
   OrderFileStore order;
   Log& log;
+  IsOwnHost is_certified;
   Ledger ledger = {};
   /// An index remembers each client that has changed it lately. So a node counts as one client.
   std::shared_ptr<service::ChangeNumbers> numbers =
@@ -81,6 +82,7 @@ class ShardFiles final : public PortServer {
                                .domains = domains_of(node.config),
                                .random = Random(parts.seed),
                                .opener = {store_, view, creation_on(node, parts.mailbox)}});
+    context_->hosts.also_accept(node.is_certified);
     server_ = std::make_unique<Server>(*context_);
   }
 
@@ -112,8 +114,9 @@ class ShardFiles final : public PortServer {
 }  // namespace
 
 FileService make_file_service(const Config& config, accounts::Accounts& accounts,
-                              OrderFileStore order, Log& log) {
-  const auto node = std::make_shared<NodeState>(config, accounts, std::move(order), log);
+                              OrderFileStore order, Log& log, IsOwnHost is_certified) {
+  const auto node =
+      std::make_shared<NodeState>(config, accounts, std::move(order), log, std::move(is_certified));
   return {.port = {.setting = "s3.listen",
                    .address = config.s3.listen,
                    .refusal = [](const Error& why) { return last_words(failure_of(why)); },

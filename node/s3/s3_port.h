@@ -7,6 +7,7 @@
 #include "node/common/file_status.h"
 #include "node/common/port.h"
 #include "node/config/config.h"
+#include "node/config/host_rules.h"
 #include "node/registers/functions.h"
 
 namespace coterie::s3 {
@@ -22,7 +23,8 @@ struct FileService {
 /// Gives the order topology::CreateFileStore. Its callback may run on any thread.
 using OrderFileStore = std::function<void(std::function<void(Result<void>)>)>;
 
+/// `is_certified` knows the names of the port's public certificate.
 [[nodiscard]] FileService make_file_service(const Config& config, accounts::Accounts& accounts,
-                                            OrderFileStore order, Log& log);
+                                            OrderFileStore order, Log& log, IsOwnHost is_certified);
 
 }  // namespace coterie::s3

@@ -1,6 +1,7 @@
 # Tests of the S3 port with real processes.
 foreach name, suites : {
   'first_start': ['asan', 'tsan'],
+  'public_certificate': 'asan',
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
   'readiness': 'asan',
 }

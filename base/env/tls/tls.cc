@@ -25,6 +25,8 @@ std::string failure_with_itself(const TlsContext& context, const CertificateDema
 Result<TlsContext> read_and_try(const TlsSettings& settings) {
   auto context = TlsContext::read(settings);
   if (!context) return context;
+  if (!settings.public_certificate.empty()) TlsSession::allow_offers(*context);
+  if (settings.certificate.empty()) return context;
   for (const std::string& host : settings.hosts) {
     const auto why = failure_with_itself(*context, {.cluster = settings.cluster, .host = host});
     if (why.empty()) continue;
@@ -49,13 +51,17 @@ Result<void> Tls::reload() {
   // Take the stamp first. If the files change while they are read, they are then read once more.
   seen_stamp_ = stamp_of_files(settings_);
   auto context = read_and_try(settings_);
-  loaded_stamp_ = context ? std::optional(seen_stamp_) : std::nullopt;
+  Result<std::shared_ptr<const PublicCertificate>> shown;
+  if (!settings_.public_certificate.empty()) shown = PublicCertificate::read(settings_);
+  Result<void> done;
+  if (!shown) done = std::unexpected(shown.error());
+  if (!context) done = std::unexpected(context.error());
+  loaded_stamp_ = done ? std::optional(seen_stamp_) : std::nullopt;
   const std::scoped_lock lock(mutex_);
-  status_.reload_error = context ? "" : context.error().message;
-  if (!context) return std::unexpected(context.error());
-  status_.certificates = context->certificates;
-  context_ = std::make_shared<const TlsContext>(*std::move(context));
-  return {};
+  status_.reload_error = done ? "" : done.error().message;
+  if (context) context_ = std::make_shared<const TlsContext>(*std::move(context));
+  if (shown) public_ = *std::move(shown);
+  return done;
 }
 
 bool Tls::is_reload_due() {
@@ -82,11 +88,33 @@ std::shared_ptr<TlsSession> Tls::dial(const Address& to) {
   return make_session({.cluster = settings_.cluster, .host = to.host}, "to " + to.text());
 }
 
-std::shared_ptr<TlsSession> Tls::accept(const Address& from, bool is_for_nodes) {
-  return make_session({.cluster = settings_.cluster, .is_node = is_for_nodes}, "from " + from.host);
+std::shared_ptr<TlsSession> Tls::accept(const Address& from, bool is_for_nodes,
+                                        std::string_view port) {
+  PublicOffer offer{.certificate = public_at(port)};
+  // An HTTP client that sends no name has dialled an IP address. Many Redis clients never send one.
+  offer.is_default =
+      offer.certificate != nullptr && (port == "redis" || offer.certificate->names_an_ip_address());
+  return make_session({.cluster = settings_.cluster, .is_node = is_for_nodes}, "from " + from.host,
+                      std::move(offer));
 }
 
-std::shared_ptr<TlsSession> Tls::make_session(CertificateDemands demands, std::string other) {
+bool Tls::is_public(std::string_view port) const {
+  return !settings_.public_certificate.empty() &&
+         std::ranges::count(settings_.public_ports, port) > 0;
+}
+
+bool Tls::is_public_name(std::string_view port, std::string_view host) {
+  const auto certificate = public_at(port);
+  return certificate != nullptr && certificate->names(host);
+}
+
+std::shared_ptr<const PublicCertificate> Tls::public_at(std::string_view port) {
+  const std::scoped_lock lock(mutex_);
+  return is_public(port) ? public_ : nullptr;
+}
+
+std::shared_ptr<TlsSession> Tls::make_session(CertificateDemands demands, std::string other,
+                                              PublicOffer offer) {
   std::unique_lock lock(mutex_);
   const auto context = context_;
   lock.unlock();
@@ -98,22 +126,28 @@ std::shared_ptr<TlsSession> Tls::make_session(CertificateDemands demands, std::s
     const std::scoped_lock counting(tls->mutex_);
     ++tls->status_.handshakes;
   };
-  return std::make_shared<TlsSession>(*context, std::move(demands), std::move(observer));
+  return std::make_shared<TlsSession>(*context, std::move(demands), std::move(observer),
+                                      std::move(offer));
 }
 
 Result<void> Tls::admit_plain(const Address& from, bool is_for_nodes) {
-  if (takes_plain()) {
+  // No public certificate names localhost. Without a node's certificate, local programs can use the
+  // client and peer ports in plain anyway.
+  const bool is_local =
+      from.host == "127.0.0.1" || from.host == "::1" || from.host == "::ffff:127.0.0.1";
+  if (takes_plain() || (is_local && !has_own_certificate())) {
     const std::scoped_lock lock(mutex_);
     ++status_.plain;
     return {};
   }
   note_refusal("a connection from " + from.host + " was refused, because it does not use TLS",
                is_for_nodes);
+  const std::string option = has_own_certificate() ? "--tls-authority" : "--tls-public-authority";
   return fail(
       ErrorCode::refused,
       std::string("this node takes only TLS connections; ") +
           (is_for_nodes ? "other nodes need a certificate, and tls.mode send or require"
-                        : "turn TLS on in the client (Coterie's tools: --tls-authority FILE)"));
+                        : "turn TLS on in the client (Coterie's tools: " + option + " FILE)"));
 }
 
 void Tls::note_refusal(const std::string& words, bool is_between_nodes) {
@@ -140,7 +174,10 @@ void Tls::forget_old_refusals() {
 TlsStatus Tls::status() {
   const std::scoped_lock lock(mutex_);
   forget_old_refusals();
-  return status_;
+  TlsStatus out = status_;
+  out.certificates = context_->certificates;
+  if (public_ != nullptr) out.certificates.push_back({"public_certificate", public_->expires()});
+  return out;
 }
 
 }  // namespace coterie

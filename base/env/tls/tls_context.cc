@@ -76,7 +76,8 @@ WallTime first_expiry(const Certificates& certificates) {
   return first;
 }
 
-bool set_protocol_rules(SSL_CTX* ssl, TlsVersion oldest) {
+/// Nodes know the tools by these groups and cipher suites; see is_hello_of_tool().
+bool set_protocol_rules(SSL_CTX* ssl, const TlsSettings& settings) {
   // TLS sessions are never resumed, so every new connection is verified against the current
   // certificate authorities.
   SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
@@ -94,7 +95,9 @@ bool set_protocol_rules(SSL_CTX* ssl, TlsVersion oldest) {
   // Offer only elliptic curves for the key exchange. Finite-field Diffie-Hellman is slow, so an
   // attacker could use it to waste our CPU time.
   std::string groups = "X25519:P-256:P-384:P-521";
-  const int version = oldest == TlsVersion::v1_2 ? TLS1_2_VERSION : TLS1_3_VERSION;
+  // A tool without the cluster's authority differs, so that it gets the public certificate.
+  if (settings.authority.empty() && !settings.public_authority.empty()) groups += ":X448";
+  const int version = settings.oldest_version == TlsVersion::v1_2 ? TLS1_2_VERSION : TLS1_3_VERSION;
   return SSL_CTX_ctrl(ssl, SSL_CTRL_SET_GROUPS_LIST, 0, groups.data()) == 1 &&
          SSL_CTX_set_min_proto_version(ssl, version) == 1 &&
          SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
@@ -116,6 +119,18 @@ Result<void> add_authorities(TlsContext& context, const std::string& path, bool 
   }
   context.certificates.push_back(
       {signs_nodes ? "authority" : "client_authority", first_expiry(*authorities)});
+  return {};
+}
+
+Result<void> add_public_authorities(TlsContext& context, const std::string& path) {
+  auto authorities = read_certificates(path);
+  if (!authorities) return std::unexpected(authorities.error());
+  for (const auto& each : *authorities) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context.ssl.get()), each.get()) != 1) {
+      return openssl_failure(path + " cannot be used");
+    }
+  }
+  context.public_authorities = *std::move(authorities);
   return {};
 }
 
@@ -168,7 +183,8 @@ Result<void> add_own_certificate(TlsContext& context, const TlsSettings& setting
 std::size_t stamp_of_files(const TlsSettings& settings) {
   Bytes all;
   for (const std::string* path :
-       {&settings.authority, &settings.certificate, &settings.key, &settings.client_authority}) {
+       {&settings.authority, &settings.certificate, &settings.key, &settings.client_authority,
+        &settings.public_certificate, &settings.public_key, &settings.public_authority}) {
     std::error_code unknown;
     all += content_of(*path);
     all += std::to_string(static_cast<int>(std::filesystem::status(*path, unknown).permissions()));
@@ -190,12 +206,15 @@ Result<TlsContext> TlsContext::read(const TlsSettings& settings) {
                  .user_authorities = {X509_STORE_new(), X509_STORE_free},
                  .certificates = {}};
   if (out.ssl == nullptr || out.user_authorities == nullptr ||
-      !set_protocol_rules(out.ssl.get(), settings.oldest_version)) {
+      !set_protocol_rules(out.ssl.get(), settings)) {
     return openssl_failure("OpenSSL cannot be set up");
   }
   Result<void> done;
   if (!settings.certificate.empty()) done = add_own_certificate(out, settings);
-  if (done) done = add_authorities(out, settings.authority, true);
+  if (done && !settings.authority.empty()) done = add_authorities(out, settings.authority, true);
+  if (done && !settings.public_authority.empty()) {
+    done = add_public_authorities(out, settings.public_authority);
+  }
   if (done && !settings.client_authority.empty()) {
     done = add_authorities(out, settings.client_authority, false);
   }

@@ -10,6 +10,7 @@
 #include "base/security_modes.h"
 
 struct ssl_ctx_st;
+struct x509_st;
 struct x509_store_st;
 
 namespace coterie {
@@ -30,6 +31,13 @@ struct TlsSettings {
   /// If true, Tls::dial() first reloads the files if they have changed. Clients use this, because
   /// they have no thread that could watch the files.
   bool reloads_at_dial = false;
+  /// The files of a node's PublicCertificate, and the names of the ports that may show it. With
+  /// them, the first four fields may be empty.
+  std::string public_certificate{};
+  std::string public_key{};
+  std::vector<std::string> public_ports{};
+  /// For tools: a file of authorities whose certificates need only name the dialled host.
+  std::string public_authority{};
 };
 
 /// A snapshot of the TLS files, loaded into OpenSSL objects.
@@ -38,11 +46,14 @@ struct TlsContext {
   /// says what is wrong with it.
   [[nodiscard]] static Result<TlsContext> read(const TlsSettings& settings);
 
-  /// Holds this side's certificate and key, and trusts only the cluster's authority.
+  /// Holds this side's certificate and key, and trusts only the cluster's authority and
+  /// `public_authorities`.
   std::shared_ptr<ssl_ctx_st> ssl;
   /// The certificate authorities that are trusted to sign user certificates.
   std::shared_ptr<x509_store_st> user_authorities;
   std::vector<TlsStatus::Certificate> certificates;
+  /// The content of TlsSettings::public_authority.
+  std::vector<std::shared_ptr<x509_st>> public_authorities{};
 };
 
 /// Returns a hash of the contents and modes of the files. It follows links, so it also changes when

@@ -30,6 +30,13 @@ bool expect_host(SSL* ssl, std::string host) {
          SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
 }
 
+bool ends_at_one_of(X509_STORE_CTX* chain, const std::vector<std::shared_ptr<X509>>& authorities) {
+  const auto* links = X509_STORE_CTX_get0_chain(chain);
+  const X509* last = sk_X509_value(links, sk_X509_num(links) - 1);
+  return std::ranges::any_of(authorities,
+                             [last](const auto& each) { return X509_cmp(each.get(), last) == 0; });
+}
+
 }  // namespace
 
 /// The functions that OpenSSL calls. They read and write the session's own buffers, which saves the
@@ -86,6 +93,13 @@ struct TlsSession::Callbacks {
     return shared;
   }
 
+  static int on_hello(SSL* ssl, int* /*alert*/, void* /*argument*/) {
+    const PublicOffer& offer = static_cast<TlsSession*>(BIO_get_data(SSL_get_rbio(ssl)))->offer_;
+    const bool is_ready =
+        offer.certificate == nullptr || offer.certificate->offer(ssl, offer.is_default);
+    return is_ready ? SSL_CLIENT_HELLO_SUCCESS : SSL_CLIENT_HELLO_ERROR;
+  }
+
   /// OpenSSL calls this for each verification error and for each valid certificate in a certificate
   /// chain. The other side's own certificate comes last, at depth 0.
   static int verify(int is_good, X509_STORE_CTX* chain) {
@@ -93,20 +107,33 @@ struct TlsSession::Callbacks {
     const auto* ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
     auto& session = *static_cast<TlsSession*>(BIO_get_data(SSL_get_rbio(ssl)));
+    if (is_good == 1 && ends_at_one_of(chain, session.public_authorities_)) return 1;
     auto fault = is_good == 1
                      ? holder_fault(holder_of(X509_STORE_CTX_get0_cert(chain)), session.demands_)
                      : std::optional(chain_fault(chain, session.demands_.host));
     if (!fault) return is_good;
+    if (!session.demands_.host.empty() && session.demands_.cluster.empty() &&
+        session.public_authorities_.empty() &&
+        holder_of(X509_STORE_CTX_get0_cert(chain)).kind.empty()) {
+      *fault += "; for a public certificate, Coterie's tools need --tls-public-authority FILE";
+    }
     if (is_good == 1) X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
     session.fail_with(*std::move(fault));
     return 0;
   }
 };
 
-TlsSession::TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer)
+void TlsSession::allow_offers(TlsContext& context) {
+  SSL_CTX_set_client_hello_cb(context.ssl.get(), Callbacks::on_hello, nullptr);
+}
+
+TlsSession::TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer,
+                       PublicOffer offer)
     : ssl_(SSL_new(context.ssl.get()), SSL_free),
       demands_(std::move(demands)),
-      observer_(std::move(observer)) {
+      observer_(std::move(observer)),
+      offer_(std::move(offer)),
+      public_authorities_(context.public_authorities) {
   SSL* ssl = ssl_.get();
   BIO* bio = BIO_new(Callbacks::method());
   check(ssl != nullptr && bio != nullptr, "OpenSSL gets memory");
@@ -120,6 +147,10 @@ TlsSession::TlsSession(const TlsContext& context, CertificateDemands demands, Ob
   }
   if (demands_.host.empty()) {
     SSL_set_accept_state(ssl);
+    // Without an authority for users, do not ask: browsers would offer certificates that all fail.
+    if (!demands_.is_node && sk_X509_NAME_num(SSL_get_client_CA_list(ssl)) <= 0) {
+      SSL_set_verify(ssl, SSL_VERIFY_NONE, nullptr);
+    }
   } else if (expect_host(ssl, demands_.host)) {
     SSL_set_connect_state(ssl);
     shake_hands();

@@ -5,8 +5,10 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
+#include "base/env/tls/public_certificate.h"
 #include "base/env/tls/tls_checks.h"
 #include "base/env/tls/tls_context.h"
 #include "base/env/transport.h"
@@ -30,9 +32,13 @@ class TlsSession {
   /// session fails.
   using Observer = std::function<void(const std::string& failure)>;
 
+  /// Lets the sessions of `context` follow their PublicOffer. Call it before the first session.
+  static void allow_offers(TlsContext& context);
+
   /// `demands` says what the other side's certificate must contain. If it names a host, this side
   /// is the TLS client; otherwise this side is the server.
-  TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer = {});
+  TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer = {},
+             PublicOffer offer = {});
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
@@ -76,6 +82,8 @@ class TlsSession {
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
   CertificateDemands demands_;
   Observer observer_;
+  PublicOffer offer_;
+  std::vector<std::shared_ptr<x509_st>> public_authorities_;
   BytesView input_;   // received bytes that OpenSSL has not read yet
   Bytes kept_input_;  // stores the unread part of input_ between calls of decrypt()
   Bytes output_;

@@ -11,7 +11,7 @@ namespace coterie {
 /// A node's TLS status. All fields are empty if TLS is disabled.
 struct TlsStatus {
   struct Certificate {
-    std::string what;  ///< the certificate's purpose: "node", "authority" or "client_authority"
+    std::string what;  ///< "node", "authority", "client_authority" or "public_certificate"
     WallTime expires;  ///< the earliest expiry time of any certificate in the file
   };
   struct Refusal {

@@ -242,8 +242,8 @@ class UvListener::Impl {
     if (!std::exchange(guest->has_spoken, true) && options_.tls != nullptr) {
       const Address from = remote_address(descriptor_of(guest));
       if (!bytes.empty() && begins_tls(bytes.front())) {
-        guest->handshake =
-            std::make_shared<Handshake>(options_.tls->accept(from, options_.is_for_nodes));
+        guest->handshake = std::make_shared<Handshake>(
+            options_.tls->accept(from, options_.is_for_nodes, options_.port));
       } else if (auto admitted = options_.tls->admit_plain(from, options_.is_for_nodes);
                  !admitted) {
         return send_refusal(release(guest, {}), admitted.error());

@@ -86,6 +86,8 @@ class UvListener final {
     std::shared_ptr<Tls> tls = {};
     /// True if the other side of a TLS connection must present a node certificate.
     bool is_for_nodes = false;
+    /// The name of the port, for Tls::accept().
+    std::string port = {};
   };
   using OnHello = std::move_only_function<void(GreetedSocket)>;
 

@@ -19,6 +19,7 @@ namespace {
 constexpr double clock_warning_ms = 100;
 constexpr std::int64_t day_s = 86400;
 constexpr std::int64_t certificate_warning_s = 30 * day_s;
+constexpr std::int64_t public_certificate_warning_s = 14 * day_s;
 constexpr std::int64_t certificate_critical_s = 7 * day_s;
 constexpr double limit_warning_share = 0.8;
 constexpr double limit_critical_share = 0.97;
@@ -75,7 +76,8 @@ void check_versions(const Examination& cluster, Diagnosis& out) {
 
 void check_certificates(const ExaminedNode& node, Diagnosis& out) {
   for (const auto& [kind, left_s] : node.certificates_left_s) {
-    if (left_s > certificate_warning_s) continue;
+    const bool is_public = kind == "public_certificate";
+    if (left_s > (is_public ? public_certificate_warning_s : certificate_warning_s)) continue;
     const bool is_own = kind == "node";
     const std::string time = seconds_text(static_cast<std::uint64_t>(std::abs(left_s)));
     out.findings.push_back(
@@ -86,7 +88,9 @@ void check_certificates(const ExaminedNode& node, Diagnosis& out) {
                  node.name() + (left_s < 0 ? " expired " + time + " ago" : " expires in " + time),
          .remedy = is_own ? "Renew it with `cluster-admin certificates issue NAME --renew`, and "
                             "copy it to tls.certificate."
-                          : "Change to a new authority, as docs/guides/security.md describes."});
+                   : is_public
+                       ? "Check the program that renews it, such as certbot or cert-manager."
+                       : "Change to a new authority, as docs/guides/security.md describes."});
   }
 }
 

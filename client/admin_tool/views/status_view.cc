@@ -203,14 +203,19 @@ std::string tls_lines(const Json& status) {
   for (const auto& node : status.at("nodes")) {
     const auto& report = node.at("report");
     if (report.is_null()) continue;
-    ++modes[report.value("tls_mode", "off")];
+    std::string mode = "mode " + report.value("tls_mode", "off");
     const std::string who = "node " + node.at("name").get<std::string>();
     for (const auto& each : report.value("certificates", Json::array())) {
       const auto left =
           each.at("expires_ms").get<std::int64_t>() - report.at("wall_ms").get<std::int64_t>();
-      by_seconds_left.emplace(left / 1000,
-                              (each.at("what") == "node" ? "" : "an authority on ") + who);
+      const char* kind = each.at("what") == "node" ? "" : "an authority on ";
+      if (each.at("what") == "public_certificate") {
+        kind = "the public certificate of ";
+        if (mode == "mode off") mode = "only a public certificate";
+      }
+      by_seconds_left.emplace(left / 1000, kind + who);
     }
+    ++modes[mode];
     for (const auto& words : report.value("tls_refusals", Json::array())) {
       refusals += "  " + who + ": " + words.get<std::string>() + "\n";
     }
@@ -218,7 +223,7 @@ std::string tls_lines(const Json& status) {
   if (by_seconds_left.empty()) return "";
   std::string out = "TLS: ";
   for (const auto& [mode, nodes] : modes) {
-    out += "mode " + mode + " on " + with_commas(nodes) + (nodes == 1 ? " node; " : " nodes; ");
+    out += mode + " on " + with_commas(nodes) + (nodes == 1 ? " node; " : " nodes; ");
   }
   const auto& [seconds, holder] = *by_seconds_left.begin();
   out += seconds > 0 ? "the next certificate expires in " +

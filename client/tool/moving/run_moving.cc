@@ -158,7 +158,7 @@ class Origin {
 };
 
 Result<Server::Options> redis_ports_of(const Arguments& arguments, const client::Client& client) {
-  Server::Options out{.tls = arguments.access.loaded_tls,
+  Server::Options out{.tls = arguments.access.public_ports_tls,
                       .account = arguments.access.account,
                       .patience = Patience(std::chrono::seconds(arguments.retry_for_s))};
   std::vector<Address> local;

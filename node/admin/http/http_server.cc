@@ -151,7 +151,7 @@ class BoundedServer final : public httplib::Server {
       return true;
     }
     if (tls_ == nullptr) return false;
-    const auto session = tls_->accept(from, false);
+    const auto session = tls_->accept(from, false, "admin");
     if (!socket.start_tls(session, &handshake_turn_)) return false;
     current_visitor().remote = session->remote(from);
     return true;
