@@ -24,12 +24,12 @@ class AllPorts(S3Cluster):
         super().start()
         wait_until(lambda: all(peer.get("/readyz") for peer in self.peers), "all nodes are ready")
 
-    def connect(self):
+    def connect_redis(self):
         return socket.create_connection(("127.0.0.1", self.peers[0].ports["redis"]), PATIENCE)
 
     def ask(self, command):
         """Returns the first node's answer on a new connection, as text."""
-        with self.connect() as link:
+        with self.connect_redis() as link:
             link.sendall(command.encode() + b"\r\nQUIT\r\n")
             return link.makefile().read().removesuffix("+OK\n")
 
@@ -55,7 +55,7 @@ class Readiness(unittest.TestCase):
             self.assertEqual(cluster.master(), first.address("redis"))
             self.assertEqual(cluster.s3_checks(), [200] * 4)
             self.assertEqual(cluster.signed("PUT", "/files").outcome, 200)
-            idle, reading, mixed = (self.enterContext(cluster.connect()) for _ in range(3))
+            idle, reading, mixed = (self.enterContext(cluster.connect_redis()) for _ in range(3))
             for peer in others:
                 peer.kill()
             reading.sendall(b"echo a\r\nget a\r\n")
@@ -63,7 +63,7 @@ class Readiness(unittest.TestCase):
             self.assertEqual(reading.makefile().read(), "$1\na\n")
             self.assertRegex(mixed.makefile().read(), r"^-.*too few.*\n\$1\nb\n")
             self.assertEqual(idle.recv(1), b"")
-            subscriber = self.enterContext(cluster.connect())
+            subscriber = self.enterContext(cluster.connect_redis())
             subscriber.sendall(b"subscribe news\r\n")
             self.assertIn("news", subscriber.makefile().read())
             self.assertIsNone(first.get("/readyz"))

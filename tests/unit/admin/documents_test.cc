@@ -173,7 +173,8 @@ TEST_CASE("config: every setting with its type, and no secret") {
   std::map<std::string, Json> values;
   std::map<std::string, Json> documented;
   for (const auto& setting : config["settings"]) {
-    CHECK(fields(setting) == Fields{"name", "value", "unit", "meaning", "documented_name"});
+    CHECK(fields(setting) ==
+          Fields{"name", "value", "unit", "meaning", "documented_name", "source"});
     values[setting["name"].get<std::string>()] = setting["value"];
     documented[setting["name"].get<std::string>()] = setting["documented_name"];
   }
