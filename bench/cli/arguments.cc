@@ -149,6 +149,9 @@ Result<void> interpret(const Raw& raw, Settings& out) {
                  std::to_string(limits::client_calls) + " operations");
   }
   if (auto done = tool::complete_access(out.access); !done) return done;
+  for (const Address& seed : out.seeds) {
+    if (auto safe = tool::check_client_port(out.access, seed.text()); !safe) return safe;
+  }
   return check_protocol(out);
 }
 

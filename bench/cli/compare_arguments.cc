@@ -197,6 +197,10 @@ Result<std::optional<std::variant<CompareSettings, SweepSettings>>> CompareArgum
   raw.sweeping.load.mix = {.read = raw.read_ratio, .update = 1 - raw.read_ratio};
   if (raw.sweeping.system.empty()) {
     if (auto done = tool::complete_access(access_); !done) return std::unexpected(done.error());
+    for (const Address& seed : raw.sweeping.load.seeds) {
+      if (auto safe = tool::check_client_port(access_, seed.text()); !safe)
+        return std::unexpected(safe.error());
+    }
     raw.sweeping.load.access = access_;
   }
   return raw.sweeping;

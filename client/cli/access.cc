@@ -9,6 +9,7 @@
 
 #include "base/env/posix/secret_file.h"
 #include "base/env/tls/tls.h"
+#include "base/host.h"
 #include "base/utf8.h"
 
 namespace coterie::tool {
@@ -108,6 +109,15 @@ Result<void> complete_access(Access& access) {
     return fail(ErrorCode::invalid_argument, "--password-file needs --user");
   }
   return load_tls_files(access);
+}
+
+Result<void> check_client_port(const Access& access, const std::string& seed) {
+  if (access.public_authority.empty() || access.loaded_tls != nullptr) return {};
+  const auto address = Address::parse(seed);
+  if (address && is_loopback_host(address->host)) return {};
+  return fail(
+      ErrorCode::invalid_argument,
+      seed + " is a client port, which has no public certificate; add --tls-authority FILE");
 }
 
 Result<std::string> read_password_file(const std::string& path) {

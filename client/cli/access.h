@@ -32,6 +32,9 @@ void add_access_options(CLI::App& command, Access& access);
 /// Fills in missing options from environment variables, and reads the TLS and password files. Call
 /// this after parsing the command line. Error: invalid_argument.
 [[nodiscard]] Result<void> complete_access(Access& access);
+/// Refuses the client port of another machine if the user has asked for TLS, but only with a public
+/// authority. That port would get the password in plain.
+[[nodiscard]] Result<void> check_client_port(const Access& access, const std::string& seed);
 /// Returns the first line of a file, and warns on standard error if other users may read the file.
 /// A byte-order mark stays: nodes try a password with and without it, and a stored password may
 /// have one.

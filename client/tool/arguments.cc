@@ -76,7 +76,11 @@ Result<void> interpret_cluster(const Raw& raw, Arguments& out) {
   if (!seeds) return std::unexpected(seeds.error());
   out.has_usual_seeds = seeds->empty();
   if (!seeds->empty()) out.seeds = *seeds;
-  return complete_access(out.access);
+  auto done = complete_access(out.access);
+  for (const auto& seed : out.seeds) {
+    if (done) done = check_client_port(out.access, seed);
+  }
+  return done;
 }
 
 Result<void> interpret(const Raw& raw, Arguments& out) {

@@ -188,6 +188,9 @@ class WithPublicCertificate(unittest.TestCase):
         for trust in ([], public):
             self.assertRegex(self.status(*trust), "only a public certificate on 1 node.* 89 d")
             self.export(*trust)
+        self.assertIn("add --tls-authority",
+                      run([COTERIE, "get", "a", f"--seed=0.0.0.0:{self.peer.ports['client']}",
+                           *public])[2])
         self.assertIn("does not name the host", self.status(*public, host="127.0.0.1"))
         self.assertIn("need --tls-public-auth", self.status("--tls-authority", self.public.root))
         self.assertIn("unknown issuer", self.status(public[0], self.cluster.authority))

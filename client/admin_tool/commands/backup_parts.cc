@@ -77,6 +77,8 @@ std::expected<client::Client, int> connect_client(const Options& options) {
     if (node.at("member") != true || node.at("state") != "alive") continue;
     if (wanted.seeds.size() == limits::client_seeds) break;
     wanted.seeds.push_back(node.at("addresses").at("client").get<std::string>());
+    if (const auto safe = tool::check_client_port(options.access, wanted.seeds.back()); !safe)
+      return std::unexpected(backup_error(options, safe.error()));
   }
   auto connected = client::Client::connect(wanted);
   if (!connected) return std::unexpected(backup_error(options, connected.error()));
