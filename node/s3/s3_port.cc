@@ -79,10 +79,10 @@ class ShardFiles final : public PortServer {
                                .accounts = node.accounts,
                                .ledger = node.ledger,
                                .hosts = hosts_of(node.config),
+                               .is_certified = node.is_certified,
                                .domains = domains_of(node.config),
                                .random = Random(parts.seed),
                                .opener = {store_, view, creation_on(node, parts.mailbox)}});
-    context_->hosts.also_accept(node.is_certified);
     server_ = std::make_unique<Server>(*context_);
   }
 

@@ -64,7 +64,7 @@ class WithPublicCertificate(unittest.TestCase):
         for peer in self.cluster.peers:
             peer.ports["redis"] = free_ports(1)[0]
             self.cluster.append(peer, '[[bucket]]\nname = "redis"\nkind = "linearizable"\n')
-            own = [*settings, "redis.listen=" + peer.address("redis"),
+            own = [*settings, "s3.domains=s3.shop.test", "redis.listen=" + peer.address("redis"),
                    *(f"advertise.{port}=localhost:{peer.ports[port]}"
                      for port in ("admin", "redis"))]
             words = self.public.settings + ["--set=" + each for each in own]
@@ -106,6 +106,8 @@ class WithPublicCertificate(unittest.TestCase):
         s3.create_bucket(Bucket="photos")
         s3.put_object(Bucket="photos", Key="cat", Body=b"purr")
         self.assertEqual(s3.get_object(Bucket="photos", Key="cat")["Body"].read(), b"purr")
+        self.assertIn(b"begin with a bucket",
+                      self.cluster.signed("GET", "/", {"Host": "photos.shop.test"}).body)
 
     def status(self, *words, host="localhost"):
         return "".join(run([ADMIN, "status", f"--node={host}:{self.peer.ports['admin']}",

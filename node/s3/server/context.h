@@ -24,6 +24,8 @@ struct Context {
   Ledger& ledger;
   /// Without accounts, only these host names may be used.
   HostRules hosts;
+  /// Knows the names of the public certificate.
+  IsOwnHost is_certified = [](std::string_view) { return false; };
   /// A host name that ends with a dot and one of these begins with the name of a bucket.
   std::vector<std::string> domains;
   Random random;

@@ -21,6 +21,21 @@ Level level_of(const Target& target) {
   return target.name.empty() ? Level::bucket : Level::object;
 }
 
+Outcome<void> check_host(const Context& context, std::string_view header) {
+  if (context.hosts.check(header, "")) return {};
+  const std::string host = host_of(header);
+  // Only a wildcard matches this name.
+  if (context.is_certified("0--any--0." + std::string(cut_at(host, '.').second))) {
+    return refusal(
+        Fault::access_denied,
+        "this host name may or may not begin with a bucket; add the endpoint's name to s3.domains");
+  }
+  if (context.accounts.mode() != AccountsMode::off || context.is_certified(host)) return {};
+  return refusal(Fault::access_denied,
+                 "without accounts, this node accepts only its own host names; use its IP "
+                 "address, or add the name to s3.domains in its configuration file");
+}
+
 }  // namespace
 
 Exchange::Exchange(Context& context, Connection& connection, Request request)
@@ -41,13 +56,7 @@ void Exchange::start() {
       if (!connection_.has_begun_answer()) refuse({Fault::slow_down});
     }));
   }
-  if (context_.accounts.mode() == AccountsMode::off &&
-      !context_.hosts.check(request_.header("host"), "")) {
-    return refuse({Fault::access_denied,
-                   "without accounts, this node accepts only its own host names; use its IP "
-                   "address, or add the name to s3.domains in its configuration file"});
-  }
-  if (!accepts(target)) return;
+  if (!accepts(check_host(context_, request_.header("host"))) || !accepts(target)) return;
   target_ = *std::move(target);
   if (!target_.bucket.empty() && !is_s3_bucket_name(target_.bucket)) {
     const bool creates = request_.method == "PUT" && target_.name.empty();
