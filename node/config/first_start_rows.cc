@@ -97,6 +97,13 @@ std::vector<Complaint> check_first_start(const Config& config) {
                    "is \"off\", so the passwords and keys of first_start would protect nothing; "
                    "remove this setting, or remove them"});
   }
+  // Without listen.insecure, a node that has lost its passwords refuses to start.
+  if (first.has_credentials() && config.doors.insecure &&
+      config.stated.at("accounts.mode") == "first_start") {
+    out.push_back({"accounts", "mode",
+                   "set it to \"required\"; with listen.insecure, the node would otherwise let "
+                   "everybody in once the passwords of first_start are removed or empty"});
+  }
   if (first.redis_password.empty()) return out;
   if (first.admin_user == "default") {
     out.push_back({"first_start", "admin_user",

@@ -104,8 +104,9 @@ class Steps {
     alarm_.set(now + look_interval);
     const bool is_late = now - began_ > patience;
     // Without users, a restarted node needs a quorum to learn that all is done. A site that is cut
-    // off must serve all the same.
-    const bool may_serve = is_late && !wants_users() && !saw_no_file_store_;
+    // off must serve all the same. So must a cluster in use, whose clients need no log-in yet.
+    const bool may_serve = is_late && (node_.config.accounts.mode == AccountsMode::optional ||
+                                       (!wants_users() && !saw_no_file_store_));
     node_.obstacle.set(may_serve ? "" : reason_);
     if (is_late && !std::exchange(has_warned_, true))
       node_.log.warn("first_start", "still waiting: " + reason_);

@@ -182,6 +182,7 @@ class FirstStart(unittest.TestCase):
                     ({"admin_user": "@local"}, "begins with"),
                     (ALL | {"admin_user": "default"}, "another name"),
                     ({"s3_buckets": "logs,Photos"}, '"Photos"'),
+                    (ALL, "let everybody in", "--set=listen.insecure=true"),
                     (ALL, "protect nothing", "--set=accounts.mode=off")):
                 code, _, errors = run([NODE, "--check-config", "-c", cluster.peers[0].config,
                                        *options], env=os.environ | variables(settings))
