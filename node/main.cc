@@ -17,6 +17,7 @@
 #include "base/env/version.h"
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
+#include "node/admin/http/ready_check.h"
 #include "node/admin/shard_reads.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
@@ -86,6 +87,17 @@ int recover(const Config& config, const std::string& config_path,
   return is_misnamed ? exit_usage : 1;
 }
 
+void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery, bool& only_prepares) {
+  app.add_option("--recover-as", recovery.node,
+                 "begin anew as this node, whose data directory is lost or an old copy: its name "
+                 "or its id, as `cluster-admin members` shows them");
+  app.add_flag("--discard-data", recovery.discards_data,
+               "with --recover-as: delete what the data directory holds first");
+  app.add_flag("--prepare-only", only_prepares,
+               "with --recover-as: prepare the data directory and exit; the next start, for "
+               "example of the service, refills the node");
+}
+
 /// Returns what is wrong with the options for a recovery, or an empty string.
 std::string recovery_mistake(const CLI::App& app, const coterie::RecoverOrder& order) {
   for (const char* option : {"--discard-data", "--prepare-only"}) {
@@ -150,6 +162,17 @@ void report_good(const Config& config, const std::string& config_path) {
   }
   for (const auto& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   std::printf("%s: good\n", config_path.empty() ? "settings" : config_path.c_str());
+}
+
+int report_ready(const std::string& url_file) {
+  const auto ready = coterie::admin::check_ready(url_file);
+  return ready ? 0 : complain(ready.error());
+}
+
+void tell_url(const std::string& url_file, Config& config) {
+  if (url_file.empty()) return;
+  const auto written = coterie::admin::write_url_file(url_file, config);
+  if (!written) config.warnings.push_back(written.error().message);
 }
 
 int run_node(Config config, const std::string& config_path) {
@@ -226,7 +249,7 @@ int main(int argc, char** argv) {
   std::string config_path;
   bool check_only = false;
   bool print = false;
-  app.add_option("-c,--config", config_path, "the configuration file (TOML)");
+  app.add_option("-c,--config", config_path, "the configuration file (TOML)")->take_last();
   std::vector<std::string> options;
   app.add_option("--set", options,
                  "a setting, as in node.zone=a; the variable COTERIE__NODE__ZONE=a does the same")
@@ -234,16 +257,12 @@ int main(int argc, char** argv) {
       ->allow_extra_args(false);
   app.add_flag("--check-config", check_only, "check the settings and exit");
   app.add_flag("--print-settings", print, "print every setting, its default and meaning, and exit");
+  std::string url_file;
+  app.add_option("--url-file", url_file, "write the URL of the admin port to this file");
+  app.add_option("--check-ready", url_file, "exit with 0 if the node with this URL file is ready");
   coterie::RecoverOrder recovery;
   bool only_prepares = false;
-  app.add_option("--recover-as", recovery.node,
-                 "begin anew as this node, whose data directory is lost or an old copy: its name "
-                 "or its id, as `cluster-admin members` shows them");
-  app.add_flag("--discard-data", recovery.discards_data,
-               "with --recover-as: delete what the data directory holds first");
-  app.add_flag("--prepare-only", only_prepares,
-               "with --recover-as: prepare the data directory and exit; the next start, for "
-               "example of the service, refills the node");
+  add_recovery_options(app, recovery, only_prepares);
   app.set_version_flag("--version", coterie::version_line("coterie-node"));
   try {
     app.parse(argc, argv);
@@ -254,6 +273,7 @@ int main(int argc, char** argv) {
     std::fputs(coterie::settings_table().c_str(), stdout);
     return 0;
   }
+  if (app.count("--check-ready") > 0) return report_ready(url_file);
   if (const auto mistake = recovery_mistake(app, recovery); !mistake.empty()) {
     std::fprintf(stderr, "coterie-node: %s\n", mistake.c_str());
     return exit_usage;
@@ -282,6 +302,7 @@ int main(int argc, char** argv) {
   if (!recovery.node.empty()) {
     if (const int code = recover(*config, config_path, recovery); code != 0) return code;
   }
+  tell_url(url_file, *config);
   if (!only_prepares) return run_node(*std::move(config), config_path);
   std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
   return 0;

@@ -5,6 +5,7 @@
 
 #include "base/host.h"
 #include "base/limits.h"
+#include "node/config/overrides.h"
 
 namespace coterie {
 namespace {
@@ -25,6 +26,7 @@ struct Door {
     return has_section() ? key + ".listen" : "listen." + key;
   }
   [[nodiscard]] bool has_section() const { return key == "redis" || key == "s3"; }
+  [[nodiscard]] bool is_for_nodes() const { return key == "peer" || key == "gossip"; }
 };
 
 std::vector<Door> doors_of(const Config& config) {
@@ -74,10 +76,26 @@ std::string missing_protection(const Door& door, const Config& config) {
       out = "tls.certificate (or tls.public_certificate)";
     }
   }
-  const bool is_for_nodes = door.key == "peer" || door.key == "gossip";
-  if (!is_for_nodes && config.doors.passwords_without_tls) out.clear();
-  if (is_for_nodes || config.accounts.mode == AccountsMode::required) return out;
+  if (!door.is_for_nodes() && config.doors.passwords_without_tls) out.clear();
+  if (door.is_for_nodes() || config.accounts.mode == AccountsMode::required) return out;
   return out + (out.empty() ? "" : " and ") + "accounts.mode = \"required\"";
+}
+
+/// One complaint stands for all ports that lack only accounts. It is the first thing that a user of
+/// the container image reads.
+void ask_for_credentials(std::vector<Complaint>& out) {
+  if (std::ranges::count(out, "accounts", &Complaint::section) > 0) return;
+  const auto line = [](std::string_view setting, const char* rest) {
+    return "\n  " + variable_of(setting) + rest;
+  };
+  out.push_back({"accounts", "mode",
+                 "everybody who reaches this node could use it. Set at least one of:" +
+                     line("first_start.redis_password", "=...  for Redis clients") +
+                     line("first_start.access_key", "=...      for S3 clients, with ") +
+                     variable_of("first_start.secret_key") +
+                     line("first_start.admin_password", "=...  for the console and the tools") +
+                     line("accounts.mode", "=required          if the cluster has its users") +
+                     line("listen.insecure", "=true            if you trust the network")});
 }
 
 void check_listening(const Door& door, const Config& config, const Surroundings& surroundings,
@@ -91,6 +109,7 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
   }
   const std::string missing = missing_protection(door, config);
   if (!config.doors.insecure && !missing.empty() && !is_loopback(door.listens, surroundings)) {
+    if (config.doors.passwords_without_tls && !door.is_for_nodes()) return ask_for_credentials(out);
     complain(
         door.listens.text() +
         " is not a loopback address, and everybody who reaches it could use the cluster; set " +

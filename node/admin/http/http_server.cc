@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-// To keep compile times short, no other file in this folder includes httplib.
+// To keep compile times short, no header includes httplib.
 #include <httplib.h>
 
 #include "base/env/tls/blocking_socket.h"
