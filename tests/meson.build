@@ -42,6 +42,7 @@ subdir('process')
 subdir('clients')
 subdir('s3')
 subdir('console')
+subdir('containers')
 # Debian's Python comes first, because another one on the PATH lacks Debian's modules.
 debian_python = find_program('/usr/bin/python3', 'python3')
 foreach row : process_tests

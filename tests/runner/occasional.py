@@ -19,6 +19,8 @@ TESTS = {
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
                     "docs/guides/sdk.md", "tests/process/sdk_test.py"),
 }
+# These tests need many tools and minutes.
+ONLY_LONG = ("process image", "process chart")
 
 
 def differing(commit):
@@ -31,12 +33,15 @@ class Changes:
     """The files that differ from the mark. If the history lacks the mark, everything is due."""
 
     def __init__(self, is_long):
+        self.is_long = is_long
         mark = read(MARK).strip()
         self.is_all = is_long or git("merge-base", "--is-ancestor", mark, "HEAD") is None
         self.names = set() if self.is_all else differing(mark)
         self.included = {}
 
     def is_due(self, test_name):
+        if test_name in ONLY_LONG:
+            return self.is_long
         return self.is_all or test_name not in TESTS or \
             any(name.startswith(TESTS[test_name]) for name in self.names)
 

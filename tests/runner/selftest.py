@@ -238,6 +238,8 @@ class LintMark(unittest.TestCase):
 
         self.commit({occasional.MARK: "1" * 40, "micro/m.cc": '#include "b.h"\n'})
         self.assertEqual(due(), (True, True))
+        for is_long in (False, True):
+            self.assertEqual(occasional.Changes(is_long).is_due("process chart"), is_long)
         tested = occasional.clean_head()
         self.assertTrue(occasional.advance(tested))
         self.assertEqual(due(), (False, False))

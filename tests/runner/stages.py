@@ -118,7 +118,7 @@ def left_out(names, stages):
     if not lines:
         return "No test was left out."
     head = "Left out; see ./check --full:" if lacking or "release" not in stages else \
-        "Left out, because their code has not changed; see ./check --long:"
+        "Left out, because they are slow or their code has not changed; see ./check --long:"
     return "\n".join([head, *(textwrap.fill(line, 100, initial_indent="  ",
                                             subsequent_indent="    ") for line in lines)])
 

@@ -1,0 +1,161 @@
+"""Installs the Helm chart, and follows the recipes of docs/guides/containers.md under load."""
+
+import json
+import os
+import unittest
+import urllib.error
+
+import runtime
+from cluster import ADMIN, PATIENCE, run, wait_until
+from control_plane import CORE, NAMESPACE, TOOLS, ControlPlane
+from debian_machine import SOURCE, output
+from kubelet import DNS_CACHE_SECONDS, Kubelet
+from traffic import Traffic
+
+CHART = SOURCE / "packaging/helm"
+SERVICE = f"coterie.{NAMESPACE}.svc"
+DOMAIN = f"coterie-nodes.{NAMESPACE}.svc.cluster.local"
+
+
+class Values(unittest.TestCase):
+    def test_lint(self):
+        output("helm", "lint", "--strict", CHART, "--set=image.repository=coterie,insecure=true")
+
+    def test_mistakes_are_refused(self):
+        for values, words in (("image.repository=", "set image.repository"),
+                              ("insecure=false", "set tls.secretName"),
+                              ("tls.publicSecretName=a", "needs tls.secretName"),
+                              ("nodes=1", "set initialNodes"), ("replicas=5", "replicas")):
+            code, _, errors = run(["helm", "template", CHART,
+                                   "--set=image.repository=coterie,insecure=true," + values])
+            self.assertNotEqual(code, 0, values)
+            self.assertIn(words, errors)
+
+
+class Installed(unittest.TestCase):
+    def setUp(self):
+        self.engine = self.enterContext(runtime.Engine())
+        self.api = self.enterContext(ControlPlane(self.engine.directory))
+        self.api.start()
+
+    def wait(self, condition, what):
+        wait_until(lambda: self.kubelet.step() or condition(), what, 2 * PATIENCE)
+
+    def helm(self, *words):
+        code, _, errors = self.api.helm(*words)
+        self.assertEqual(code, 0, errors)
+
+    def install(self, values):
+        self.helm("install", "coterie", CHART, "--set", values,
+                  f"--set=image.repository=coterie,dnsCacheSeconds={DNS_CACHE_SECONDS}",
+                  "--set=s3Buckets={files},settings.cluster.partitions=16")
+        self.wait_for_rollout()
+
+    def upgrade(self, values):
+        self.helm("upgrade", "coterie", CHART, "--reuse-values", "--set", values)
+
+    def wait_for_rollout(self):
+        def is_complete():
+            found = self.api.ask(f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/coterie")
+            status = found["status"]
+            return status.get("observedGeneration") == found["metadata"]["generation"] and all(
+                status.get(field) == found["spec"]["replicas"]
+                for field in ("replicas", "readyReplicas", "updatedReplicas"))
+
+        self.wait(is_complete, "all pods are up to date and ready")
+        self.wait(lambda: self.execute("cluster-admin", "status")[0] == 0, "all is well")
+
+    def execute(self, *command):
+        return self.kubelet.pods["coterie-0"].container.execute(*command)
+
+    def admin(self, *words):
+        code, out, errors = self.execute("cluster-admin", *words)
+        self.assertEqual(code, 0, out + errors)
+        return out
+
+    def change(self, *words):
+        self.admin(*words, "--yes")
+        self.admin("transfers", "--wait")
+
+    def addresses(self):
+        return {pod.container.address for pod in self.kubelet.pods.values()}
+
+    def wait_for_new_pod(self, name):
+        old = self.addresses()
+        self.wait(lambda: self.engine.names.get(f"{name}.{DOMAIN}") in self.addresses() - old,
+                  f"{name} has its name")
+        self.assertFalse(self.kubelet.pods[name].is_ready)
+
+    def traffic(self, authority=None):
+        secret = self.api.secret("coterie-credentials")
+        return Traffic(SERVICE, secret["redis-password"], secret["access-key"],
+                       secret["secret-key"], authority)
+
+    def add_secret(self, name, data):
+        self.api.ask(CORE + "/secrets", "POST", {"metadata": {"name": name}, "stringData": data})
+
+    def add_certificate(self, name, host):
+        """Returns the file of the certificate's new authority."""
+        directory = self.engine.directory / name
+        output(ADMIN, "certificates", "init", "--cluster", "coterie", "--directory", directory)
+        output(ADMIN, "certificates", "issue", "all", "--host", host, "--directory", directory)
+        files = {"tls.crt": "node-all.crt", "tls.key": "node-all.key", "ca.crt": "authority.crt"}
+        self.add_secret(name, {key: (directory / file).read_text() for key, file in files.items()})
+        return str(directory / "authority.crt")
+
+    def evict(self, name):
+        self.api.ask(f"{CORE}/pods/{name}/eviction", "POST",
+                     {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
+
+    def test_pods_with_tls_roll_to_new_addresses(self):
+        self.kubelet = Kubelet(self.engine, self.api, zones="aaaabc")
+        self.add_certificate("own", "*." + DOMAIN)
+        authority = self.add_certificate("public", SERVICE)
+        self.add_secret("storage", {"storage.key": os.urandom(32).hex()})
+        values = "tls.secretName=own,tls.publicSecretName=public,encryption.secretName=storage"
+        self.install(values)
+        nodes = json.loads(self.admin("status", "--json"))["nodes"]
+        self.assertCountEqual([node["zone"] for node in nodes], "abc")
+        self.assertEqual(self.execute("coterie", "put", "greeting", "hello")[::2], (0, ""))
+        self.assertEqual(self.execute(*runtime.image_settings()["Healthcheck"]["Test"][1:])[0], 0)
+        with self.traffic(authority) as traffic:
+            old = self.addresses()
+            self.upgrade("settings.limits.value_bytes=2097152")
+            self.wait_for_rollout()
+            self.assertFalse(old & self.addresses())
+            self.assertIn("2097152", self.admin("config"))
+        self.evict("coterie-1")
+        with self.assertRaisesRegex(urllib.error.HTTPError, "429"):
+            self.evict("coterie-2")
+
+        # The volumes and the passwords outlive the release. All addresses change at once.
+        self.helm("uninstall", "coterie")
+        self.wait(lambda: not self.kubelet.pods, "all pods have stopped")
+        self.install(values)
+        traffic.verify()
+
+    def test_a_cluster_grows_shrinks_and_replaces_a_volume(self):
+        self.kubelet = Kubelet(self.engine, self.api, zones=[None] * 4)
+        self.install("insecure=true")
+        first = self.addresses()
+        with self.traffic() as traffic:
+            self.upgrade("nodes=4")
+            self.wait_for_new_pod("coterie-3")
+            self.change("join", f"coterie-3.{DOMAIN}:7402")
+            self.wait_for_rollout()
+            traffic.wait_for_progress()
+
+            self.change("leave", "coterie-3")
+            self.upgrade("nodes=3")
+            self.wait_for_rollout()
+            self.assertEqual(self.addresses(), first)
+
+            self.api.ask(CORE + "/persistentvolumeclaims/data-coterie-1", "DELETE")
+            self.api.ask(CORE + "/pods/coterie-1", "DELETE")
+            self.wait_for_new_pod("coterie-1")
+            self.change("replace", "--dead", "coterie-1", f"coterie-1.{DOMAIN}:7402")
+            self.wait_for_rollout()
+
+
+if __name__ == "__main__":
+    runtime.main(*TOOLS)
