@@ -25,6 +25,7 @@
 #include "node/process/log_file.h"
 #include "node/process/node.h"
 #include "node/process/node_accounts.h"
+#include "node/process/node_memory.h"
 #include "node/process/node_tls.h"
 #include "node/process/recover_command.h"
 #include "node/process/service_user.h"
@@ -151,7 +152,11 @@ coterie::Result<Config> settings_from(const std::string& path,
   if (path.empty() && overrides.settings.empty() && overrides.warnings.empty()) {
     return refuse("name a configuration file: --config FILE; or give settings: --set NAME=VALUE");
   }
-  return coterie::load_config(path, overrides, is_member);
+  auto config = coterie::load_config(path, overrides, is_member);
+  if (!config) return config;
+  const auto fits = coterie::check_memory(*config, config->node.shards);
+  if (!fits) return refuse(fits.error().message);
+  return config;
 }
 
 void report_good(const Config& config, const std::string& config_path) {

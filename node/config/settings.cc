@@ -52,7 +52,8 @@ void add_node(std::vector<Setting>& out) {
   out.push_back(
       {"node", "shards", "threads",
        "The number of threads that serve requests. Each thread holds its own part of the node's "
-       "data. 0 means one per core, but at most 8. Fixed when the data directory is made.",
+       "data. 0 means one per core, but at most 8, and fewer under a limit of CPU or memory. Fixed "
+       "when the data directory is made.",
        set_with(
            whole(0, limits::shards_most), [](Config & c) -> auto& { return c.node.shards; }),
        [](const Config& c) { return std::to_string(c.node.shards); }});
@@ -380,11 +381,19 @@ void add_rest(std::vector<Setting>& out) {
                  [](const Config& c) { return std::to_string(c.limits.value_bytes); }});
   out.push_back({"limits", "in_flight_bytes", "bytes",
                  "The greatest size of all requests in progress on one shard together. Further "
-                 "requests are refused as `overloaded`.",
+                 "requests are refused as `overloaded`. A limit of memory lowers the default.",
                  set_with(
                      whole(1 << 20, std::int64_t{1} << 36),
                      [](Config & c) -> auto& { return c.limits.in_flight_bytes; }),
                  [](const Config& c) { return std::to_string(c.limits.in_flight_bytes); }});
+  out.push_back({"limits", "memory_bytes", "bytes",
+                 "The memory that this node may use. Its buffers follow from it, and near the "
+                 "limit it refuses requests as `overloaded`. 0 means the limit of its cgroup, if "
+                 "there is one. At least 64 MiB, plus 64 MiB for each shard.",
+                 set_with(
+                     whole(0, std::int64_t{1} << 50),
+                     [](Config & c) -> auto& { return c.limits.memory_bytes; }),
+                 [](const Config& c) { return std::to_string(c.limits.memory_bytes); }});
   out.push_back({"handoff", "bytes_per_second", "bytes per second",
                  "The most data that this node sends in a second to nodes that missed writes, for "
                  "all of them together.",

@@ -51,7 +51,7 @@ std::size_t Connections::frame_limit(ConnectionId connection) {
 
 void Connections::send(ConnectionId connection, Bytes frame) {
   answered_bytes_ += frame.size();
-  if (answered_bytes_ > limits::unread_look_bytes) bound_unread();
+  if (answered_bytes_ > std::min(limits::unread_look_bytes, unread_bytes_ / 8)) bound_unread();
   // If sending fails on a connection that is still open, the send queue is full, so hang up.
   if (transport_->send(connection, std::move(frame)) || !all_.contains(connection)) return;
   hang_up(connection);
@@ -89,9 +89,9 @@ void Connections::bound_unread() {
     unread.emplace_back(transport_->queued_bytes(connection), connection);
     together += unread.back().first;
   }
-  if (together <= limits::unread_bytes_a_shard) return;
+  if (together <= unread_bytes_) return;
   std::ranges::sort(unread);
-  for (; together > limits::unread_bytes_a_shard; unread.pop_back()) {
+  for (; together > unread_bytes_; unread.pop_back()) {
     const auto [bytes, connection] = unread.back();
     together -= bytes;
     hang_up(connection);

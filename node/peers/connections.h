@@ -8,6 +8,7 @@
 
 #include "base/env/transport.h"
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/wire/messages.h"
 #include "node/coordinator/admission.h"
 #include "node/peers/client_guard.h"
@@ -24,6 +25,10 @@ class Connections {
     std::uint64_t features = 0;  // the feature bits of the other end (base/wire/feature_bits.h)
     coordinator::Admission::Connection load;
   };
+
+  Connections() = default;
+  /// `unread_bytes` limits the answers that all clients together have not read yet.
+  explicit Connections(std::size_t unread_bytes) : unread_bytes_(unread_bytes) {}
 
   void attach(Transport& transport) { transport_ = &transport; }
   [[nodiscard]] bool is_attached() const { return transport_ != nullptr; }
@@ -65,6 +70,7 @@ class Connections {
  private:
   void bound_unread();
 
+  std::size_t unread_bytes_ = limits::unread_bytes_a_shard;
   Transport* transport_ = nullptr;
   std::unique_ptr<ClientGuard> guard_;
   std::unordered_map<ConnectionId, Connection> all_;

@@ -147,6 +147,7 @@ bool PeerLinks::send(const Target& to, Bytes frame, std::size_t answers) {
     link.unheard_since = clock_.now();
     look_by(*link.unheard_since + probe_after);
   }
+  if (transport_->queued_bytes(link.connection) > queue_bytes_) return false;
   link.unanswered += static_cast<std::uint32_t>(answers);
   if (link.watch == Link::Watch::calm) link.unheard_bytes += frame.size();
   return transport_->send(link.connection, std::move(frame));

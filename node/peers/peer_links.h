@@ -43,8 +43,9 @@ class PeerLinks {
   };
   using MakeHello = std::function<wire::Hello(ShardIndex theirs)>;
 
-  PeerLinks(const Clock& clock, Random random, MakeHello hello)
-      : clock_(clock), random_(random), hello_(std::move(hello)) {}
+  /// A link's queue is full above `queue_bytes`, or if the transport says so.
+  PeerLinks(const Clock& clock, Random random, MakeHello hello, std::size_t queue_bytes = SIZE_MAX)
+      : clock_(clock), random_(random), hello_(std::move(hello)), queue_bytes_(queue_bytes) {}
   void attach(Transport& transport) { transport_ = &transport; }
   /// Switches to a new view, which may contain new addresses. Removed nodes are no longer
   /// contacted. If a dead node has come back, its unresponsive links are closed, and the next frame
@@ -221,6 +222,7 @@ class PeerLinks {
   const Clock& clock_;
   Random random_;
   MakeHello hello_;
+  std::size_t queue_bytes_;
   Transport* transport_ = nullptr;
   std::shared_ptr<const RingView> view_;
   // The link to each shard that was ever contacted. Entries are never erased, so pointers to them

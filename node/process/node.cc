@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
+#include "node/process/node_memory.h"
 #include "node/process/node_tls.h"
 #include "node/process/private_files.h"
 #include "node/process/storage_keys.h"
@@ -27,7 +28,9 @@ std::uint16_t shards_wanted(const Config& config, bool is_new) {
   // For an existing data directory, return 0, which means: keep the shard count that the directory
   // was created with.
   if (!is_new) return 0;
-  return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
+  CgroupLimits most = cgroup_limits();
+  if (config.limits.memory_bytes != 0) most.memory_bytes = config.limits.memory_bytes;
+  return default_shards(usable_cores(), most);
 }
 
 Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& config) {
@@ -71,6 +74,10 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   Random random(random_bits());
   auto identity = open_identity(**files, shards_wanted(config, is_new), random);
   if (!identity) return std::unexpected(identity.error());
+  if (auto fits = check_memory(config, identity->shards); !fits)
+    return std::unexpected(fits.error());
+  const MemoryPlan memory = choose_memory_plan(config, identity->shards, log);
+  config.limits.in_flight_bytes = memory.in_flight_bytes;  // `cluster-admin config` shows it
   std::unique_ptr<Node> node(new Node({.config = std::move(config),
                                        .identity = *identity,
                                        .run = RunId{random_bits()},
@@ -80,6 +87,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
                                        .host_name = is_node_name(host) ? host : ""},
                                       std::move(ports), log, *std::move(files), *std::move(lock),
                                       *std::move(tls)));
+  node->shards_.set_memory(memory);
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
   const bool belongs = !control.hello().cluster.is_zero();
@@ -242,6 +250,9 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->disk_total_bytes = unknown ? 0 : space.capacity;
   status->started = started_wall_;
   status->process = activity::measure_process();
+  if (const std::uint64_t stated = options.config.limits.memory_bytes; stated != 0) {
+    status->process.memory_limit_bytes = std::min(status->process.memory_limit_bytes, stated);
+  }
   status->control_traffic = thread_traffic();
   if (tls_ != nullptr) status->tls = tls_->status();
   if (report_files_) status->files = report_files_();

@@ -14,6 +14,7 @@
 #include "base/env/uv/uv_worker.h"
 #include "base/limits.h"
 #include "node/process/idle_memory.h"
+#include "node/process/node_memory.h"
 #include "storage/table/lmdb_table.h"
 
 namespace coterie {
@@ -104,6 +105,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   shard.note_bytes = std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
+  shard.is_short_of_memory = make_memory_brake(shard.memory, loop_.clock(), log_);
   auto life = ShardLifecycle::open(
       {.clock = loop_.clock(),
        .timers = loop_.timers(),
@@ -119,8 +121,11 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
       options_.shard, Random(random_bits()));
   if (!life) return std::unexpected(life.error());
   out->life = *std::move(life);
-  out->flush =
-      loop_.at_turn_end(UvLoop::TurnEnd::gather, [&store = out->life->store()] { store.flush(); });
+  out->flush = loop_.at_turn_end(UvLoop::TurnEnd::gather, [&store = out->life->store(), &shard] {
+    store.flush();
+    // A shard that only stores the writes of its peers must give back free memory, too.
+    if (shard.is_short_of_memory) shard.is_short_of_memory();
+  });
   return out;
 }
 

@@ -4,11 +4,13 @@
 
 #include "base/limits.h"
 #include "node/process/descriptor_watch.h"
+#include "node/process/node_memory.h"
 
 namespace coterie {
 
 void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
   const std::uint64_t map_bytes = limits::map_bytes_a_node / options.shard.shards;
+  apply_memory_plan(memory_, options);
   options.shard.coordinator.functions = functions_;
   options.store.compaction_turn = compaction_turn_;
   options.store.open_value_files =

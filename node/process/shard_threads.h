@@ -42,6 +42,7 @@ class ShardThreads final : public ShardLoops {
   [[nodiscard]] const Ports& ports() const { return ports_; }
   void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
   void set_functions(std::span<const registers::Function> functions) { functions_ = functions; }
+  void set_memory(const MemoryPlan& memory) { memory_ = memory; }
 
  private:
   void join();
@@ -52,6 +53,7 @@ class ShardThreads final : public ShardLoops {
   std::span<const registers::Function> functions_;
   std::shared_ptr<Tls> tls_;
   Log& log_;
+  MemoryPlan memory_;
   const CompactionTurn compaction_turn_ = std::make_shared<std::atomic<bool>>(false);
   std::size_t adopted_ = 0;
   std::vector<std::unique_ptr<ShardThread>> threads_;

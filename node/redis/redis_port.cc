@@ -66,6 +66,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
                   .accounts = state.accounts,
                   .mailbox = parts.mailbox};
   context.interim_choice = [&state](BucketId bucket) { return state.interim.of(bucket); };
+  context.memory = shard.options().memory;
   context.observers = state.observers;
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,

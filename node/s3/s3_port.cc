@@ -82,7 +82,8 @@ class ShardFiles final : public PortServer {
                                .is_certified = node.is_certified,
                                .domains = domains_of(node.config),
                                .random = Random(parts.seed),
-                               .opener = {store_, view, creation_on(node, parts.mailbox)}});
+                               .opener = {store_, view, creation_on(node, parts.mailbox)},
+                               .memory = parts.shard.options().memory});
     server_ = std::make_unique<Server>(*context_);
   }
 

@@ -60,8 +60,8 @@ bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
   const std::size_t part = part_of(whose);
   if (waiting_.size() >= limits::fetches_a_shard) return false;
   if (held.requests >= limits::fetches_a_shard / part) return false;
-  if (!waiting_.empty() && bytes_ + bytes > limits::fetch_frame_bytes_a_shard) return false;
-  return held.requests == 0 || held.bytes + bytes <= limits::fetch_frame_bytes_a_shard / part;
+  if (!waiting_.empty() && bytes_ + bytes > most_bytes_) return false;
+  return held.requests == 0 || held.bytes + bytes <= most_bytes_ / part;
 }
 
 bool ParkedFrames::park(Request request, Serve serve) {

@@ -31,8 +31,9 @@ namespace coterie {
 /// nodes. Not thread-safe.
 class ParkedFrames {
  public:
-  ParkedFrames(Store& store, Timers& timers, const Clock& clock)
-      : store_(store), timers_(timers), clock_(clock) {}
+  ParkedFrames(Store& store, Timers& timers, const Clock& clock,
+               std::size_t most_bytes = limits::fetch_frame_bytes_a_shard)
+      : store_(store), timers_(timers), clock_(clock), most_bytes_(most_bytes) {}
   ParkedFrames(const ParkedFrames&) = delete;
   ParkedFrames& operator=(const ParkedFrames&) = delete;
   ~ParkedFrames();
@@ -89,6 +90,7 @@ class ParkedFrames {
   Store& store_;
   Timers& timers_;
   const Clock& clock_;
+  std::size_t most_bytes_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t last_id_ = 0;
   // The number and size of the parked requests by origin: clients, other nodes, background tasks.

@@ -8,6 +8,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/write_window.h"
+#include "node/common/memory_brake.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/errands.h"
 #include "node/service/backup_range.h"
@@ -532,6 +533,10 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     ++counters_.expired;
     refuse(in,
            {.code = ErrorCode::expired, .message = "the deadline passed before the request began"});
+    return std::nullopt;
+  }
+  if (options_.is_short_of_memory && options_.is_short_of_memory()) {
+    refuse(in, MemoryBrake::refusal());
     return std::nullopt;
   }
   if (in.client) {

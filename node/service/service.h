@@ -57,6 +57,7 @@ class Service {
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
+    std::function<bool()> is_short_of_memory = {};  ///< may be empty
   };
   struct Counters {
     std::uint64_t gets = 0;

@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
+#include "node/common/memory_brake.h"
 #include "node/coordinator/reads/backup_page.h"
 
 namespace coterie {
@@ -234,6 +235,11 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
 
 void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                            BytesView body) {
+  // The overlays bound the memory of writes, but a small read may have a large answer.
+  if (row.kind == wire::Kind::replica_read && parts_.is_short_of_memory &&
+      parts_.is_short_of_memory()) {
+    return refuse(connection, header.request_id, MemoryBrake::refusal());
+  }
   const Instant until = parts_.turns.began() + std::chrono::milliseconds(header.deadline_ms);
   if (header.deadline_ms != 0 && until <= parts_.clock.now()) {
     ++expired_;  // the sender has stopped waiting for the answer

@@ -42,6 +42,7 @@ class PeerRequests {
     /// wait for the disk resumes outside those events, so PeerRequests must make the call
     /// afterwards.
     std::function<void()> settle;
+    std::function<bool()> is_short_of_memory = {};  ///< may be empty
   };
 
   explicit PeerRequests(const Parts& parts) : parts_(parts) {}

@@ -37,7 +37,10 @@ Shard::Shard(const Environment& environment, Options options, Random random,
            .on_evidence = environment.on_evidence},
       options_(std::move(options)),
       transport_(options_.node, env_.clock, env_.timers),
-      links_(env_.clock, random.fork(), [this](ShardIndex theirs) { return hello(theirs); }),
+      connections_(options_.memory.unread_bytes),
+      links_(
+          env_.clock, random.fork(), [this](ShardIndex theirs) { return hello(theirs); },
+          options_.memory.link_bytes),
       gate_(
           env_.store,
           [this](ConnectionId to, Bytes frame) { connections_.send(to, std::move(frame)); },
@@ -46,15 +49,10 @@ Shard::Shard(const Environment& environment, Options options, Random random,
             coordinator_.on_local_durable(tag, now());
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
-      parked_(env_.store, env_.timers, env_.clock),
+      parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
-      service_(service_parts(), {.node = options_.node,
-                                 .shard = options_.shard,
-                                 .shards = options_.shards,
-                                 .value_bytes = options_.value_bytes,
-                                 .admission = options_.admission,
-                                 .slow = options_.slow}),
+      service_(service_parts(), service_options()),
       native_({.self = options_.node,
                .turns = env_.turns,
                .connections = connections_,
@@ -112,6 +110,16 @@ service::Service::Parts Shard::service_parts() {
           .coordinator = coordinator_,
           .log = env_.log,
           .settle = [this] { settle(); }};
+}
+
+service::Service::Options Shard::service_options() const {
+  return {.node = options_.node,
+          .shard = options_.shard,
+          .shards = options_.shards,
+          .value_bytes = options_.value_bytes,
+          .admission = options_.admission,
+          .slow = options_.slow,
+          .is_short_of_memory = options_.is_short_of_memory};
 }
 
 CoordinatorPort::Parts Shard::port_parts() {
@@ -184,7 +192,8 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .parked = parked_,
           .connections = connections_,
           .mesh = env_.mesh,
-          .settle = [this] { settle(); }};
+          .settle = [this] { settle(); },
+          .is_short_of_memory = options_.is_short_of_memory};
 }
 
 NoteRequests::Parts Shard::note_requests_parts() {

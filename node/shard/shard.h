@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
+#include "node/common/memory_plan.h"
 #include "node/common/port.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/admission.h"
@@ -75,6 +76,8 @@ class Shard final : public TransportHandler {
     Upkeep::Options upkeep;
     std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds
     Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
+    MemoryPlan memory = {};
+    std::function<bool()> is_short_of_memory = {};  ///< asks the MemoryBrake, if there is one
   };
 
   Shard(const Environment& environment, Options options, Random random,
@@ -188,6 +191,7 @@ class Shard final : public TransportHandler {
 
   // These functions build the constructor arguments for the shard's components.
   [[nodiscard]] service::Service::Parts service_parts();
+  [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();

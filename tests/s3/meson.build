@@ -2,6 +2,7 @@
 foreach name, suites : {
   'first_start': ['asan', 'tsan'],
   'public_certificate': 'asan',
+  'memory': [],
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
   'readiness': 'asan',
 }

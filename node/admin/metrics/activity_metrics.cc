@@ -28,7 +28,7 @@ void write_process(Page& page, const NodeStatus& status) {
       "Memory of the process without cached pages of files, in bytes. The system cannot drop it.",
       use.anonymous_bytes);
   page.gauge("memory_limit_bytes",
-             "Memory limit of the process's cgroup, or else the machine's memory, in bytes.",
+             "The lowest of limits.memory_bytes, the cgroup's limit and the machine's memory.",
              use.memory_limit_bytes);
   page.counter("major_page_faults_total",
                "Times that a thread waited until a page was read from disk.", use.major_faults);

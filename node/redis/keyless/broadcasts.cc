@@ -63,7 +63,7 @@ void Broadcasts::spread(Message message, bool reaches_nodes, Then then) {
   }
   constexpr std::size_t overhead_bytes = 192;
   bytes += overhead_bytes;
-  if (pending_bytes_ + bytes > limits::redis_broadcast_bytes_a_shard) {
+  if (pending_bytes_ + bytes > context_.memory.broadcast_bytes) {
     return then(std::unexpected("TRYAGAIN too many messages are under way"));
   }
   pending_bytes_ += bytes;

@@ -88,9 +88,9 @@ void Channels::Book::count_named(const std::vector<Bytes>& names,
 Channels::Channels(Context& context, std::shared_ptr<Broadcasts> broadcasts)
     : context_(context),
       broadcasts_(std::move(broadcasts)),
-      channels_{.bytes_most = limits::redis_channel_bytes_a_shard},
+      channels_{.bytes_most = context.memory.channel_bytes},
       patterns_{.bytes_most = limits::redis_pattern_bytes_a_shard},
-      shard_channels_{.bytes_most = limits::redis_channel_bytes_a_shard} {
+      shard_channels_{.bytes_most = context.memory.channel_bytes} {
   broadcasts_->listen(std::bind_front(&Channels::hear, this));
 }
 

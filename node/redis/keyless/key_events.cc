@@ -131,7 +131,7 @@ void KeyEvents::follow(const Key& key, const Notice& event) {
 }
 
 void KeyEvents::expect(const Key& key, Expiry expiry) {
-  if (bytes_ + expiry_bytes(key.second) > limits::redis_expiry_bytes_a_shard) return;
+  if (bytes_ + expiry_bytes(key.second) > context_.memory.expiry_bytes) return;
   bytes_ += expiry_bytes(key.second);
   expiries_.emplace(key, expiry);
   const auto added = due_.emplace(expiry.look_ms, key).first;

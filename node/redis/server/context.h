@@ -15,6 +15,7 @@
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/random.h"
+#include "node/common/memory_plan.h"
 #include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
@@ -136,6 +137,7 @@ struct Context {
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
+  MemoryPlan memory = {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   [[nodiscard]] Standing standing() const { return requests.standing(service::Audience::redis); }

@@ -32,6 +32,7 @@ Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
                      .extensions = extensions_,
                      .resume = [this](ConnectionId id) { serve(id); },
                      .resume_later = [this](ConnectionId id) { serve_later(id); }},
+      input_turns_(context_.clock, context_.timers, [this](ConnectionId id) { serve(id); }),
       due_alarm_(context_.clock, context_.timers,
                  [this] {
                    for (const ConnectionId id : std::exchange(due_, {})) {
@@ -105,6 +106,7 @@ bool Server::count_early_bytes(ConnectionId id, Session& session, std::size_t by
 
 void Server::close_connection(ConnectionId id, Connection& connection) {
   const bool has_user = !connection.session->must_log_in();
+  input_turns_.leave(id);
   connection.is_within_command = false;
   end_session(connection);
   // Abort the connection if the client has not logged in. A graceful close() would keep reading its
@@ -125,6 +127,7 @@ void Server::on_closed(ConnectionId id) {
   end_session(*connection);
   held_bytes_ -= connection->held_bytes;
   connections_.erase(id);
+  input_turns_.leave(id);
   without_user_.erase(id);
 }
 
@@ -141,7 +144,7 @@ void Server::serve(ConnectionId id) {
   if (connection->session != nullptr) run_session(id, *connection);
   count_memory(id, *connection);
   if (connection->held_bytes > limits::redis_connection_bytes) cut_off(id);
-  while (held_bytes_ > limits::redis_shard_bytes) {
+  while (held_bytes_ > context_.memory.redis_bytes) {
     cut_off(std::ranges::max_element(connections_, {}, [](const auto& entry) {
               return entry.second.held_bytes;
             })->first);
@@ -163,6 +166,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     // Run no more commands until the client has read its replies. But keep reading from the socket,
     // because many clients write a whole pipeline before they read the first reply.
     flush(id, session);
+    input_turns_.leave(id);
     return streams_.set_reading(id, true);
   }
   const std::size_t most_bytes = session.held_bytes() + limits::redis_window_bytes;
@@ -181,10 +185,21 @@ void Server::run_session(ConnectionId id, Connection& connection) {
   const std::size_t waiting = session.input().waiting_bytes();
   const std::size_t window =
       session.must_log_in() ? limits::log_in_bytes : limits::redis_window_bytes;
+  if (!has_room_to_read(id, session) && step != Step::blocked)
+    return streams_.set_reading(id, false);
   // Keep reading from a blocked client, because only a read shows that it has disconnected.
   streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked);
   connection.is_within_command = step == Step::needs_input && waiting > 0;
   if (connection.is_within_command) silence_alarm_.set(context_.clock.now() + silence_look);
+}
+
+bool Server::has_room_to_read(ConnectionId id, const Session& session) {
+  if (held_bytes_ > context_.memory.redis_calm_bytes &&
+      session.held_bytes() > InputTurns::small_bytes) {
+    return input_turns_.ask(id);
+  }
+  input_turns_.leave(id);
+  return true;
 }
 
 /// Returns true if the session's replies may wait, so that they leave together with the next ones.
@@ -215,7 +230,7 @@ void Server::push(ConnectionId id, BytesView bytes) {
   // Drop the message if it would take the shard's connections above twice their memory limit. This
   // cannot wait for the regular memory check: by then, one published message may have been copied
   // for thousands of clients.
-  connection->has_lost_message = held_bytes_ + bytes.size() > 2 * limits::redis_shard_bytes;
+  connection->has_lost_message = held_bytes_ + bytes.size() > 2 * context_.memory.redis_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;
   count_memory(id, *connection);

@@ -9,6 +9,7 @@
 #include "node/common/alarm.h"
 #include "node/common/port.h"
 #include "node/redis/server/adoption.h"
+#include "node/redis/server/input_turns.h"
 #include "node/redis/server/session.h"
 
 namespace coterie::redis {
@@ -61,6 +62,7 @@ class Server final : public PortServer {
   void serve_later(ConnectionId id);
   void run_session(ConnectionId id, Connection& connection);
   [[nodiscard]] bool keeps_gathering(Connection& connection, Session::Step step) const;
+  [[nodiscard]] bool has_room_to_read(ConnectionId id, const Session& session);
   void flush(ConnectionId id, Session& session);
   void push(ConnectionId id, BytesView bytes);
   void end_session(Connection& connection);
@@ -92,6 +94,7 @@ class Server final : public PortServer {
   // each.
   std::map<ConnectionId, std::size_t> without_user_;
   std::vector<ConnectionId> due_;
+  InputTurns input_turns_;
   Alarm due_alarm_;
   Alarm silence_alarm_;
   Alarm review_alarm_;

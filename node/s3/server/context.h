@@ -30,9 +30,10 @@ struct Context {
   std::vector<std::string> domains;
   Random random;
   StoreOpener opener;
-  Slots slots{store.clock, store.timers};
+  MemoryPlan memory = {};
+  Slots slots{store.clock, store.timers, memory};
   /// Downloads have slots of their own, so that slow readers cannot hold up all other requests.
-  Slots download_slots{store.clock, store.timers};
+  Slots download_slots{store.clock, store.timers, memory};
 
   [[nodiscard]] service::Standing standing() const {
     return store.requests.standing(service::Audience::files);

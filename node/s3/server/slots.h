@@ -10,6 +10,7 @@
 #include "base/env/transport.h"
 #include "base/s3_limits.h"
 #include "node/common/alarm.h"
+#include "node/common/memory_plan.h"
 
 namespace coterie::s3 {
 
@@ -18,12 +19,15 @@ class Slots {
  public:
   using Then = std::move_only_function<void(bool is_granted)>;
 
-  Slots(const Clock& clock, Timers& timers)
-      : clock_(clock), alarm_(clock, timers, [this] { serve(); }) {}
+  Slots(const Clock& clock, Timers& timers, const MemoryPlan& memory)
+      : clock_(clock),
+        slots_(memory.s3_slots),
+        blocks_(memory.s3_blocks),
+        alarm_(clock, timers, [this] { serve(); }) {}
 
   /// Calls `then` when the connection has a slot, perhaps at once, or has waited too long.
   void request(ConnectionId connection, Then then) {
-    if (!holds(connection) && waiting_.empty() && holders_.size() < limits::s3_slots_a_shard) {
+    if (!holds(connection) && waiting_.empty() && holders_.size() < slots_) {
       holders_.insert(connection);
     }
     if (holds(connection)) return then(true);
@@ -41,7 +45,7 @@ class Slots {
   [[nodiscard]] bool holds(ConnectionId connection) const { return holders_.contains(connection); }
   /// Returns how many blocks each holder may have in flight.
   [[nodiscard]] std::size_t window() const {
-    const std::size_t share = limits::s3_blocks_a_shard / std::max<std::size_t>(holders_.size(), 1);
+    const std::size_t share = blocks_ / std::max<std::size_t>(holders_.size(), 1);
     return std::clamp<std::size_t>(share, 1, limits::s3_blocks_a_request);
   }
 
@@ -54,7 +58,7 @@ class Slots {
 
   void serve() {
     while (!waiting_.empty()) {
-      const bool is_granted = holders_.size() < limits::s3_slots_a_shard;
+      const bool is_granted = holders_.size() < slots_;
       if (!is_granted && clock_.now() < waiting_.front().until) {
         return alarm_.set(waiting_.front().until);
       }
@@ -66,6 +70,8 @@ class Slots {
   }
 
   const Clock& clock_;
+  std::size_t slots_;
+  std::size_t blocks_;
   std::set<ConnectionId> holders_;
   std::deque<Waiter> waiting_;
   Alarm alarm_;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/env/posix/system.h"
+#include "node/common/cgroup.h"
 
 namespace coterie::activity {
 namespace {
@@ -21,28 +22,10 @@ std::string kernel_text(const std::string& path) {
 }
 
 /// Returns the number after the first `label` in `text`, or 0 if there is none.
-std::uint64_t number_after(const std::string& text, std::string_view label = "") {
+std::uint64_t number_after(const std::string& text, std::string_view label) {
   const auto at = text.find(label);
   if (at == std::string::npos) return 0;
   return std::strtoull(text.c_str() + at + label.size(), nullptr, 10);
-}
-
-/// Lowers the resource limits in `use` to those of the process's cgroup (v2) and its ancestors.
-void apply_cgroups(const std::string& root, ProcessUse& use) {
-  const std::string groups = "\n" + kernel_text(root + "/proc/self/cgroup");
-  const auto line = groups.find("\n0::/");
-  if (line == std::string::npos) return;
-  const auto start = groups.find('/', line);
-  const std::string top = root + "/sys/fs/cgroup";
-  std::string group = top + groups.substr(start, groups.find('\n', start) - start);
-  for (; group.size() >= top.size(); group.resize(group.rfind('/'))) {
-    const std::uint64_t memory = number_after(kernel_text(group + "/memory.max"));
-    if (memory > 0) use.memory_limit_bytes = std::min(use.memory_limit_bytes, memory);
-    const std::string cpu = kernel_text(group + "/cpu.max");
-    const auto quota = static_cast<double>(number_after(cpu));
-    const auto period = static_cast<double>(number_after(cpu, " "));
-    if (quota > 0 && period > 0) use.cores = std::min(use.cores, quota / period);
-  }
 }
 
 }  // namespace
@@ -65,7 +48,9 @@ ProcessUse measure_process(const std::string& root) {
   use.cores = usable_cores();
   use.memory_limit_bytes =
       static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
-  apply_cgroups(root, use);
+  const auto [cores, memory_bytes] = cgroup_limits(root);
+  if (cores > 0) use.cores = std::min(use.cores, cores);
+  if (memory_bytes > 0) use.memory_limit_bytes = std::min(use.memory_limit_bytes, memory_bytes);
   return use;
 }
 

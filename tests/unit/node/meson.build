@@ -1,6 +1,6 @@
 unit_node = executable('unit_node',
   'common/cluster_name_test.cc', 'common/identity_test.cc', 'common/ring_view_test.cc', 'common/small_files_test.cc',
-  'common/features_test.cc',
+  'common/features_test.cc', 'common/memory_test.cc',
   'config/cluster_settings_test.cc', 'config/config_test.cc', 'config/overrides_test.cc',
   'control/control_test.cc',
   'control/epochs/birth_test.cc', 'control/epochs/change_driver_test.cc',

@@ -468,4 +468,18 @@ TEST_CASE("only a node that announces large frames gets one") {
   CHECK(world.links.send(world.two, large));
 }
 
+TEST_CASE("a link refuses frames while its queue exceeds the limit, and stays open") {
+  World world;
+  PeerLinks links(
+      world.clock, Random(1), [](ShardIndex) { return wire::Hello{}; }, 100);
+  links.attach(world.transport);
+  links.set_view(view());
+  CHECK(links.send(world.two, Bytes(500, 'a')));
+  world.transport.queued[NotingTransport::link(1)] = 101;
+  CHECK_FALSE(links.send(world.two, "b"));
+  world.transport.queued[NotingTransport::link(1)] = 100;
+  CHECK(links.send(world.two, "c"));
+  CHECK(world.transport.closed.empty());
+}
+
 }  // namespace coterie::peer_links_test

@@ -109,3 +109,25 @@ TEST_CASE("a shard without memory closes the connection that holds most") {
   }
   for (const unsigned client : {1U, 2U, 3U}) CHECK(rig.clients[client].is_closed == (client == 2));
 }
+
+TEST_CASE("large commands take turns while a shard has little memory") {
+  Rig rig(nullptr, {}, {.redis_calm_bytes = 50'000});
+  const Bytes command = echo_of(200'000);
+  for (const unsigned client : {1U, 2U, 3U}) rig.write(command.substr(0, 100'000), client);
+  const auto check_turn = [&rig](unsigned turn) {
+    for (const unsigned client : {1U, 2U, 3U})
+      CHECK(rig.clients[client].is_heard == (client == turn));
+  };
+  check_turn(1);
+  CHECK(rig("PING\n", 4) == "+PONG ");
+  CHECK(rig.clients[4].is_heard);
+  rig.timers.advance(600ms);
+  check_turn(2);
+  rig.write(command.substr(100'000), 2);
+  CHECK(rig.read(2).ends_with("x\r\n"));
+  rig.timers.advance(10ms);
+  CHECK(rig.clients[3].is_heard);
+  rig.server->on_closed(ConnectionId{3});
+  rig.timers.advance(10ms);
+  CHECK(rig.clients[1].is_heard);
+}

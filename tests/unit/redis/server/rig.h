@@ -68,7 +68,8 @@ class Rig final : private ByteStreams {
     bool is_closed = false;
   };
 
-  explicit Rig(accounts::Accounts* users = nullptr, std::shared_ptr<Mailbox> mailbox = {}) {
+  explicit Rig(accounts::Accounts* users = nullptr, std::shared_ptr<Mailbox> mailbox = {},
+               const MemoryPlan& memory = {}) {
     config_.redis = {.databases = {"plain", "atomic", "commit"}, .atomic = {"atomic"}};
     EpochContents contents = sample_epoch()->contents();
     contents.buckets[1] = {.id = BucketId{2}, .name = "plain", .kind = BucketKind::linearizable};
@@ -94,7 +95,8 @@ class Rig final : private ByteStreams {
                                               .random = Random(1),
                                               .view = [this]() -> const RingView& { return view_; },
                                               .accounts = users,
-                                              .mailbox = std::move(mailbox)},
+                                              .mailbox = std::move(mailbox),
+                                              .memory = memory},
                                       std::move(made), static_cast<ByteStreams&>(*this),
                                       [](Context&) { return Extensions(); });
   }

@@ -1,0 +1,97 @@
+#include "node/process/node_memory.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <memory>
+#include <string>
+
+#include "node/common/memory_brake.h"
+#include "node/process/idle_memory.h"
+
+namespace coterie {
+namespace {
+
+std::string whole_mib(std::uint64_t bytes) {
+  return std::to_string(bytes >> 20) + " MiB";
+}
+
+std::string memory_need(std::uint32_t shards) {
+  const std::uint64_t bytes = least_memory_bytes(shards);
+  return "a node with " + std::to_string(shards) + (shards == 1 ? " shard" : " shards") +
+         " needs at least " + std::to_string(bytes) + " bytes (" + whole_mib(bytes) + ")";
+}
+
+/// Returns the resident memory without the pages of files, or 0 if it is unknown.
+std::uint64_t anonymous_memory_bytes() {
+  std::uint64_t mapped = 0;
+  std::uint64_t resident = 0;
+  std::uint64_t of_files = 0;
+  std::ifstream("/proc/self/statm") >> mapped >> resident >> of_files;
+  return (resident - of_files) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+}  // namespace
+
+Result<void> check_memory(const Config& config, std::uint32_t shards) {
+  const std::uint64_t stated = config.limits.memory_bytes;
+  shards = std::max(shards, 1U);
+  if (stated == 0 || stated >= least_memory_bytes(shards)) return {};
+  return fail(ErrorCode::invalid_argument,
+              "limits.memory_bytes is " + std::to_string(stated) + ", but " + memory_need(shards) +
+                  "; raise it" + (shards > 1 ? ", or use a new node with fewer node.shards" : ""));
+}
+
+MemoryPlan choose_memory_plan(const Config& config, std::uint32_t shards, Log& log) {
+  const std::uint64_t stated = config.limits.memory_bytes;
+  const std::uint64_t of_cgroup = cgroup_limits().memory_bytes;
+  MemoryPlan plan = plan_memory(stated != 0 ? stated : of_cgroup, shards);
+  if (plan.node_bytes == 0 || config.stated.contains("limits.in_flight_bytes")) {
+    plan.in_flight_bytes = config.limits.in_flight_bytes;
+    plan.link_bytes = std::max(plan.link_bytes, plan.in_flight_bytes / 2 * 3);
+  }
+  if (of_cgroup != 0 && of_cgroup < std::max(stated, least_memory_bytes(shards))) {
+    log.warn("node", "the cgroup allows only " + whole_mib(of_cgroup) + ", but " +
+                         (stated != 0 ? "limits.memory_bytes is " + whole_mib(stated)
+                                      : memory_need(shards)) +
+                         "; the kernel may end this node under load, so raise the cgroup's limit");
+  }
+  const char* source = stated != 0 ? " (limits.memory_bytes)" : " (the cgroup's limit)";
+  log.info("node",
+           "memory: " + (plan.node_bytes == 0 ? "no limit" : whole_mib(plan.node_bytes) + source) +
+               "; each shard has overlays of " + whole_mib(plan.overlay_bytes) + ", " +
+               whole_mib(plan.in_flight_bytes) + " for " + std::to_string(plan.requests) +
+               " requests in progress, and " + std::to_string(plan.s3_slots) + " slots for S3");
+  return plan;
+}
+
+void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options) {
+  if (plan.node_bytes == 0) return;
+  options.store.overlay_bytes = plan.overlay_bytes;
+  options.store.overlay_records = plan.overlay_records;
+  options.store.checkpoint_part = plan.checkpoint_entries;
+  Shard::Options& shard = options.shard;
+  shard.memory = plan;
+  shard.admission.bytes_a_shard = plan.in_flight_bytes;
+  shard.admission.requests_a_shard = plan.requests;
+  shard.coordinator.held_bytes = plan.in_flight_bytes;
+  shard.coordinator.operations = plan.operations;
+  shard.coordinator.waiting_puts = plan.waiting_puts;
+  shard.coordinator.remembered_requests = plan.request_ids;
+}
+
+std::function<bool()> make_memory_brake(const MemoryPlan& plan, const Clock& clock, Log& log) {
+  if (plan.node_bytes == 0) return {};
+  const auto warn = [&log, most = plan.node_bytes](std::uint64_t used) {
+    log.warn("node", "this node uses " + whole_mib(used) + " of its " + whole_mib(most) +
+                         ", so it refuses some requests; give it more memory if this repeats");
+  };
+  const auto brake = std::make_shared<MemoryBrake>(
+      plan.brake_bytes,
+      MemoryBrake::Process{
+          .used_bytes = anonymous_memory_bytes, .give_back = give_back_idle_memory, .warn = warn});
+  return [brake, &clock] { return brake->is_on(clock.now()); };
+}
+
+}  // namespace coterie

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/env/clock.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "node/common/memory_plan.h"
+#include "node/config/config.h"
+#include "node/shard/shard_lifecycle.h"
+
+namespace coterie {
+
+/// Fails if limits.memory_bytes is too small for so many shards. 0 shards count as one.
+[[nodiscard]] Result<void> check_memory(const Config& config, std::uint32_t shards);
+/// Makes the plan for the settings and the cgroup, and logs it. A cgroup that is too small causes
+/// only a warning, because a node with little load runs well in it.
+[[nodiscard]] MemoryPlan choose_memory_plan(const Config& config, std::uint32_t shards, Log& log);
+void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options);
+/// Returns MemoryBrake::is_on() of a new brake for this process. Empty if the plan has no limit.
+[[nodiscard]] std::function<bool()> make_memory_brake(const MemoryPlan& plan, const Clock& clock,
+                                                      Log& log);
+
+}  // namespace coterie
