@@ -70,6 +70,9 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
           .bytes = limits::scan_page_bytes};
 }
 
+/// A node that is short of memory still sends answers up to this size.
+constexpr std::size_t small_answer_bytes = 16U << 10;
+
 Error disk_is_behind() {
   return {.code = ErrorCode::overloaded,
           .message = "the disk of this node is too slow for the writes; try again later",
@@ -661,6 +664,13 @@ void Service::refuse(const Incoming& in, const Error& error) {
 }
 
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
+  // Many reads may have begun before their answers filled the memory. A read can be repeated.
+  const auto operation = client.timing.operation;
+  if (answer.bytes.size() > small_answer_bytes && ending.error == nullptr &&
+      operation != activity::Operation::put && operation != activity::Operation::change &&
+      options_.is_short_of_memory && options_.is_short_of_memory()) {
+    return fail(handle, MemoryBrake::refusal());
+  }
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.
   clients_.release(handle.value);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <deque>
@@ -12,8 +13,8 @@
 
 namespace coterie::redis {
 
-/// While a shard's connections hold much memory, only one of those with large commands may read.
-/// The other commands wait in their sockets. One must go on, because half a command frees nothing.
+/// While a shard's connections hold much memory, only a few of those with large commands may read.
+/// The other commands wait in their sockets. Some must go on, because half a command frees nothing.
 class InputTurns {
  public:
   /// A connection that holds less than this needs no turn.
@@ -25,7 +26,7 @@ class InputTurns {
           for (const ConnectionId id : std::deque(queue_)) ask(id);
         }) {}
 
-  /// Queues the connection, if it is new. Returns true if it has the turn.
+  /// Queues the connection, if it is new. Returns true if it has a turn.
   [[nodiscard]] bool ask(ConnectionId id) {
     const Instant now = clock_.now();
     if (queued_.insert(id).second) queue_.push_back(id);
@@ -36,7 +37,8 @@ class InputTurns {
     }
     if (turn_end_ == Instant::max()) turn_end_ = now + turn_time;
     alarm_.set(now + look_pause);
-    return queue_.front() == id;
+    const auto end = queue_.begin() + std::min(std::ssize(queue_), readers);
+    return std::find(queue_.begin(), end, id) != end;
   }
 
   void leave(ConnectionId id) {
@@ -46,6 +48,7 @@ class InputTurns {
   }
 
  private:
+  static constexpr std::ptrdiff_t readers = 4;
   /// A slow client loses its turn after this time.
   static constexpr auto turn_time = std::chrono::milliseconds(500);
   static constexpr auto look_pause = std::chrono::milliseconds(5);

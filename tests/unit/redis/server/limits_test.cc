@@ -113,21 +113,25 @@ TEST_CASE("a shard without memory closes the connection that holds most") {
 TEST_CASE("large commands take turns while a shard has little memory") {
   Rig rig(nullptr, {}, {.redis_calm_bytes = 50'000});
   const Bytes command = echo_of(200'000);
-  for (const unsigned client : {1U, 2U, 3U}) rig.write(command.substr(0, 100'000), client);
-  const auto check_turn = [&rig](unsigned turn) {
-    for (const unsigned client : {1U, 2U, 3U})
-      CHECK(rig.clients[client].is_heard == (client == turn));
+  for (unsigned client = 1; client <= 6; ++client) {
+    // The shard counts a connection's memory after each read, so the second read is the last.
+    rig.write(command.substr(0, 60'000), client);
+    rig.write(command.substr(60'000, 40'000), client);
+  }
+  const auto paused_after = [&rig](Duration time) {
+    for (; time > 0ms; time -= 5ms) rig.timers.advance(5ms);
+    std::string out;
+    for (const auto& [number, client] : rig.clients) {
+      if (!client.is_heard) out += std::to_string(number);
+    }
+    return out;
   };
-  check_turn(1);
-  CHECK(rig("PING\n", 4) == "+PONG ");
-  CHECK(rig.clients[4].is_heard);
-  rig.timers.advance(600ms);
-  check_turn(2);
+  CHECK(rig("PING\n", 7) == "+PONG ");
+  CHECK(paused_after(10ms) == "56");
+  CHECK(paused_after(600ms) == "16");
   rig.write(command.substr(100'000), 2);
   CHECK(rig.read(2).ends_with("x\r\n"));
-  rig.timers.advance(10ms);
-  CHECK(rig.clients[3].is_heard);
+  CHECK(paused_after(20ms) == "1");
   rig.server->on_closed(ConnectionId{3});
-  rig.timers.advance(10ms);
-  CHECK(rig.clients[1].is_heard);
+  CHECK(paused_after(10ms).empty());
 }
