@@ -1,4 +1,4 @@
-httplib = dependency('cpp-httplib', include_type: 'system')
+httplib = dependency('cpp-httplib', version: ['>=0.11.4', '<0.19'], include_type: 'system')
 fmt = dependency('fmt', include_type: 'system')
 subdir('console')
 admin_lib = static_library('coterie_admin',

@@ -179,11 +179,14 @@ class Surroundings(unittest.TestCase):
     def test_the_admin_port_goes_on_after_connections_that_were_not_accepted(self):
         with Cluster(peers=1) as cluster:
             peer = cluster.peers[0]
-            peer.before = ["strace", "-f", "-qq", "-o", cluster.path("trace"), "-e", "trace=accept",
-                           "-e", "inject=accept:error=ENFILE:when=1..3"]
+            peer.before = ["strace", "-f", "-qq", "-o", cluster.path("trace"),
+                           "-e", "trace=accept,accept4",
+                           "-e", "inject=accept,accept4:error=ENFILE:when=1..3"]
             cluster.start()  # it waits for answers of this port
             with open(cluster.path("trace"), encoding="utf-8") as trace:
-                self.assertEqual(trace.read().count("(INJECTED)"), 3)
+                # The other ports accept with SOCK_NONBLOCK.
+                self.assertEqual(sum("(INJECTED)" in line and "SOCK_NONBLOCK" not in line
+                                     for line in trace), 3)
             stop_traced(peer)
 
     def test_a_node_starts_and_serves_when_others_have_filled_its_disk(self):

@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <cstring>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -31,6 +32,9 @@
 namespace coterie::admin {
 namespace {
 
+/// This is void before httplib 0.15. Later it is a bool that says whether the task was taken.
+using Enqueued = decltype(std::declval<httplib::TaskQueue&>().enqueue({}));
+
 /// A thread pool with a bounded queue, unlike httplib's own pool. If the queue is full, the
 /// accepting thread blocks, and new connections wait in the kernel's listen backlog.
 class BoundedPool final : public httplib::TaskQueue {
@@ -40,11 +44,12 @@ class BoundedPool final : public httplib::TaskQueue {
       threads_.emplace_back([this] { run(); });
   }
 
-  void enqueue(std::function<void()> task) override {
+  Enqueued enqueue(std::function<void()> task) override {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return tasks_.size() < limits::admin_queue; });
     tasks_.push_back(std::move(task));
     changed_.notify_all();
+    return static_cast<Enqueued>(true);
   }
 
   // Stops the pool after all queued tasks have run. They cannot be skipped, because each task
@@ -114,17 +119,27 @@ class BoundedServer final : public httplib::Server {
     socket.limit_bytes(limits::admin_header_bytes);
     if (greet(socket, from)) {
       HttpStream<httplib::Stream> stream(socket);
-      bool is_closed = false;
       const auto after_headers = [&socket](httplib::Request&) {
         socket.limit_bytes(2 * thrown_away_most);
       };
-      process_request(stream, true, is_closed, after_headers);
+      answer_one(*this, stream, after_headers);
       socket.end_output();
     }
     close_with(FileDescriptor(descriptor), {});
   }
 
  private:
+  /// httplib 0.18 also wants the addresses of both ends, which our handlers do not take from it.
+  static void answer_one(auto& self, httplib::Stream& stream,
+                         const std::function<void(httplib::Request&)>& after_headers) {
+    bool is_closed = false;
+    if constexpr (requires { self.process_request(stream, true, is_closed, after_headers); }) {
+      self.process_request(stream, true, is_closed, after_headers);
+    } else {
+      self.process_request(stream, "", 0, "", 0, true, is_closed, after_headers);
+    }
+  }
+
   bool process_and_close_socket(int descriptor) override {
     const Address from = remote_address(descriptor);
     const auto task = [this, descriptor, from] {
@@ -162,9 +177,21 @@ class BoundedServer final : public httplib::Server {
   std::mutex handshake_turn_;  // serializes TLS handshakes, so they use at most one core
 };
 
+/// Parses the query of a URL. httplib 0.11 would cut a value at each `=` in it.
+std::map<std::string, std::string> query_parameters(std::string_view target) {
+  const auto decoded = [](std::string_view text) {
+    return httplib::detail::decode_url(std::string(text), true);
+  };
+  std::map<std::string, std::string> out;
+  for (const std::string_view piece : pieces_of(cut_at(target, '?').second, '&')) {
+    const auto [name, value] = cut_at(piece, '=');
+    if (!name.empty()) out.emplace(decoded(name), decoded(value));
+  }
+  return out;
+}
+
 HttpRequest request_of(const httplib::Request& request) {
-  HttpRequest out{.path = request.path};
-  for (const auto& [name, value] : request.params) out.parameters.emplace(name, value);
+  HttpRequest out{.path = request.path, .parameters = query_parameters(request.target)};
   out.is_post = request.method == "POST";
   if (out.is_post) out.content_type = request.get_header_value("Content-Type");
   for (const auto& [name, value] : request.headers) out.headers.emplace(lower_case(name), value);
@@ -235,6 +262,9 @@ std::string_view whole_header(const httplib::Request& request, const std::string
 httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::Request& request,
                                         httplib::Response& response) {
   const_cast<httplib::Request&>(request).ranges.clear();
+  // httplib 0.11 drops empty headers, and 0.18 keeps them.
+  std::erase_if(const_cast<httplib::Request&>(request).headers,
+                [](const auto& header) { return header.second.empty(); });
   avoid_brotli(const_cast<httplib::Request&>(request));
   const auto fine = rules.check(whole_header(request, "Host"), whole_header(request, "Origin"));
   if (const auto& admitted = current_visitor().admitted; !admitted) {
@@ -318,6 +348,7 @@ struct HttpServer::Server {
       if (is_bound) http.listen_after_bind();
       if (is_stopping) break;
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      http.stop();  // after a failure, httplib 0.18 binds again only after this call
       is_bound = http.bind_to_port(bound.host, bound.port);
       if (is_bound) http.widen_backlog();
     }

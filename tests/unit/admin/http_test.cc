@@ -263,6 +263,15 @@ TEST_CASE("garbage gets an error, and the door lives on") {
   CHECK(door.json("/healthz", 200)["ready"] == true);
 }
 
+TEST_CASE("every version of httplib reads a query and an empty header alike") {
+  Door door;
+  CHECK(door.json("/v1/explain?key=a=b=", 200)["key"] == "a=b=");
+  CHECK(door.json("/v1/explain?&key=first&key=second", 200)["key"] == "first");
+  CHECK(answer_to("GET /v1/explain?key=a+b HTTP/1.1\r\nHost:\r\nHost: 127.0.0.1\r\n\r\n",
+                  door.http->address().port)
+            .contains("\"a b\""));
+}
+
 TEST_CASE("who connects and says nothing keeps nobody else waiting") {
   Door door;
   std::array<int, 20> silent{};
