@@ -6,7 +6,6 @@ project('coterie', 'cpp',
     'cpp_std=none',          # Meson 1.0.1 does not know c++23; it is added by hand below
     'buildtype=debugoptimized',
     'warning_level=3',
-    'werror=true',
     'b_lundef=false',        # clang's sanitizers leave symbols to their runtime
     'default_library=static',
     # 32 files are compiled as one, which saves most of the time. -Dunity=off compiles each alone.
@@ -31,6 +30,10 @@ add_project_arguments(cpp.get_supported_arguments(get_option('unity') == 'off' ?
 if cpp.get_id() == 'clang'
   # clang 19 warns at each call of std::stable_sort, because libstdc++ 12 uses a deprecated function in it.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
+endif
+if host_machine.cpu_family() != 'x86_64'
+  # A fused multiply-add rounds differently, so commands such as GEOPOS would answer other digits than on amd64.
+  add_project_arguments('-ffp-contract=off', language: 'cpp')
 endif
 if meson.is_subproject()
   # Our warnings must neither fill nor stop the build of another project.

@@ -26,6 +26,8 @@ PATIENCE = 60  # seconds, for anything that must happen
 
 WORDNET = [("n", "noun"), ("v", "verb"), ("a", "adj"), ("r", "adv")]
 SYNSETS = 117_659
+WORDNET_FOLDER = "/usr/share/wordnet"
+UNICODE_FILE = "/usr/share/unicode/UnicodeData.txt"
 
 
 class Failed(Exception):
@@ -40,17 +42,31 @@ def escape(value):
     return value.replace("\\", "\\\\").replace("\t", "\\t").replace("\r", "\\r")
 
 
+def has_real_data():
+    return os.path.exists(f"{WORDNET_FOLDER}/data.noun") and os.path.exists(UNICODE_FILE)
+
+
+def made_up_records(count):
+    return ((f"{number:08}", f"record {number}; " * (1 + number % 24)) for number in range(count))
+
+
 def wordnet_records():
     """Key: part of speech and offset; value: the line with its trailing blanks."""
+    if not has_real_data():
+        yield from made_up_records(SYNSETS)
+        return
     for letter, name in WORDNET:
-        with open(f"/usr/share/wordnet/data.{name}", encoding="utf-8", newline="") as lines:
+        with open(f"{WORDNET_FOLDER}/data.{name}", encoding="utf-8", newline="") as lines:
             for line in lines:
                 if not line.startswith("  "):  # the licence stands indented on top
                     yield letter + line[:8], line.rstrip("\n")
 
 
 def unicode_records():
-    with open("/usr/share/unicode/UnicodeData.txt", encoding="utf-8", newline="") as lines:
+    if not has_real_data():
+        yield from made_up_records(30_000)
+        return
+    with open(UNICODE_FILE, encoding="utf-8", newline="") as lines:
         for line in lines:
             yield line.split(";", 1)[0], line.rstrip("\n")
 
@@ -287,6 +303,8 @@ def return_of_three(cluster, sets, found):
 
 
 def prepare(directory):
+    if not has_real_data():
+        say("The data of WordNet or Unicode is not installed. Made-up records stand in for both.")
     files = {}
     for name, records in (("wordnet", wordnet_records()), ("unicode", unicode_records())):
         path = os.path.join(directory, name + ".tsv")

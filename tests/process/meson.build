@@ -58,6 +58,7 @@ foreach name, options : {
   'sdk': {'needs': libcoterie},
   'secrets': {},
   'settings': {},
+  'setup': {'sanitize': false},
   'site_links': {},
   'sites': {'priority': 50},
   'soak': {'needs': load, 'priority': 50},

@@ -81,7 +81,7 @@ class Build:
 
     def run_meson(self, jobs: int) -> str | None:
         stamp = os.path.join(self.directory, "check-options")
-        options = [*self.options, "-Dunity=" + ("on" if self.together else "off")]
+        options = [*self.options, "-Dwerror=true", "-Dunity=" + ("on" if self.together else "off")]
         wanted = " ".join([self.environment()["CXX"], *options])
         if os.path.exists(stamp) and os.path.exists(os.path.join(self.directory, "build.ninja")):
             with open(stamp) as file:

@@ -4,14 +4,18 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 
 from .counting import count, describe
 from .lint_mark import git, reached_by_changes
 from .programs import run_limited
+from .tally import Counts
 
 LIMIT_S = 900
+# Other versions lay out the same code differently. Debian 13 does not have this one.
+FORMATTER = "clang-format-14"
 
 
 def files(*endings):
@@ -30,10 +34,14 @@ def house_rules(tally):
 
 
 def clang_format(tally):
+    if not shutil.which(FORMATTER):
+        reason = f"the layout is that of {FORMATTER}, which this system does not have"
+        tally.add("house: clang-format", Counts(skips=[reason]), "not run")
+        return
     names = files(".cc", ".h")
-    done = subprocess.run(["clang-format", "--dry-run", "-Werror", *names], text=True,
+    done = subprocess.run([FORMATTER, "--dry-run", "-Werror", *names], text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    again = "clang-format -i FILE"
+    again = f"{FORMATTER} -i FILE"
     if done.returncode == 0:
         tally.ok("house: clang-format", f"{len(names)} files")
     else:
