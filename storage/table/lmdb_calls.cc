@@ -51,7 +51,7 @@ std::unexpected<Error> refuse(int code, const std::string& doing) {
 }
 
 void touch_pages(BytesView value) {
-  constexpr std::size_t page_bytes = 4096;
+  static const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
   if (value.size() > page_bytes) {
     const auto before = reinterpret_cast<std::uintptr_t>(value.data()) % page_bytes;
     // Ask the kernel to prefetch all pages of the value. This is only an optimization, so errors

@@ -151,7 +151,7 @@ bool HttpReader::is_in_head() const {
 void append_headers(Bytes& out, const Pairs& headers) {
   for (const auto& [name, value] : headers) {
     out.append(name).append(": ");
-    for (const char c : value) out += (c >= 0 && c < ' ') || c == 127 ? ' ' : c;
+    for (const char c : value) out += static_cast<unsigned char>(c) < ' ' || c == 127 ? ' ' : c;
     out += "\r\n";
   }
 }
