@@ -6,7 +6,9 @@ import time
 
 from . import clang_tidy, fuzzing, lint, occasional, python_lint, script_lint, seconds
 from .build import Build
+from .counting import count, describe
 from .execute import Lanes
+from .programs import run_limited
 from .tally import say
 
 # The first check runs only these tests, because they show most for the time that they take to
@@ -37,7 +39,9 @@ def chosen_stages(options):
         return options.stage
     if options.quick:
         return ["quick", "style"]
-    if options.full or options.long:
+    if options.long:
+        return ["release", "tsan", "sanitizers", "house", "arm64"]
+    if options.full:
         return ["release", "tsan", "sanitizers", "house"]
     return ["first", "style"]
 
@@ -230,5 +234,18 @@ def house(run):
                          may_advance=lint.headers(build, run.options, run.tally))
 
 
+def arm64(run):
+    """g++ for arm64, under qemu: unit tests, and a cluster with nodes of both architectures"""
+    build = release_build(run.options)
+    if not run.has_built(build, build.configure(run.options.jobs)) or \
+            not run.compile(build, ["coterie-node", "coterie", "cluster-admin"]):
+        return
+    run.lanes.wait()
+    output, exit_code, taken = run_limited(
+        ["tests/arm64"], os.environ | {"COTERIE_BUILD": build.directory}, ".")
+    counts, why = count(output, exit_code)
+    run.tally.add("arm64", counts, describe(counts, why, taken), output, "tests/arm64")
+
+
 STAGES = {stage.__name__: stage
-          for stage in (quick, first, process, release, tsan, sanitizers, style, house)}
+          for stage in (quick, first, process, release, tsan, sanitizers, style, house, arm64)}
