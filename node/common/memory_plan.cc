@@ -34,9 +34,10 @@ constexpr auto rows = std::to_array<Row>({
     // LMDB copies a page of 4 KiB for each entry of a commit, and never frees these pages.
     {&MemoryPlan::checkpoint_entries, 192 * kib},
     {&MemoryPlan::in_flight_bytes, 12},
-    // The next four count slots of tables that never shrink.
-    {&MemoryPlan::requests, 48 * kib},
-    {&MemoryPlan::operations, 12 * kib},
+    // The next four count slots of tables that never shrink. Blocked clients must leave room for
+    // the writes that wake them.
+    {&MemoryPlan::requests, 48 * kib, limits::register_watches + 2000},
+    {&MemoryPlan::operations, 12 * kib, limits::register_watches + 2000},
     {&MemoryPlan::waiting_puts, 48 * kib},
     {&MemoryPlan::request_ids, 3 * kib},
     {&MemoryPlan::parked_bytes, 12},

@@ -72,6 +72,8 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
 
 /// A node that is short of memory still sends answers up to this size.
 constexpr std::size_t small_answer_bytes = 16U << 10;
+/// It sends a larger one this often, because a single answer may be the cause of the shortage.
+constexpr auto large_answer_pause = std::chrono::milliseconds(250);
 
 Error disk_is_behind() {
   return {.code = ErrorCode::overloaded,
@@ -538,13 +540,13 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
            {.code = ErrorCode::expired, .message = "the deadline passed before the request began"});
     return std::nullopt;
   }
-  if (options_.is_short_of_memory && options_.is_short_of_memory()) {
-    refuse(in, MemoryBrake::refusal());
-    return std::nullopt;
-  }
   if (in.client) {
     clients_.find(in.client->value)->timing.route = route;
     return in.client;
+  }
+  if (options_.is_short_of_memory && options_.is_short_of_memory()) {
+    refuse(in, MemoryBrake::refusal());
+    return std::nullopt;
   }
   // A dummy connection for admission_.start(), used if the client is connected to another shard.
   // That shard counts the request against the real connection's limits.
@@ -669,7 +671,9 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   if (answer.bytes.size() > small_answer_bytes && ending.error == nullptr &&
       operation != activity::Operation::put && operation != activity::Operation::change &&
       options_.is_short_of_memory && options_.is_short_of_memory()) {
-    return fail(handle, MemoryBrake::refusal());
+    const Instant now = parts_.clock.now();
+    if (now < next_large_answer_) return fail(handle, MemoryBrake::refusal());
+    next_large_answer_ = now + large_answer_pause;
   }
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.

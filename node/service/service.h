@@ -285,6 +285,7 @@ class Service {
   Counters counters_;
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
+  Instant next_large_answer_ = Instant::min();
 };
 
 }  // namespace coterie::service

@@ -185,7 +185,8 @@ void Server::run_session(ConnectionId id, Connection& connection) {
   const std::size_t waiting = session.input().waiting_bytes();
   const std::size_t window =
       session.must_log_in() ? limits::log_in_bytes : limits::redis_window_bytes;
-  if (!has_room_to_read(id, session) && step != Step::blocked)
+  if (step == Step::blocked) input_turns_.leave(id);
+  if (step != Step::blocked && !has_room_to_read(id, session))
     return streams_.set_reading(id, false);
   // Keep reading from a blocked client, because only a read shows that it has disconnected.
   streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked);

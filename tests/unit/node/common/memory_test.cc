@@ -107,6 +107,7 @@ TEST_CASE("a memory plan lies between working sizes and the defaults") {
   CHECK(plan_memory(mib * mib, 8).overlay_bytes == limits::overlay_bytes);
   CHECK(plan_memory(256 * mib, 2).overlay_bytes == 4 * mib);
   const MemoryPlan tiny = plan_memory(mib, 64);
+  CHECK(tiny.requests > limits::register_watches);
   CHECK(tiny.s3_slots == 4);
   CHECK(tiny.link_bytes > limits::record_bytes);
   CHECK(tiny.unread_bytes > limits::frame_bytes);
