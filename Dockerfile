@@ -38,8 +38,9 @@ RUN apt-get update -qq \
  && useradd --uid 10001 --user-group --no-log-init --home-dir /data coterie \
  && mkdir /etc/coterie /usr/share/doc/coterie && mkdir -m 1777 /data
 COPY --from=programs /coterie-node /coterie /cluster-admin /usr/bin/
-COPY --chmod=644 packaging/image/node.toml packaging/image/cluster.toml /etc/coterie/
-COPY --chmod=644 LICENSE /usr/share/doc/coterie/
+COPY packaging/image/node.toml packaging/image/cluster.toml /etc/coterie/
+COPY LICENSE /usr/share/doc/coterie/
+RUN chmod 644 /etc/coterie/* /usr/share/doc/coterie/*
 USER 10001:10001
 # This fails if a library is missing.
 RUN coterie-node --version && coterie --version && cluster-admin --version

@@ -12,6 +12,8 @@ imagePullSecrets: []
 initialNodes: 3
 # The number of pods, once the cluster grows or shrinks. The default is initialNodes.
 nodes: null
+# Allows an update while pods are unready, for example to mend a bad setting.
+riskQuorum: false
 
 # The first start makes these accounts. Later, `cluster-admin user` changes them.
 credentials:
@@ -61,7 +63,7 @@ dnsCacheSeconds: 30
 stopDelaySeconds: 5
 
 # With DoNotSchedule, a pod waits until it can be placed evenly. For zones, all machines then need
-# the label topology.kubernetes.io/zone.
+# the label topology.kubernetes.io/zone. With fewer than three machines, use ScheduleAnyway.
 spread:
   zones: ScheduleAnyway
   machines: DoNotSchedule

@@ -12,6 +12,13 @@
 {{- if and $nodes (lt $nodes (min 3 .Values.initialNodes)) }}
 {{- fail "these nodes are too few for the cluster's copies; for a smaller cluster, set initialNodes" }}
 {{- end }}
+{{- /* Kubernetes would stop further pods without a look at those that are away already. */}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $ready := dig "status" "readyReplicas" 0 $live | int }}
+{{- $before := dig "spec" "replicas" 0 $live | int }}
+{{- if and $ready $nodes (not .Values.riskQuorum) (or (lt $ready (min $before $nodes)) (gt (sub $before $nodes) 1)) }}
+{{- fail "this update may cost the quorum: wait until all pods are ready, and remove one pod at a time; or set riskQuorum=true" }}
+{{- end }}
 {{- $members := list }}
 {{- range until (int .Values.initialNodes) }}
 {{- $members = append $members (printf "%s-%d.%s:7402" $name . $domain) }}
@@ -58,6 +65,9 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: {{ .Values.spread.machines }}
+          {{- if eq .Values.spread.machines "DoNotSchedule" }}
+          minDomains: {{ min 3 .Values.initialNodes }}
+          {{- end }}
           # A tainted machine would count as one without pods.
           nodeTaintsPolicy: Honor
           labelSelector:
