@@ -153,6 +153,8 @@ class Installed(unittest.TestCase):
             self.api.ask(CORE + "/persistentvolumeclaims/data-coterie-1", "DELETE")
             self.api.ask(CORE + "/pods/coterie-1", "DELETE")
             self.wait_for_new_pod("coterie-1")
+            self.assertIn("may cost the quorum",
+                          self.api.helm("upgrade", "coterie", CHART, "--reuse-values")[2])
             self.change("replace", "--dead", "coterie-1", f"coterie-1.{DOMAIN}:7402")
             self.wait_for_rollout()
 
