@@ -177,6 +177,7 @@ Upkeep::Parts Shard::upkeep_parts() {
 coordinator::Options Shard::coordinator_options() const {
   coordinator::Options out = options_.coordinator;
   out.run = options_.run;
+  out.is_short_of_memory = options_.is_short_of_memory;
   return out;
 }
 

@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import threading
 import time
 import unittest
@@ -18,6 +19,7 @@ import redis
 from cluster import COTERIE, NODE, PATIENCE, SLOWNESS, Cluster, run, wait_until
 from memory_group import MemoryGroup
 from ports import free_ports
+from redis_cluster import RedisCluster
 
 LIMIT = 256 * MIB
 PASSWORD = "a long password"
@@ -204,6 +206,27 @@ class Trials(unittest.TestCase):
             small = cluster.peers[0]
             small.before = ["env", f"COTERIE__LIMITS__MEMORY_BYTES={LIMIT}"]
             self.assertLess(self.survive(cluster)[small.name] * MIB, LIMIT)
+
+    def test_a_burst_of_large_reads_ends_no_node(self):
+        groups = [self.enterContext(MemoryGroup(i, LIMIT)) for i in range(3)]
+        with RedisCluster(shards=0) as cluster:
+            for peer, group in zip(cluster.peers, groups):
+                peer.before = group.before
+            cluster.start()
+            client = redis.Redis("127.0.0.1", cluster.redis_ports[0], socket_timeout=PATIENCE)
+            for i in range(100):
+                client.set(i, value_of(i, MIB))
+            readers = [self.enterContext(socket.create_connection(
+                ("127.0.0.1", cluster.redis_ports[0]), PATIENCE)) for _ in range(50)]
+            for at, reader in enumerate(readers):
+                gets = b"".join(b"GET %d\n" % ((16 * at + i) % 100) for i in range(16))
+                reader.sendall(gets + b"QUIT\n")
+            for reader in readers:
+                with contextlib.suppress(ConnectionError):  # the node may close a connection
+                    while reader.recv(MIB):
+                        pass
+            self.assertTrue(all(client.get(i) == value_of(i, MIB) for i in range(100)))
+            cluster.wait_ready()
 
     def test_a_node_starts_in_a_cgroup_that_is_too_small_for_its_shards(self):
         with MemoryGroup(0, 128 * MIB) as group, Cluster(peers=1, shards=8) as cluster:

@@ -31,6 +31,7 @@ struct Options {
   RunId run;  ///< the id of this run, which is part of each ballot
   /// The register functions of client protocols, such as Redis. They must outlive the coordinator.
   std::span<const registers::Function> functions = {};
+  std::function<bool()> is_short_of_memory = {};  ///< may be empty
 };
 
 /// Event counts since the coordinator was created, for metrics.

@@ -183,6 +183,18 @@ void Driver::give_up_all(const Error& error) {
   close();
 }
 
+void Driver::shed_reads() {
+  if (!parts_.options.is_short_of_memory || !parts_.options.is_short_of_memory()) return;
+  std::erase_if(callers_, [this](const Caller& caller) {
+    const registers::Call* call = proposer_.calls().find(caller.request);
+    if (!caller.client || call == nullptr || !call->only_reads) return false;
+    give_up(caller, {.code = ErrorCode::overloaded,
+                     .message = "this node is short of memory; try again later",
+                     .retry_after_ms = unavailable_retry_ms});
+    return true;
+  });
+}
+
 void Driver::dismiss_all() {
   for (const Caller& caller : std::exchange(callers_, {})) {
     --shared_.calls;

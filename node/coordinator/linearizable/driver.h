@@ -76,6 +76,8 @@ class Driver {
   [[nodiscard]] const std::vector<Caller>& callers() const { return callers_; }
   /// Fails all requests and closes. Those that may have run get unknown_outcome.
   void give_up_all(const Error& error);
+  /// Refuses the waiting reads if memory is short, because a round holds all their answers.
+  void shed_reads();
   /// Tells all clients to ask elsewhere, and closes. This does not count as a failure.
   void dismiss_all();
   /// Gives the requests to the preferred coordinator, if that is another node and takes them.

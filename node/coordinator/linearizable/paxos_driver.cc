@@ -36,6 +36,7 @@ void PaxosDriver::begin(const Now& now) {
     // A quicker owner settles the locks that a slow one leaves, as if it had died.
     if (callers().empty() && round_.is_self_slow()) return close();
   }
+  shed_reads();
   auto own_copy = read_own_copy();
   if (!own_copy) return;
   if (proposer_.is_in_doubt()) shared_.names.retire(subject_.key);
