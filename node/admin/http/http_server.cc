@@ -249,7 +249,7 @@ void avoid_brotli(httplib::Request& request) {
   if (takes_gzip) request.set_header("Accept-Encoding", "gzip");
 }
 
-/// Returns the value of the first header with this name. httplib's own getter would truncate the
+/// Returns the value of one header with this name. httplib's own getter would truncate the
 /// value at a NUL byte.
 std::string_view whole_header(const httplib::Request& request, const std::string& name) {
   const auto [first, end] = request.headers.equal_range(name);
@@ -269,10 +269,12 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
   const auto fine = rules.check(whole_header(request, "Host"), whole_header(request, "Origin"));
   if (const auto& admitted = current_visitor().admitted; !admitted) {
     refuse(response, 400, admitted.error().code, admitted.error().message);
-  } else if (!fine) {
-    refuse(response, 403, fine.error().code, fine.error().message);
   } else if (request.get_header_value_count("Host") > 1) {
     refuse(response, 400, ErrorCode::invalid_argument, "the request has several Host headers");
+  } else if (request.get_header_value_count("Origin") > 1) {
+    refuse(response, 400, ErrorCode::invalid_argument, "the request has several Origin headers");
+  } else if (!fine) {
+    refuse(response, 403, fine.error().code, fine.error().message);
   } else if (request.method != "GET" && request.method != "HEAD" && request.method != "POST") {
     refuse(response, 405, ErrorCode::invalid_argument, "the admin port accepts only GET and POST");
   } else {

@@ -156,6 +156,8 @@ TEST_CASE("a request for another host's name, or by a page of another site, is r
   CHECK(answer("OPTIONS", "Host: 10.0.0.1\r\nOrigin: http://evil.example\r\n")
             .starts_with("HTTP/1.1 403"));
   CHECK(answer("GET", "Host: 10.0.0.1\r\nHost: evil.example\r\n").starts_with("HTTP/1.1 400"));
+  CHECK(answer("GET", "Host: 10.0.0.1\r\nOrigin: http://10.0.0.1\r\nOrigin: null\r\n")
+            .starts_with("HTTP/1.1 400"));
   // httplib refuses the malformed Range header by itself. The foreign host must be refused before
   // that.
   CHECK(answer("GET", "Host: evil.example\r\nRange: x\r\n").starts_with("HTTP/1.1 403"));
