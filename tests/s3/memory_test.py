@@ -208,10 +208,16 @@ class Trials(unittest.TestCase):
             self.assertLess(self.survive(cluster)[small.name] * MIB, LIMIT)
 
     def test_a_burst_of_large_reads_ends_no_node(self):
+        self.survive_burst(ordered="true")
+
+    def test_a_burst_of_large_reads_in_any_order_ends_no_node(self):
+        self.survive_burst(ordered="false")
+
+    def survive_burst(self, ordered):
         groups = [self.enterContext(MemoryGroup(i, LIMIT)) for i in range(3)]
         with RedisCluster(shards=0) as cluster:
             for peer, group in zip(cluster.peers, groups):
-                peer.before = group.before
+                peer.before = [*group.before, "env", f"COTERIE__REDIS__ORDERED_PIPELINES={ordered}"]
             cluster.start()
             client = redis.Redis("127.0.0.1", cluster.redis_ports[0], socket_timeout=PATIENCE)
             for i in range(100):

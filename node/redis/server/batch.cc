@@ -9,6 +9,7 @@
 #include "base/redis_limits.h"
 #include "base/wire/batch.h"
 #include "node/redis/server/eventual.h"
+#include "node/redis/server/input_turns.h"
 
 namespace coterie::redis {
 
@@ -124,6 +125,12 @@ std::size_t Batch::held_bytes() const {
          lanes_.size() * sizeof(Lane) + keys_.size() * sizeof(Bytes);
 }
 
+/// A shard with little memory begins slowly, because it does not know the size of the replies yet.
+std::size_t Batch::most_in_flight() const {
+  if (context_.memory.redis_bytes == limits::redis_shard_bytes) return limits::redis_batch_requests;
+  return std::min(limits::redis_batch_requests, 1 + 16 * small_replies_);
+}
+
 bool Batch::advance(Bytes& out) {
   if (lanes_.empty()) form_lanes();
   while (answered_ < parts_.size() && !parts_[answered_].reply.empty()) ++answered_;
@@ -135,7 +142,7 @@ bool Batch::advance(Bytes& out) {
   }
   // Buffered replies cannot go to the client before the oldest command is answered. So if the
   // buffer is full, only the lane with that command may send a request.
-  while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
+  while (!ready_.empty() && in_flight_ < most_in_flight() &&
          (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
     std::ranges::pop_heap(ready_, std::greater(), &Lane::first);
     Lane& lane = *ready_.back();
@@ -258,6 +265,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
 }
 
 void Batch::answer_first(Lane& lane, BytesView reply) {
+  small_replies_ = reply.size() < InputTurns::small_bytes ? small_replies_ + 1 : 0;
   Part& part = parts_[lane.first];
   part.reply = reply;
   reply_bytes_ += reply.size();

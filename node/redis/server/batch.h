@@ -73,6 +73,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   [[nodiscard]] bool was_held_up(const Lane& lane) const;
   void give_up(const Lane& lane);
   void isolate_first(Lane& lane, service::LocalClient::Call& call);
+  [[nodiscard]] std::size_t most_in_flight() const;
   void send(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
@@ -92,6 +93,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   // The lanes that are waiting to send a request. This is a heap, with the
   // lane of the oldest unanswered command on top.
   std::vector<Lane*> ready_;
+  std::size_t small_replies_ = 0;  // in a row
   std::size_t in_flight_ = 0;
   std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet

@@ -450,3 +450,13 @@ TEST_CASE("a change that is passed on cannot arrive after its answer is forgotte
   CHECK(may_run_at(began + limits::request_deadline_most));
   CHECK_FALSE(may_run_at(began + limits::register_outcome_kept));
 }
+
+TEST_CASE("a coordinator that is short of memory refuses reads, but not changes") {
+  World world;
+  bool is_short = true;
+  world.nodes[0]->set_options({.is_short_of_memory = [&is_short] { return is_short; }});
+  CHECK(reply_of(world.now_at(0, put("one"), 1)).is_applied);
+  CHECK(world.now_at(0, reading).error.value().code == ErrorCode::overloaded);
+  is_short = false;
+  CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");
+}
