@@ -38,6 +38,7 @@ Recipe one_site(Random& random, std::uint64_t variant) {
   cluster.shards = {1, 2, 1};
   cluster.has_registers = true;
   cluster.has_cold_reads = random.chance(0.3);
+  cluster.brakes = cluster.has_cold_reads && random.chance(0.5);
   cluster.anti_entropy.interval_s = 5;
   cluster.store.segment_bytes = small_segment_bytes;
   cluster.vary_values(variant);

@@ -45,6 +45,7 @@ class Cluster {
     LogStoreOptions store;
     bool has_registers = false;   // whether there is a linearizable bucket
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
+    bool brakes = false;          // see SimShards::Options
     bool encrypts_gossip = false;
     bool changes_keys = false;  // see SimNode::Settings
     SimPort port = {};

@@ -32,6 +32,7 @@ struct SimNode::Running {
                {.hints = node.settings_.hints,
                 .store = node.settings_.store,
                 .has_cold_reads = node.settings_.has_cold_reads,
+                .brakes = node.settings_.brakes,
                 .boot = "boot " + std::to_string(node.boot_),
                 .is_older = node.is_older_,
                 .port = node.settings_.port},

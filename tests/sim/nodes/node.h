@@ -34,6 +34,7 @@ class SimNode final {
     LogStoreOptions store;
     /// If set, some reads must wait for the disk, because a page of the table is not in memory.
     bool has_cold_reads = false;
+    bool brakes = false;  ///< see SimShards::Options
     /// If set, the node gets a new key for encryption at rest at two of three starts.
     bool changes_keys = false;
     SimPort port;

@@ -41,6 +41,8 @@ class SimShards final : public ShardLoops {
     LogStoreOptions store;
     /// If set, some reads must wait for the disk, because a page of the table is not in memory.
     bool has_cold_reads = false;
+    /// If set, a shard now and then refuses a step as if it were short of memory.
+    bool brakes = false;
     /// See ShardLifecycle::Options.
     std::string boot;
     bool is_older = false;
