@@ -75,6 +75,10 @@ constexpr std::size_t small_answer_bytes = 16U << 10;
 /// It sends a larger one this often, because a single answer may be the cause of the shortage.
 constexpr auto large_answer_pause = std::chrono::milliseconds(250);
 
+bool is_reading(activity::Operation operation) {
+  return operation != activity::Operation::put && operation != activity::Operation::change;
+}
+
 Error disk_is_behind() {
   return {.code = ErrorCode::overloaded,
           .message = "the disk of this node is too slow for the writes; try again later",
@@ -540,13 +544,15 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
            {.code = ErrorCode::expired, .message = "the deadline passed before the request began"});
     return std::nullopt;
   }
+  // A write that was parked frees its memory when it ends, but a read takes its memory only now.
+  const bool may_grow = !in.client || is_reading(clients_.find(in.client->value)->timing.operation);
+  if (may_grow && options_.is_short_of_memory && options_.is_short_of_memory()) {
+    refuse(in, MemoryBrake::refusal());
+    return std::nullopt;
+  }
   if (in.client) {
     clients_.find(in.client->value)->timing.route = route;
     return in.client;
-  }
-  if (options_.is_short_of_memory && options_.is_short_of_memory()) {
-    refuse(in, MemoryBrake::refusal());
-    return std::nullopt;
   }
   // A dummy connection for admission_.start(), used if the client is connected to another shard.
   // That shard counts the request against the real connection's limits.
@@ -667,10 +673,9 @@ void Service::refuse(const Incoming& in, const Error& error) {
 
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
   // Many reads may have begun before their answers filled the memory. A read can be repeated.
-  const auto operation = client.timing.operation;
   if (answer.bytes.size() > small_answer_bytes && ending.error == nullptr &&
-      operation != activity::Operation::put && operation != activity::Operation::change &&
-      options_.is_short_of_memory && options_.is_short_of_memory()) {
+      is_reading(client.timing.operation) && options_.is_short_of_memory &&
+      options_.is_short_of_memory()) {
     const Instant now = parts_.clock.now();
     if (now < next_large_answer_) return fail(handle, MemoryBrake::refusal());
     next_large_answer_ = now + large_answer_pause;
