@@ -288,7 +288,7 @@ int main(int argc, char** argv) {
     complain(config.error());
     return exit_usage;
   }
-  if (auto tls = coterie::load_node_tls(*config, nullptr); !tls) {
+  if (auto tls = coterie::load_node_tls(*config, nullptr, check_only); !tls) {
     complain(tls.error());
     return exit_usage;
   }

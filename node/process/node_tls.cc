@@ -15,7 +15,7 @@
 
 namespace coterie {
 
-Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
+Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log, bool is_check) {
   if (config.tls.certificate.empty() && config.tls.public_certificate.empty()) return nullptr;
   const Announced doors = announced(config);
   auto tls = Tls::load({.authority = config.tls.authority,
@@ -28,7 +28,8 @@ Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
                         .mode = config.tls.mode,
                         .public_certificate = config.tls.public_certificate,
                         .public_key = config.tls.public_certificate_key,
-                        .public_ports = config.tls.public_ports},
+                        .public_ports = config.tls.public_ports,
+                        .accepts_expired_public_certificate = !is_check},
                        log);
   if (!tls) return fail(tls.error().code, "[tls]: " + tls.error().message);
   return tls;

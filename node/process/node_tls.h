@@ -15,7 +15,10 @@ class Tls;
 
 /// Loads and validates the files named in the [tls] section of the configuration. Returns null if
 /// the node has no certificate. Connection failures are reported to `log`, which may be null.
-[[nodiscard]] Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log);
+/// A public certificate that is out of date does not keep a node from starting, because the other
+/// nodes need its copies. It is an error only if `is_check` is set.
+[[nodiscard]] Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log,
+                                                         bool is_check = false);
 /// Returns `tls`, or null if the port with this name has no certificate.
 [[nodiscard]] std::shared_ptr<Tls> tls_at(std::string_view port, const std::shared_ptr<Tls>& tls);
 /// Returns true if the port has a public certificate that names `host`. `tls` may be null.

@@ -209,6 +209,18 @@ class WithPublicCertificate(unittest.TestCase):
         self.assertIn("certbot", self.cluster.try_admin("doctor")[1])
         self.assertEqual(old.client_id(), connection)
 
+    def test_a_node_starts_with_an_expired_certificate(self):
+        self.start(peers=1)
+        self.peer.terminate()
+        self.public.publish("expired", days=-1)
+        self.cluster.start()
+        self.assertRegex(self.peer.log_text(), "has expired on .*; this node starts anyway")
+        self.assertIn("certificate_expired", self.status("--json"))
+        self.public.publish("second")
+        self.peer.wait_for_log("has read its certificates again")
+        self.assertEqual(self.shown("s3", None), "second")
+        self.assertNotIn("certificate_expired", self.status("--json"))
+
     def test_check_config(self):
         public = PublicAuthority(self.enterContext(tempfile.TemporaryDirectory()))
 

@@ -32,7 +32,7 @@ bool certifies_name(X509* certificate, std::string_view host) {
 
 /// Returns why clients would refuse the certificate. The node does not know their roots, so it
 /// follows the chain only as far as the file has it.
-std::optional<std::string> server_chain_fault(SSL_CTX* ssl) {
+std::optional<std::string> server_chain_fault(SSL_CTX* ssl, PublicCertificate::Dates dates) {
   X509* own = SSL_CTX_get0_certificate(ssl);
   if (X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1) {
     return "it has the wrong key usage: a server needs serverAuth and digitalSignature";
@@ -50,6 +50,9 @@ std::optional<std::string> server_chain_fault(SSL_CTX* ssl) {
   }
   if (X509_STORE_CTX_init(chain.get(), ends.get(), own, nullptr) != 1) return take_openssl_error();
   X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_PARTIAL_CHAIN);
+  if (dates == PublicCertificate::Dates::ignored) {
+    X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_NO_CHECK_TIME);
+  }
   if (X509_verify_cert(chain.get()) == 1) return std::nullopt;
   return chain_fault(chain.get(), {});
 }
@@ -90,11 +93,11 @@ bool is_hello_of_tool(SSL* ssl) {
 }  // namespace
 
 Result<std::shared_ptr<const PublicCertificate>> PublicCertificate::read(
-    const TlsSettings& settings) {
+    const TlsSettings& settings, Dates dates) {
   auto context =
       TlsContext::read({.certificate = settings.public_certificate, .key = settings.public_key});
   if (!context) return std::unexpected(context.error());
-  const auto fault = server_chain_fault(context->ssl.get());
+  const auto fault = server_chain_fault(context->ssl.get(), dates);
   ERR_clear_error();
   if (fault) {
     return fail(ErrorCode::invalid_argument,

@@ -14,10 +14,12 @@ namespace coterie {
 /// shows it, and never trusts its chain. Immutable.
 class PublicCertificate {
  public:
+  enum class Dates : bool { checked, ignored };
+
   /// Reads the files, and checks them as clients will, except for the root. Error:
   /// invalid_argument.
   [[nodiscard]] static Result<std::shared_ptr<const PublicCertificate>> read(
-      const TlsSettings& settings);
+      const TlsSettings& settings, Dates dates = Dates::checked);
 
   [[nodiscard]] WallTime expires() const { return context_.certificates.front().expires; }
   [[nodiscard]] bool names(std::string_view host) const;

@@ -42,7 +42,16 @@ Tls::Tls(TlsSettings settings, Log* log) : settings_(std::move(settings)), log_(
 
 Result<std::shared_ptr<Tls>> Tls::load(TlsSettings settings, Log* log) {
   std::shared_ptr<Tls> tls(new Tls(std::move(settings), log));
-  if (auto loaded = tls->reload(); !loaded) return std::unexpected(loaded.error());
+  const auto loaded = tls->reload();
+  if (loaded) return tls;
+  if (!tls->settings_.accepts_expired_public_certificate || tls->context_ == nullptr) {
+    return std::unexpected(loaded.error());
+  }
+  // The failed reload stays in the status, and is repeated until the file is good.
+  auto shown = PublicCertificate::read(tls->settings_, PublicCertificate::Dates::ignored);
+  if (!shown) return std::unexpected(shown.error());
+  tls->public_ = *std::move(shown);
+  if (log != nullptr) log->error("tls", loaded.error().message + "; this node starts anyway");
   return tls;
 }
 

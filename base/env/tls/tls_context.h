@@ -36,6 +36,8 @@ struct TlsSettings {
   std::string public_certificate{};
   std::string public_key{};
   std::vector<std::string> public_ports{};
+  /// If true, Tls::load() takes a public certificate that has expired or is not valid yet.
+  bool accepts_expired_public_certificate = false;
   /// For tools: a file of authorities whose certificates need only name the dialled host.
   std::string public_authority{};
 };

@@ -20,8 +20,8 @@ void judge_tls(const Facts& facts, std::vector<Problem>& out) {
     add("certificate_expired", ": " + expiry_words(certificate, facts.now));
   }
   if (!facts.tls.reload_error.empty()) {
-    add("tls_reload_failed",
-        " keeps its old certificates, and could not start again: " + facts.tls.reload_error);
+    add("tls_reload_failed", " cannot use its new certificate files, and may not start again: " +
+                                 facts.tls.reload_error);
   }
 }
 
