@@ -382,9 +382,15 @@ class RestoreSteps {
       const Json order = {{"action", "import"}, {"accounts", account}};
       const auto answer =
           tell_one(options_, *Address::parse(options_.node), "/v1/users", order.dump());
-      if (answer) continue;
-      complain(options_, exit_well, restore_again);
-      return answer.error();
+      if (!answer) {
+        complain(options_, exit_well, restore_again);
+        return answer.error();
+      }
+      for (const Json& id : Json::parse(*answer).value("keys_left_out", Json::array())) {
+        complain(options_, exit_well,
+                 "the access key " + id.get<std::string>() +
+                     " is not restored, because another user has a key with this id");
+      }
     }
     return exit_well;
   }

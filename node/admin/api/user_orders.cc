@@ -145,8 +145,12 @@ Result<void> delete_one(const Order& order, UserTable& table) {
   return table.users.erase(field(order, "name")) > 0 ? Result<void>() : no_such_user(order);
 }
 
+Result<UserTable> part_in(const Order& order) {
+  return accounts::decode_user_table(from_base64(field(order, "accounts")).value_or(""));
+}
+
 Result<void> import_part(const Order& order, UserTable& table) {
-  auto part = accounts::decode_user_table(from_base64(field(order, "accounts")).value_or(""));
+  auto part = part_in(order);
   if (!part) return fail(ErrorCode::invalid_argument, part.error().message);
   // An id names one key, so a key that exists stays with its present user.
   const auto is_taken = [&table](const auto& key) {
@@ -179,6 +183,19 @@ constexpr Action actions[] = {
 
 }  // namespace
 }  // namespace on_users
+
+std::vector<std::string> keys_left_out(const Order& order, const accounts::UserTable& table) {
+  std::vector<std::string> ids;
+  const auto part = on_users::part_in(order);
+  if (!part) return ids;
+  for (const auto& [name, user] : part->users) {
+    if (table.users.contains(name)) continue;
+    for (const accounts::AccessKey& key : user.access_keys) {
+      if (on_users::owner_of_key(table, key.id) != nullptr) ids.push_back(key.id);
+    }
+  }
+  return ids;
+}
 
 Result<accounts::Edit> user_edit(const Order& order) {
   const std::string asked = field(order, "action");

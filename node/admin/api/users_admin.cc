@@ -95,16 +95,18 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   auto edit = user_edit(*order);
   if (!edit) return std::unexpected(edit.error());
   const auto document = std::make_shared<Json>(Json{{"format", 1}, {"action", action}});
-  edit->apply = [apply = edit->apply, document, action, is_given = order->contains("secret"),
-                 called = field(*order, "name")](accounts::UserTable& table) {
+  edit->apply = [apply = edit->apply, document, action,
+                 asked = *order](accounts::UserTable& table) {
     const std::size_t before = table.users.size();
+    if (action == "import") (*document)["keys_left_out"] = keys_left_out(asked, table);
     auto done = apply(table);
-    const accounts::User* user = table.find(called);
+    const accounts::User* user = table.find(field(asked, "name"));
     (*document)["added"] = std::max(table.users.size(), before) - before;
     (*document)["user"] = user == nullptr ? Json() : user_json(*user);
     if (done && user != nullptr && action == "create_key") {
       (*document)["access_key_id"] = user->access_keys.back().id;
-      if (!is_given) (*document)["secret_access_key"] = user->access_keys.back().secret;
+      if (!asked.contains("secret"))
+        (*document)["secret_access_key"] = user->access_keys.back().secret;
     }
     return done;
   };
