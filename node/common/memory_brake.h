@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -16,6 +17,9 @@ namespace coterie {
 /// little, so that the node never stops serving. Used by one thread.
 class MemoryBrake {
  public:
+  /// A node that is short of memory still sends answers up to this size.
+  static constexpr std::size_t small_answer_bytes = 16U << 10;
+
   struct Process {
     std::function<std::uint64_t()> used_bytes;
     std::function<void()> give_back;  ///< makes the allocator return its free memory

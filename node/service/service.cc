@@ -70,9 +70,8 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
           .bytes = limits::scan_page_bytes};
 }
 
-/// A node that is short of memory still sends answers up to this size.
-constexpr std::size_t small_answer_bytes = 16U << 10;
-/// It sends a larger one this often, because a single answer may be the cause of the shortage.
+/// A node that is short of memory sends a large answer this often, because a single answer may be
+/// the cause of the shortage.
 constexpr auto large_answer_pause = std::chrono::milliseconds(250);
 
 bool is_reading(activity::Operation operation) {
@@ -673,7 +672,7 @@ void Service::refuse(const Incoming& in, const Error& error) {
 
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
   // Many reads may have begun before their answers filled the memory. A read can be repeated.
-  if (answer.bytes.size() > small_answer_bytes && ending.error == nullptr &&
+  if (answer.bytes.size() > MemoryBrake::small_answer_bytes && ending.error == nullptr &&
       is_reading(client.timing.operation) && options_.is_short_of_memory &&
       options_.is_short_of_memory()) {
     const Instant now = parts_.clock.now();

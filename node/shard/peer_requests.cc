@@ -235,11 +235,6 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
 
 void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                            BytesView body) {
-  // The overlays bound the memory of writes, but a small read may have a large answer.
-  if (row.kind == wire::Kind::replica_read && parts_.is_short_of_memory &&
-      parts_.is_short_of_memory()) {
-    return refuse(connection, header.request_id, MemoryBrake::refusal());
-  }
   const Instant until = parts_.turns.began() + std::chrono::milliseconds(header.deadline_ms);
   if (header.deadline_ms != 0 && until <= parts_.clock.now()) {
     ++expired_;  // the sender has stopped waiting for the answer
@@ -252,6 +247,12 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
     return refuse(connection, header.request_id, std::move(answer).error());
   }
   const std::size_t bytes = answer->frame.size();
+  // The overlays bound the memory of writes, but a small read may have a large answer. A digest
+  // must pass: if it were refused, a register's coordinator would ask all owners for whole records.
+  if (bytes > MemoryBrake::small_answer_bytes && row.kind == wire::Kind::replica_read &&
+      parts_.is_short_of_memory && parts_.is_short_of_memory()) {
+    return refuse(connection, header.request_id, MemoryBrake::refusal());
+  }
   if (bytes > limits::frame_bytes && bytes > parts_.connections.frame_limit(connection)) {
     answer->frame = wire::encode_peer_error(
         {.code = ErrorCode::too_large,

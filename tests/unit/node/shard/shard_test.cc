@@ -127,6 +127,21 @@ TEST_CASE("what is too large for a frame is answered by an error, to clients and
   }
 }
 
+TEST_CASE("a shard that is short of memory refuses a large record, but sends its digest") {
+  ShardWorld world(1);
+  const Bytes key = world.key("a");
+  keep(world, key, large_record(key));
+  world.is_short_of_memory = true;
+  const auto error_of_read = [&](bool digest_only) {
+    world.hear(
+        ShardWorld::peer,
+        wire::ReplicaRead{.scope = world.scope(key), .key = key, .digest_only = digest_only});
+    return ShardWorld::error(world.take(ShardWorld::peer).at(0));
+  };
+  CHECK(error_of_read(false) == ErrorCode::overloaded);
+  CHECK(error_of_read(true) == std::nullopt);
+}
+
 TEST_CASE("a record that is too large for a frame is not sent to other owners") {
   ShardWorld world;
   const Bytes key = world.key("a");

@@ -53,7 +53,8 @@ struct ShardWorld {
                              .run = RunId{9},
                              .shards = shards,
                              .upkeep = {.anti_entropy = {.enabled = false}},
-                             .slow = std::chrono::milliseconds(100)},
+                             .slow = std::chrono::milliseconds(100),
+                             .is_short_of_memory = [this] { return is_short_of_memory; }},
               Random(4), view()) {
     shard.attach(transport);
     shard.on_open(client, wire::Hello{.role = wire::Role::client});
@@ -131,6 +132,7 @@ struct ShardWorld {
   }
 
   std::shared_ptr<const Epoch> epoch;
+  bool is_short_of_memory = false;
   HandClock clock;
   HandTimers timers{clock};
   HandTurns turns{clock};
