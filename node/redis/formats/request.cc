@@ -103,6 +103,10 @@ Result<Request> decode_request(BytesView bytes) {
 
 Bytes encode(const Answer& answer) {
   Bytes out;
+  // Otherwise the bytes after a large reply would double the buffer.
+  constexpr std::size_t number_bytes = 5;
+  out.reserve(answer.reply.size() + answer.published.size() + answer.next_try.size() +
+              (answer.replies.size() + 5) * number_bytes);
   ByteWriter writer(out);
   writer.u8(static_cast<std::uint8_t>(
       (answer.must_wait ? must_wait_bit : 0) | (answer.is_aborted ? aborted_bit : 0) |

@@ -9,7 +9,6 @@
 #include "base/redis_limits.h"
 #include "base/wire/batch.h"
 #include "node/redis/server/eventual.h"
-#include "node/redis/server/input_turns.h"
 
 namespace coterie::redis {
 
@@ -125,10 +124,8 @@ std::size_t Batch::held_bytes() const {
          lanes_.size() * sizeof(Lane) + keys_.size() * sizeof(Bytes);
 }
 
-/// A shard with little memory begins slowly, because it does not know the size of the replies yet.
 std::size_t Batch::most_in_flight() const {
-  if (context_.memory.redis_bytes == limits::redis_shard_bytes) return limits::redis_batch_requests;
-  return std::min(limits::redis_batch_requests, 1 + 16 * small_replies_);
+  return std::min(limits::redis_batch_requests, has_little_memory_ ? fitting_keys_ : none);
 }
 
 bool Batch::advance(Bytes& out) {
@@ -192,6 +189,7 @@ void Batch::send(Lane& lane) {
     return run_eventual(context_, database_.bucket, version_, read_command(reader),
                         [self = shared_from_this(), &lane](const Bytes& reply) {
                           if (reply.starts_with("-CLUSTERDOWN")) self->give_up(lane);
+                          self->note_replies(lane, 1, reply.size());
                           self->answer_first(lane, reply);
                           self->end_request(lane);
                         });
@@ -206,7 +204,8 @@ void Batch::send(Lane& lane) {
     const auto keys = std::span(keys_).subspan(part.key_at, part.key_count);
     const bool is_narrowed = is_simple && keys.size() == 1;
     const std::size_t widest =
-        is_narrowed ? context_.pipeline_width.tags() : limits::redis_batch_commands;
+        std::min(is_narrowed ? context_.pipeline_width.tags() : limits::redis_batch_commands,
+                 part.only_reads ? fitting_keys_ : none);
     const bool widens = lane.sent > 0 && !(keys.size() == 1 && reach.has(keys[0]));
     // A request fails as a whole, so a command that is likely to fail waits for those before it.
     if (widens && (reach.size() >= widest || !is_in_reach(part))) break;
@@ -241,7 +240,9 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   }
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
-    lane.most = 2 * answer->replies.size();
+    const std::size_t count = answer->replies.size();
+    lane.most = count < lane.sent ? 2 * count : std::max(lane.most, 2 * count);
+    note_replies(lane, count, answer->reply.size());
     // An MGET fails only if its answer is too large. It can be split if no command ran after it.
     const bool has_failed = answer->replies.back().starts_with('-');
     for (std::size_t i = 0; i < answer->replies.size(); ++i) {
@@ -264,8 +265,15 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   }
 }
 
+void Batch::note_replies(const Lane& lane, std::size_t replies, std::size_t bytes) {
+  std::size_t keys = 0;
+  for (std::size_t part = lane.first; replies-- > 0; part = parts_[part].next) {
+    keys += parts_[part].key_count;
+  }
+  fitting_keys_ = std::max<std::size_t>(keys * limits::redis_batch_reply_bytes / (bytes + 1), 1);
+}
+
 void Batch::answer_first(Lane& lane, BytesView reply) {
-  small_replies_ = reply.size() < InputTurns::small_bytes ? small_replies_ + 1 : 0;
   Part& part = parts_[lane.first];
   part.reply = reply;
   reply_bytes_ += reply.size();

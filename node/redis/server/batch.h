@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/redis_limits.h"
 #include "node/redis/server/routing.h"
 
 namespace coterie::redis {
@@ -24,7 +25,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
         database_(database),
         version_(version),
         on_progress_(std::move(on_progress)),
-        is_ordered_(database.may_spread && context.config.redis.ordered_pipelines) {}
+        is_ordered_(database.may_spread && context.config.redis.ordered_pipelines),
+        has_little_memory_(context.memory.redis_bytes < limits::redis_shard_bytes),
+        fitting_keys_(has_little_memory_ ? 1 : limits::redis_batch_commands) {}
 
   /// Adds a copy of the command to the batch. Call this only before the first advance().
   void add(const Command& command, Words words);
@@ -77,6 +80,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   void send(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
+  void note_replies(const Lane& lane, std::size_t replies, std::size_t bytes);
   void answer_first(Lane& lane, BytesView reply);
   void end_request(Lane& lane);
   static void merge(std::span<const Part> parts, Bytes& out);
@@ -86,6 +90,10 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Version version_;
   std::move_only_function<void()> on_progress_;
   bool is_ordered_;
+  bool has_little_memory_;
+  // How many keys fit into one reply, judging by the last one. An owner reads all keys of a
+  // request, but stops answering when its reply is full. So further keys would be read in vain.
+  std::size_t fitting_keys_;
   std::vector<Bytes> keys_;
   Bytes commands_;  // the encoded commands of all Parts, one after the other
   std::vector<Part> parts_;
@@ -93,7 +101,6 @@ class Batch : public std::enable_shared_from_this<Batch> {
   // The lanes that are waiting to send a request. This is a heap, with the
   // lane of the oldest unanswered command on top.
   std::vector<Lane*> ready_;
-  std::size_t small_replies_ = 0;  // in a row
   std::size_t in_flight_ = 0;
   std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet

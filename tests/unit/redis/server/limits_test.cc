@@ -110,6 +110,21 @@ TEST_CASE("a shard without memory closes the connection that holds most") {
   for (const unsigned client : {1U, 2U, 3U}) CHECK(rig.clients[client].is_closed == (client == 2));
 }
 
+TEST_CASE("a shard with little memory asks for as many values as the last replies allow") {
+  Rig rig(nullptr, {}, {.redis_bytes = 80U << 20});
+  const auto asked_after_first = [&rig] {
+    rig.write("GET a\nGET b\nGET c\nGET d\nGET e\n");
+    CHECK(rig.requests->waiting.size() == 1);
+    rig.requests->answer_one();
+    const std::size_t asked = rig.requests->waiting.size();
+    rig.read();
+    return asked;
+  };
+  CHECK(asked_after_first() == 4);
+  rig("SETRANGE a 100000 x\n");
+  CHECK(asked_after_first() == 2);
+}
+
 TEST_CASE("large commands take turns while a shard has little memory") {
   Rig rig(nullptr, {}, {.redis_calm_bytes = 50'000});
   const Bytes command = echo_of(200'000);
