@@ -25,7 +25,8 @@ inline constexpr unsigned transaction_runs = 500;
 /// it has the second number of them.
 inline constexpr unsigned transaction_exact_fetches = 4;
 inline constexpr std::size_t transaction_spare_pages = 8192;
-/// While a shard's loans hold more than this, those that hold more than a round's size must wait.
+/// While a shard's loans hold more than this, those that hold more than a round's size must wait,
+/// except for one.
 inline constexpr std::size_t transaction_bytes_a_shard = 256U << 20;
 /// A transaction that only reads takes locks after this many failed tries without them.
 inline constexpr unsigned transaction_looks = 2;

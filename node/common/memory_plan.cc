@@ -40,6 +40,7 @@ constexpr auto rows = std::to_array<Row>({
     {&MemoryPlan::operations, 12 * kib, limits::register_watches + 2000},
     {&MemoryPlan::waiting_puts, 48 * kib},
     {&MemoryPlan::request_ids, 3 * kib},
+    {&MemoryPlan::borrowed_bytes, 6},
     {&MemoryPlan::parked_bytes, 12},
     // This exceeds the bytes in flight, so only a peer that lags behind the quorum fills its link.
     {&MemoryPlan::link_bytes, 8, limits::record_bytes + 2 * mib},

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "base/s3_limits.h"
+#include "base/transaction_limits.h"
 #include "node/common/cgroup.h"
 
 namespace coterie {
@@ -24,6 +25,7 @@ struct MemoryPlan {
   std::size_t operations = limits::operations_a_shard;
   std::size_t waiting_puts = limits::waiting_puts_a_shard;
   std::size_t request_ids = limits::request_ids_a_shard;
+  std::size_t borrowed_bytes = limits::transaction_bytes_a_shard;
   std::size_t parked_bytes = limits::fetch_frame_bytes_a_shard;
   std::size_t link_bytes = SIZE_MAX;  ///< the requests that one link to a peer may queue
   std::size_t unread_bytes = limits::unread_bytes_a_shard;

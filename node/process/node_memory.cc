@@ -76,6 +76,7 @@ void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options)
   shard.admission.bytes_a_shard = plan.in_flight_bytes;
   shard.admission.requests_a_shard = plan.requests;
   shard.coordinator.held_bytes = plan.in_flight_bytes;
+  shard.coordinator.borrowed_bytes = plan.borrowed_bytes;
   shard.coordinator.operations = plan.operations;
   shard.coordinator.waiting_puts = plan.waiting_puts;
   shard.coordinator.remembered_requests = plan.request_ids;

@@ -6,9 +6,9 @@ import contextlib
 import http.client
 import os
 import pathlib
+import random
 import re
 import signal
-import socket
 import threading
 import time
 import unittest
@@ -207,39 +207,83 @@ class Trials(unittest.TestCase):
             small.before = ["env", f"COTERIE__LIMITS__MEMORY_BYTES={LIMIT}"]
             self.assertLess(self.survive(cluster)[small.name] * MIB, LIMIT)
 
-    def test_a_burst_of_large_reads_ends_no_node(self):
-        self.survive_burst(ordered="true")
-
-    def test_a_burst_of_large_reads_in_any_order_ends_no_node(self):
-        self.survive_burst(ordered="false")
-
-    def survive_burst(self, ordered):
-        groups = [self.enterContext(MemoryGroup(i, LIMIT)) for i in range(3)]
-        with RedisCluster(shards=0) as cluster:
-            for peer, group in zip(cluster.peers, groups):
-                peer.before = [*group.before, "env", f"COTERIE__REDIS__ORDERED_PIPELINES={ordered}"]
-            cluster.start()
-            client = redis.Redis("127.0.0.1", cluster.redis_ports[0], socket_timeout=PATIENCE)
-            for i in range(100):
-                client.set(i, value_of(i, MIB))
-            readers = [self.enterContext(socket.create_connection(
-                ("127.0.0.1", cluster.redis_ports[0]), PATIENCE)) for _ in range(50)]
-            for at, reader in enumerate(readers):
-                gets = b"".join(b"GET %d\n" % ((16 * at + i) % 100) for i in range(16))
-                reader.sendall(gets + b"QUIT\n")
-            for reader in readers:
-                with contextlib.suppress(ConnectionError):  # the node may close a connection
-                    while reader.recv(MIB):
-                        pass
-            self.assertTrue(all(client.get(i) == value_of(i, MIB) for i in range(100)))
-            cluster.wait_ready()
-
     def test_a_node_starts_in_a_cgroup_that_is_too_small_for_its_shards(self):
         with MemoryGroup(0, 128 * MIB) as group, Cluster(peers=1, shards=8) as cluster:
             cluster.peers[0].before = group.before
             cluster.start()
             cluster.peers[0].wait_for_log("allows only 128 MiB, but a node with 8 shards needs")
             wait_until(lambda: run([COTERIE, "put", "a", "1", *cluster.seeds()])[0] == 0, "a put")
+
+
+@unittest.skipIf(SLOWNESS > 1, "sanitizers multiply the memory of a process")
+class LargeReads(unittest.TestCase):
+    """Fifty clients each ask for 16 of 100 shared values at once. That is 800 MB."""
+
+    VALUES = [value_of(i, 1_000_000) for i in range(100)]
+
+    def start(self, ordered="true"):
+        groups = [self.enterContext(MemoryGroup(i, LIMIT)) for i in range(3)]
+        self.cluster = self.enterContext(RedisCluster(shards=0))
+        for peer, group in zip(self.cluster.peers, groups):
+            peer.before = [*group.before, "env", f"COTERIE__REDIS__ORDERED_PIPELINES={ordered}"]
+        self.cluster.start()
+        with self.connect() as client:
+            for key, value in enumerate(self.VALUES):
+                client.set(key, value)
+
+    def connect(self):
+        return redis.Redis("127.0.0.1", self.cluster.redis_ports[0], socket_timeout=PATIENCE)
+
+    def burst(self, ask, seconds=0):
+        """Returns how many of the reads have worked, and how many have failed."""
+        counts = collections.Counter()
+        until = time.monotonic() + seconds
+
+        def read(seed):
+            chance, is_first = random.Random(seed), True
+            with self.connect() as client:
+                client.get("small")
+                while is_first or time.monotonic() < until:
+                    keys, is_first = chance.sample(range(100), 16), False
+                    try:
+                        values = ask(client, keys)
+                    except redis.RedisError:
+                        counts["failed"] += 1
+                    else:
+                        assert values == [self.VALUES[key] for key in keys]
+                        counts["worked"] += 1
+
+        with concurrent.futures.ThreadPoolExecutor(50) as pool:
+            list(pool.map(read, range(50)))
+        self.assertEqual([peer.process.poll() for peer in self.cluster.peers], [None] * 3)
+        return counts["worked"], counts["failed"]
+
+    @staticmethod
+    def pipeline_of(*words):
+        def ask(client, keys):
+            pipeline = client.pipeline(transaction=False)
+            for key in keys:
+                pipeline.execute_command(words[0], key, *words[1:])
+            return pipeline.execute()
+        return ask
+
+    def test_pipelines_get_all_values(self):
+        self.start()
+        self.assertEqual(self.burst(self.pipeline_of("GET")), (50, 0))
+
+    def test_pipelines_in_any_order_get_all_values(self):
+        self.start(ordered="false")
+        self.assertEqual(self.burst(self.pipeline_of("GET")), (50, 0))
+
+    def test_a_lasting_overload_ends_no_node(self):
+        self.start()
+        touching = self.pipeline_of("GETEX", "PERSIST")
+        for name, ask in (("MGET", redis.Redis.mget), ("GETEX", touching)):
+            worked, failed = self.burst(ask, seconds=30)
+            print(f"{name}: {worked} reads of 16 values worked, {failed} failed")
+            self.assertGreater(worked, 0)
+        with self.connect() as client:
+            self.assertEqual(client.mget(range(16)), self.VALUES[:16])
 
 
 def load_tests(loader, tests, _pattern):

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/transaction_limits.h"
 #include "node/coordinator/common/latency_tracker.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/coordinator/common/outbox.h"
@@ -28,6 +29,7 @@ struct Options {
   std::size_t waiting_puts = limits::waiting_puts_a_shard;
   std::size_t remembered_requests = limits::request_ids_a_shard;
   std::size_t held_bytes = limits::in_flight_bytes_a_shard;
+  std::size_t borrowed_bytes = limits::transaction_bytes_a_shard;
   RunId run;  ///< the id of this run, which is part of each ballot
   /// The register functions of client protocols, such as Redis. They must outlive the coordinator.
   std::span<const registers::Function> functions = {};

@@ -16,6 +16,8 @@ class GuestDriver final : public Driver {
   void begin(const Now& now) override {
     round_end_ = shared_.next_request;
     if (!find_owners(0)) return;
+    shed_reads();
+    if (callers().empty()) return close();
     auto own_copy = read_own_copy();
     if (!own_copy) return;
     if (!round_.has_own_copy()) return dismiss_all();

@@ -81,7 +81,7 @@ void PaxosDriver::after_deadline(const Now& now) {
 }
 
 void PaxosDriver::close() {
-  room_.borrowed_bytes -= borrowed_bytes_;
+  note_borrowed(0);
   if (proposer_.is_in_doubt()) shared_.names.retire(subject_.key);
   Driver::close();
 }
@@ -95,9 +95,23 @@ void PaxosDriver::give_back_losers(const Now& now) {
   for (const registers::RequestNumber request : losers) pass_on_or_give_up(request, now);
 }
 
+void PaxosDriver::note_borrowed(std::size_t bytes) {
+  room_.borrowed_bytes -= std::exchange(borrowed_bytes_, bytes);
+  room_.borrowed_bytes += bytes;
+  if (bytes == 0 && room_.favoured == this) room_.favoured = nullptr;
+}
+
+bool PaxosDriver::may_borrow_more() {
+  if (room_.borrowed_bytes <= parts_.options.borrowed_bytes ||
+      borrowed_bytes_ <= limits::register_round_bytes) {
+    return true;
+  }
+  if (room_.favoured == nullptr) room_.favoured = this;
+  return room_.favoured == this;
+}
+
 void PaxosDriver::send_errands() {
-  room_.borrowed_bytes -= std::exchange(borrowed_bytes_, proposer_.calls().borrowed_bytes());
-  room_.borrowed_bytes += borrowed_bytes_;
+  note_borrowed(proposer_.calls().borrowed_bytes());
   for (registers::Errand& errand : proposer_.calls().take_errands()) {
     parts_.outbox.send_errand(subject_.driver, decode_key(subject_.key).value_or(KeyParts{}).bucket,
                               std::move(errand));
@@ -108,9 +122,9 @@ void PaxosDriver::on_errand(const registers::Errand& errand, const Result<BytesV
                             const Now& now) {
   if (!answer) round_.note_error(answer.error());
   using Errand = registers::Errand::Kind;
-  const bool has_no_room = errand.kind != Errand::unlock && errand.kind != Errand::settle &&
-                           room_.borrowed_bytes > limits::transaction_bytes_a_shard &&
-                           borrowed_bytes_ > limits::register_round_bytes;
+  const bool borrows =
+      errand.kind == Errand::lock || errand.kind == Errand::look || errand.kind == Errand::pages;
+  const bool has_no_room = borrows && !may_borrow_more();
   proposer_.calls().on_errand(
       errand,
       has_no_room ? fail(ErrorCode::overloaded, "transactions hold too much memory") : answer,

@@ -17,6 +17,9 @@ class PaxosDriver final : public Driver {
     /// has accepted it.
     Instant wary_until = Instant::min();
     std::size_t borrowed_bytes = 0;  ///< what transactions hold of other registers
+    /// The one driver whose loan may grow while transactions hold too much. Without it, large loans
+    /// could push each other out for ever.
+    const PaxosDriver* favoured = nullptr;
   };
 
   PaxosDriver(Parts& parts, Shared& shared, Round::Subject subject, Room& room)
@@ -34,6 +37,8 @@ class PaxosDriver final : public Driver {
   void go_on(const Now& now);
   void give_back_losers(const Now& now);
   void send_errands();
+  void note_borrowed(std::size_t bytes);
+  [[nodiscard]] bool may_borrow_more();
   void rest(const Now& now);
   [[nodiscard]] bool yield(const Now& now);
   void meet_full_disks(const Now& now);

@@ -457,6 +457,9 @@ TEST_CASE("a coordinator that is short of memory refuses reads, but not changes"
   world.nodes[0]->set_options({.is_short_of_memory = [&is_short] { return is_short; }});
   CHECK(reply_of(world.now_at(0, put("one"), 1)).is_applied);
   CHECK(world.now_at(0, reading).error.value().code == ErrorCode::overloaded);
+  const auto guest = world.apply(0, "k", reading, {.is_guest = true});
+  CHECK(world.answer(guest).code() == ErrorCode::overloaded);
+  CHECK(world.nodes[0]->coordinator().operations() == 0);
   is_short = false;
   CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");
 }
