@@ -68,8 +68,6 @@ Result<std::string> word(const SettingValue& value, std::size_t most_bytes) {
 
 Result<std::string> zone(const SettingValue& value) {
   const auto* text = std::get_if<std::string>(&value);
-  // Kubernetes gives an empty variable for a machine without a zone.
-  if (text != nullptr && text->empty()) return std::string("default");
   if (text == nullptr || !is_zone_name(*text)) {
     return should_be("a name of 1 to " + std::to_string(limits::zone_name_bytes) +
                      " ASCII characters in quotes, without a space at the beginning or end");

@@ -65,7 +65,6 @@ struct Spelling {
   std::string name;
   std::string setting;  // its present name
   std::string example;  // its default value
-  bool is_secret = false;
   bool names_file = false;
 };
 
@@ -75,9 +74,9 @@ std::vector<Spelling> all_spellings() {
   for (const Setting& setting : all_settings()) {
     const std::string name = setting.name().text();
     const std::string example = setting.show(defaults);
-    out.push_back({name, name, example, setting.is_secret});
+    out.push_back({name, name, example});
     out.push_back({old_name_of(setting.name()).text(), name, example});
-    if (setting.is_secret) out.push_back({name + "_file", name, example, true, true});
+    if (setting.is_secret) out.push_back({name + "_file", name, example, true});
   }
   for (const BucketSetting& setting : bucket_settings()) {
     const std::string name = "bucket." + std::string(setting.key);
@@ -100,6 +99,12 @@ std::string unknown(std::string_view name, const Suggestions& known, bool lists_
     if (!out.contains(" " + shown + ",")) out += " " + shown + ",";
   }
   return out.substr(0, out.size() - 1);
+}
+
+/// Compose and Kubernetes give an empty variable if they lack a value. Such a variable must not
+/// remove a setting of the file, such as the key of the stored data.
+bool is_blank_variable(const Override& given) {
+  return given.value.empty() && given.source != option_source;
 }
 
 class StatementReader {
@@ -135,8 +140,7 @@ class StatementReader {
     if (section == "bucket") return read_of_bucket(given, rest);
     const Spelling* known = find(given.name);
     if (known == nullptr) return complain_of_name(given);
-    // Compose turns a variable that is not set into an empty one. That must not remove a secret.
-    if (given.value.empty() && given.source != option_source && known->is_secret) return;
+    if (is_blank_variable(given)) return;
     const auto earlier = out_.by_name.find(known->setting);
     // The environment has no order.
     if (earlier != out_.by_name.end() && given.source != option_source &&
@@ -209,6 +213,7 @@ class StatementReader {
     const Spelling* known = find("bucket." + key);
     if (known == nullptr)
       return complaints_.add(given.source, given.name, unknown(key, keys_of("bucket"), true));
+    if (is_blank_variable(given)) return;
     auto bucket = std::ranges::find(out_.buckets, label, &Statements::OfBucket::label);
     if (bucket == out_.buckets.end()) {
       bucket = out_.buckets.insert(bucket, {label, given.source});

@@ -240,10 +240,7 @@ TEST_CASE("a zone's name may have blanks in it") {
   const auto config = parse_config("[node]\ndata_directory = \"d\"\nzone = \"rack 1\"\n", "");
   REQUIRE(config);
   CHECK(config->node.zone == "rack 1");
-  // Kubernetes gives an empty variable if the machine has no zone.
-  CHECK(parse_config("[node]\ndata_directory = \"d\"\nzone = \"\"\n", "").value().node.zone ==
-        "default");
-  for (const std::string zone : {" rack", "rack ", "r\\u00e4ck", "a\\tb"}) {
+  for (const std::string zone : {" rack", "rack ", "", "r\\u00e4ck", "a\\tb"}) {
     CHECK(contains(complaint("[node]\ndata_directory = \"d\"\nzone = \"" + zone + "\"\n"),
                    "node.zone"));
   }

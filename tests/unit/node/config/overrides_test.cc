@@ -58,7 +58,17 @@ TEST_CASE("every setting can come from a variable") {
   }
 }
 
-TEST_CASE("an empty variable removes no secret, and an error shows none") {
+TEST_CASE("an empty variable removes no setting, and an error shows no secret") {
+  const std::string file = "zone = 'a'\n[storage]\nkey_file = 'k'\n";
+  const Config kept =
+      overridden(
+          {"COTERIE__NODE__ZONE=", "COTERIE__STORAGE__KEY_FILE=", "COTERIE__BUCKET__CARTS__KIND="},
+          file)
+          .value();
+  CHECK(kept.node.zone == "a");
+  CHECK(kept.storage.key_file == "k");
+  CHECK(kept.buckets.at(0).name == "default");
+  CHECK(overridden({"storage.key_file="}, file).value().storage.key_file.empty());
   const std::string key(32, 'a');
   CHECK(overridden({"COTERIE__CLUSTER__GOSSIP_KEY=" + key, "COTERIE__CLUSTER__GOSSIP_KEY_FILE="})
             .value()
