@@ -109,7 +109,9 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
   }
   const std::string missing = missing_protection(door, config);
   if (!config.doors.insecure && !missing.empty() && !is_loopback(door.listens, surroundings)) {
-    if (config.doors.passwords_without_tls && !door.is_for_nodes()) return ask_for_credentials(out);
+    const bool lacks_only_passwords = config.doors.passwords_without_tls && !door.is_for_nodes() &&
+                                      !config.stated.contains("accounts.mode");
+    if (lacks_only_passwords) return ask_for_credentials(out);
     complain(
         door.listens.text() +
         " is not a loopback address, and everybody who reaches it could use the cluster; set " +

@@ -27,6 +27,12 @@ class EntryPoint(unittest.TestCase):
                          for name, value in re.findall(r"(COTERIE__\w+)=?(\w*)", way)}
             self.assertEqual(check(**variables)[::2], (0, ""), way)
 
+    def test_a_stated_mode_is_named_as_the_cause(self):
+        errors = check(COTERIE__ACCOUNTS__MODE="optional",
+                       COTERIE__FIRST_START__REDIS_PASSWORD="0123456789abcdef")[2]
+        self.assertIn('accounts.mode = "required"', errors)
+        self.assertNotIn("REDIS_PASSWORD", errors)
+
     def test_the_file_for_clusters_replaces_the_first_and_needs_more_than_passwords(self):
         cluster = ["--config", SOURCE / "packaging/image/cluster.toml"]
         self.assertIn("7401 is not a loopback", check(*cluster)[2])
