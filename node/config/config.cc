@@ -147,11 +147,14 @@ void read_buckets(const Statements& statements, std::string_view file_name, Conf
 }
 
 /// Fills in the defaults that depend on other settings.
-void complete(Config& config) {
+void complete(Config& config, const Surroundings& surroundings) {
   const auto members = static_cast<std::uint32_t>(config.cluster.initial_members.size());
   if (members > 0 && !config.stated.contains("cluster.replicas"))
     config.cluster.replicas = std::min(config.cluster.replicas, members);
-  if (config.first_start.has_credentials() && !config.stated.contains("accounts.mode")) {
+  const bool wants_accounts =
+      config.first_start.has_credentials() ||
+      (surroundings.had_passwords && surroundings.had_passwords(config.node.data_directory));
+  if (wants_accounts && !config.stated.contains("accounts.mode")) {
     config.accounts.mode = AccountsMode::required;
     config.stated["accounts.mode"] = "first_start";
   }
@@ -184,6 +187,13 @@ bool has_epoch(const std::string& data_directory) {
                                                    error);
   if (error) return error == std::errc::permission_denied;
   return epochs != std::filesystem::directory_iterator();
+}
+
+/// Returns false if permission is denied, because the node then cannot start anyway.
+bool had_passwords(const std::string& data_directory) {
+  std::error_code unknown;
+  return std::filesystem::exists(std::filesystem::path(data_directory) / accounts_required_file,
+                                 unknown);
 }
 
 void add_default_bucket(Config& config) {
@@ -223,7 +233,7 @@ Result<Config> parse_config(std::string_view text, std::string_view name,
   Config config;
   config.warnings = overrides.warnings;
   read_settings(*statements, surroundings, config, complaints);
-  complete(config);
+  complete(config, surroundings);
   for (const Complaint& each : check_whole(config, surroundings)) {
     const std::string setting = SettingName{each.section, each.key}.text();
     const auto found = statements->by_name.find(setting);
@@ -280,7 +290,8 @@ Result<Config> load_config(const std::string& path, const Overrides& overrides, 
       *text, path,
       {.look_up = [](const Address& name) { return look_up(name); },
        .is_member = [is_member](const std::string& data) { return is_member || has_epoch(data); },
-       .host_name = machine_name()},
+       .host_name = machine_name(),
+       .had_passwords = had_passwords},
       overrides);
 }
 

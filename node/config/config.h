@@ -193,6 +193,8 @@ struct Surroundings {
   /// Returns true if the data directory belongs to a member of a cluster.
   std::function<bool(const std::string& data_directory)> is_member = {};
   std::string host_name = {};
+  /// Returns true if an earlier start with passwords has marked the data directory.
+  std::function<bool(const std::string& data_directory)> had_passwords = {};
 };
 
 [[nodiscard]] std::string machine_name();

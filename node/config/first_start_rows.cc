@@ -97,7 +97,8 @@ std::vector<Complaint> check_first_start(const Config& config) {
                    "is \"off\", so the passwords and keys of first_start would protect nothing; "
                    "remove this setting, or remove them"});
   }
-  // Without listen.insecure, a node that has lost its passwords refuses to start.
+  // A node with an empty disk does not know of the passwords. Without listen.insecure, it refuses
+  // to listen beyond loopback.
   if (first.has_credentials() && config.doors.insecure &&
       config.stated.at("accounts.mode") == "first_start") {
     out.push_back({"accounts", "mode",

@@ -8,6 +8,7 @@
 #include "base/env/posix/local_proof.h"
 #include "base/local_user.h"
 #include "node/common/secret_files.h"
+#include "node/config/first_start_rows.h"
 #include "node/config/settings.h"
 #include "node/native/native_guard.h"
 #include "node/process/node.h"
@@ -85,6 +86,12 @@ Result<void> NodeAccounts::open(Node& node) {
                 "the cluster has users, but accounts.mode is \"off\", so this node serves anybody");
     }
     return {};
+  }
+  const auto source = config.stated.find("accounts.mode");
+  if (source != config.stated.end() && source->second == "first_start" &&
+      !files_->open(accounts_required_file, FileSystem::Mode::read)) {
+    if (auto marked = replace_private_file(*files_, accounts_required_file, ""); !marked)
+      return marked;
   }
   read_copy(config);
   write_local_password(config);

@@ -158,6 +158,15 @@ class FirstStart(unittest.TestCase):
                 for signature in ("s3v4", "s3"):
                     self.assertEqual(cluster.buckets(key=key, signature=signature), [])
 
+    def test_a_node_stays_closed_when_the_passwords_are_removed(self):
+        with NewCluster(ALL, peers=1) as cluster:
+            cluster.start()
+            cluster.settings = {"redis_password": ""}
+            cluster.start()
+            self.assertTrue(cluster.redis().ping())
+            stranger = redis.Redis("127.0.0.1", cluster.peers[0].ports["redis"])
+            self.assertRaises(redis.AuthenticationError, stranger.get, "a")
+
     def test_a_restore_keeps_the_new_users_and_keys(self):
         with NewCluster(ALL | {"admin_user": "former"}, peers=1) as old, \
                 NewCluster(ALL, peers=1) as new:
