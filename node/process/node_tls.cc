@@ -40,7 +40,8 @@ std::shared_ptr<Tls> tls_at(std::string_view port, const std::shared_ptr<Tls>& t
 }
 
 bool is_public_name(std::string_view port, Tls* tls, std::string_view host) {
-  return tls != nullptr && tls->is_public_name(port, host);
+  const Wildcards wildcards = port == "s3" ? Wildcards::are_literal : Wildcards::match;
+  return tls != nullptr && tls->is_public_name(port, host, wildcards);
 }
 
 namespace {

@@ -21,7 +21,8 @@ class Tls;
                                                          bool is_check = false);
 /// Returns `tls`, or null if the port with this name has no certificate.
 [[nodiscard]] std::shared_ptr<Tls> tls_at(std::string_view port, const std::shared_ptr<Tls>& tls);
-/// Returns true if the port has a public certificate that names `host`. `tls` may be null.
+/// Returns true if the port has a public certificate that names `host`. `tls` may be null. At the
+/// S3 port, a wildcard matches only itself, because it could stand for a bucket.
 [[nodiscard]] bool is_public_name(std::string_view port, Tls* tls, std::string_view host);
 /// Reloads the TLS certificate and key files, and logs the result.
 [[nodiscard]] Result<void> reload_node_tls(Tls& tls, Log& log);

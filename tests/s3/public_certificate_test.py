@@ -201,10 +201,11 @@ class WithPublicCertificate(unittest.TestCase):
         self.peer.signal(signal.SIGHUP)
         self.peer.wait_for_log("keeps its old certificates: clients would refuse")
         self.assertEqual(self.shown("s3", None), "first")
-        self.public.publish("second", SERVER + NAMES + ",DNS:new.test", days=5)
+        self.public.publish("second", SERVER + NAMES + ",DNS:new.test,DNS:new.shop.test", days=5)
         self.peer.wait_for_log("UTC; replace the file")
         self.assertEqual(self.curl("admin", "/v1/status", name="new.test"), 200)
-        self.assertEqual(self.cluster.signed("GET", "/", {"Host": "new.test"}).outcome, 200)
+        for host in ("new.test", "new.shop.test"):
+            self.assertEqual(self.cluster.signed("GET", "/", {"Host": host}).outcome, 200)
         wait_until(lambda: 4 < (self.peer.metric(EXPIRY) - time.time()) / 86400 <= 5, "the metric")
         self.assertIn("certbot", self.cluster.try_admin("doctor")[1])
         self.assertEqual(old.client_id(), connection)

@@ -23,9 +23,12 @@ CertificateStack* intermediates_of(SSL_CTX* ssl) {
   return out;
 }
 
-bool certifies_name(X509* certificate, std::string_view host) {
+bool certifies_name(X509* certificate, std::string_view host,
+                    Wildcards wildcards = Wildcards::match) {
   if (host.ends_with('.')) host.remove_suffix(1);
-  const unsigned rules = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+  const unsigned rules = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT |
+                         (wildcards == Wildcards::match ? X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS
+                                                        : X509_CHECK_FLAG_NO_WILDCARDS);
   return !host.empty() &&
          X509_check_host(certificate, host.data(), host.size(), rules, nullptr) == 1;
 }
@@ -108,8 +111,8 @@ Result<std::shared_ptr<const PublicCertificate>> PublicCertificate::read(
   return out;
 }
 
-bool PublicCertificate::names(std::string_view host) const {
-  return certifies_name(SSL_CTX_get0_certificate(context_.ssl.get()), host);
+bool PublicCertificate::names(std::string_view host, Wildcards wildcards) const {
+  return certifies_name(SSL_CTX_get0_certificate(context_.ssl.get()), host, wildcards);
 }
 
 bool PublicCertificate::names_an_ip_address() const {
@@ -127,7 +130,7 @@ bool PublicCertificate::offer(SSL* ssl, bool is_default) const {
   const std::string_view name = name_in_hello(ssl);
   X509* of_node = SSL_get_certificate(ssl);
   const bool node_fits = of_node != nullptr && (name.empty() || certifies_name(of_node, name));
-  const bool fits = name.empty() ? is_default : names(name);
+  const bool fits = name.empty() ? is_default : names(name, Wildcards::match);
   if (node_fits && (!fits || is_hello_of_tool(ssl))) return true;
   // Only the certificate changes. SSL_set_SSL_CTX() would also change the trusted authorities.
   SSL_CTX* own = context_.ssl.get();

@@ -22,7 +22,7 @@ class PublicCertificate {
       const TlsSettings& settings, Dates dates = Dates::checked);
 
   [[nodiscard]] WallTime expires() const { return context_.certificates.front().expires; }
-  [[nodiscard]] bool names(std::string_view host) const;
+  [[nodiscard]] bool names(std::string_view host, Wildcards wildcards) const;
   [[nodiscard]] bool names_an_ip_address() const;
 
   /// Puts this certificate in the place of the node's, unless the client expects that one. Call it

@@ -112,9 +112,9 @@ bool Tls::is_public(std::string_view port) const {
          std::ranges::count(settings_.public_ports, port) > 0;
 }
 
-bool Tls::is_public_name(std::string_view port, std::string_view host) {
+bool Tls::is_public_name(std::string_view port, std::string_view host, Wildcards wildcards) {
   const auto certificate = public_at(port);
-  return certificate != nullptr && certificate->names(host);
+  return certificate != nullptr && certificate->names(host, wildcards);
 }
 
 std::shared_ptr<const PublicCertificate> Tls::public_at(std::string_view port) {

@@ -46,7 +46,8 @@ class Tls : public std::enable_shared_from_this<Tls> {
   /// Returns true if this port may show the public certificate.
   [[nodiscard]] bool is_public(std::string_view port) const;
   /// Returns true if this port has a public certificate that names `host`.
-  [[nodiscard]] bool is_public_name(std::string_view port, std::string_view host);
+  [[nodiscard]] bool is_public_name(std::string_view port, std::string_view host,
+                                    Wildcards wildcards);
   [[nodiscard]] bool has_own_certificate() const { return !settings_.certificate.empty(); }
 
   [[nodiscard]] TlsStatus status();

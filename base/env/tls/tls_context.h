@@ -42,6 +42,9 @@ struct TlsSettings {
   std::string public_authority{};
 };
 
+/// Says whether the name *.example.org in a certificate stands for other hosts, or only for itself.
+enum class Wildcards : bool { match, are_literal };
+
 /// A snapshot of the TLS files, loaded into OpenSSL objects.
 struct TlsContext {
   /// Loads the PEM files. Fails with invalid_argument and a message that names the bad file and

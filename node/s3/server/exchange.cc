@@ -24,13 +24,13 @@ Level level_of(const Target& target) {
 Outcome<void> check_host(const Context& context, std::string_view header) {
   if (context.hosts.check(header, "")) return {};
   const std::string host = host_of(header);
-  // Only a wildcard matches this name.
-  if (context.is_certified("0--any--0." + std::string(cut_at(host, '.').second))) {
+  if (context.is_certified(host)) return {};
+  if (context.is_certified("*." + std::string(cut_at(host, '.').second))) {
     return refusal(
         Fault::access_denied,
         "this host name may or may not begin with a bucket; add the endpoint's name to s3.domains");
   }
-  if (context.accounts.mode() != AccountsMode::off || context.is_certified(host)) return {};
+  if (context.accounts.mode() != AccountsMode::off) return {};
   return refusal(Fault::access_denied,
                  "without accounts, this node accepts only its own host names; use its IP "
                  "address, or add the name to s3.domains in its configuration file");
