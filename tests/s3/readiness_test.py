@@ -82,6 +82,7 @@ class Readiness(unittest.TestCase):
             first.start()
             wait_until(first.is_ready, "the node has started alone")
             self.assertIn("-NOQUORUM", cluster.ask("sentinel ckquorum any"))
+            self.assertIn("cluster_state:fail", cluster.ask("cluster info"))
             others[0].start()
             wait_until(lambda: first.get("/readyz"), "two nodes are enough")
             wait_until(lambda: cluster.ask("get a") == "$-1\n", "the refused write is absent")

@@ -186,7 +186,7 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   const auto line = [](BytesView name, const Bytes& value) {
     return "cluster_" + Bytes(name) + ":" + value + "\r\n";
   };
-  reply.bulk(line("state", is_cut_off ? "fail" : "ok") +
+  reply.bulk(line("state", is_cut_off || context.standing() == Standing::starting ? "fail" : "ok") +
              line("slots_assigned", std::to_string(cluster_slots)) +
              line("known_nodes", std::to_string(context.view().epoch->members().size())) +
              line("size", std::to_string(slots.masters())) + line("current_epoch", epoch) +
