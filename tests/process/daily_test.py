@@ -116,7 +116,10 @@ class Daily(unittest.TestCase):
         self.assertRegex(self.status(), r"\(node2\) has 1 staged change")
         self.tool(ADMIN, "unstage", "node4", "--node", "node2")
         self.assertIn("all is well", self.status())
-        self.assertIn("committed", self.tool(ADMIN, "replace", "node3", newcomer, "--yes"))
+        replace = [ADMIN, "replace", "node3", newcomer, "--yes"]
+        self.tool(*replace, "--zone= ", code=2)
+        self.assertIn("committed", self.tool(*replace, "--zone=cellar"))
+        self.assertIn("cellar", self.tool(ADMIN, "status", code=None))
         self.tool(ADMIN, "pause")
         self.assertRegex(self.tool(ADMIN, "status", "--json", code=None), "cluster-admin resume")
 

@@ -129,6 +129,7 @@ int run_leave(const Options& options, const LeaveOptions& own) {
 struct ReplaceOptions {
   std::string node;
   std::string address;
+  std::string zone;
   bool is_dead = false;
   bool is_sure = false;
 };
@@ -137,6 +138,7 @@ int run_replace(const Options& options, const ReplaceOptions& own) {
   auto order = stage_order(options, own.node);
   if (!order) return order.error();
   (*order)["address"] = own.address;
+  if (!own.zone.empty()) (*order)["zone"] = own.zone;
   if (own.is_dead) (*order)["dead"] = true;
   return stage(options, *std::move(order), {.is_committed = own.is_sure});
 }
@@ -232,6 +234,7 @@ Command replace_command() {
       [](OptionList& list, ReplaceOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add("ADDRESS", own.address, newcomer_help, {.is_required = true});
+        list.add("--zone", own.zone, "zone of the new node, instead of its own setting node.zone");
         list.add_flag("--dead", own.is_dead, "NODE is dead and will never come back");
         list.add_flag("--yes", own.is_sure, yes_help);
       },

@@ -190,7 +190,9 @@ Result<topology::Order> replace(const NodeStatus& status, const Order& order, No
   if (*is_dead) {
     if (const auto fine = check_dead(status, node); !fine) return std::unexpected(fine.error());
   }
-  return topology::Stage{topology::ReplaceBy{.node = node, .by = *by, .is_dead = *is_dead}};
+  topology::ReplaceBy out{.node = node, .by = *by, .is_dead = *is_dead};
+  if (order.contains("zone")) out.zone = field(order, "zone");
+  return topology::Stage{std::move(out)};
 }
 
 Result<topology::Order> weigh(const Order& order, NodeId node) {

@@ -45,7 +45,8 @@ void StageOrders::replace(const topology::ReplaceBy& order, Done done) {
   const auto old = seams_.members.address_of(order.node);
   auto ended = std::make_shared<Done>(std::move(done));
   seams_.survey.ask_newcomer(order.by, old, [this, order, old, ended](const FactsByAddress& facts) {
-    const auto member = newcomer(facts, {.address = order.by, .replaces = true});
+    const auto member =
+        newcomer(facts, {.address = order.by, .weight = {}, .zone = order.zone, .replaces = true});
     if (!member) return (*ended)(std::unexpected(member.error()));
     plan::Replace change{.node = order.node, .by = *member, .is_dead = order.is_dead};
     // If the new node has taken over the old node's address, the old node's data is unreachable, so

@@ -38,6 +38,7 @@ struct ReplaceBy {
   NodeId node;
   Address by;
   bool is_dead = false;  ///< true if `node` is lost for good, so the change does not wait for it
+  std::optional<std::string> zone = {};
 };
 
 /// An order to stage a change of the ring. To add or replace a node, use JoinAt or ReplaceBy rather
