@@ -12,8 +12,8 @@ imagePullSecrets: []
 initialNodes: 3
 # The number of pods, once the cluster grows or shrinks. The default is initialNodes.
 nodes: null
-# Allows an update while pods are unready, for example to mend a bad setting.
-riskQuorum: false
+# Allows one update while pods are unready, for example to mend a bad setting. Set it to the number in Helm's error.
+riskQuorum: 0
 
 # The first start makes these accounts. Later, `cluster-admin user` changes them.
 credentials:

@@ -54,6 +54,9 @@ class Installed(unittest.TestCase):
     def upgrade(self, values):
         self.helm("upgrade", "coterie", CHART, "--reuse-values", "--set", values)
 
+    def refusal(self, *words):
+        return self.api.helm("upgrade", "coterie", CHART, "--reuse-values", *words)[2]
+
     def wait_for_rollout(self):
         def is_complete():
             found = self.api.ask(f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/coterie")
@@ -145,7 +148,9 @@ class Installed(unittest.TestCase):
             self.wait_for_rollout()
             traffic.wait_for_progress()
 
+            self.assertIn("let coterie-3 leave", self.refusal("--set=nodes=3"))
             self.change("leave", "coterie-3")
+            self.wait(lambda: not self.kubelet.pods["coterie-3"].is_ready, "the pod is unready")
             self.upgrade("nodes=3")
             self.wait_for_rollout()
             self.assertEqual(self.addresses(), first)
@@ -153,8 +158,9 @@ class Installed(unittest.TestCase):
             self.api.ask(CORE + "/persistentvolumeclaims/data-coterie-1", "DELETE")
             self.api.ask(CORE + "/pods/coterie-1", "DELETE")
             self.wait_for_new_pod("coterie-1")
-            self.assertIn("may cost the quorum",
-                          self.api.helm("upgrade", "coterie", CHART, "--reuse-values")[2])
+            self.assertIn("coterie-1 is ready, or set riskQuorum=4", self.refusal())
+            self.upgrade("riskQuorum=4")
+            self.assertIn("riskQuorum=5", self.refusal())
             self.change("replace", "--dead", "coterie-1", f"coterie-1.{DOMAIN}:7402")
             self.wait_for_rollout()
 

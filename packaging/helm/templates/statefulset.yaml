@@ -14,10 +14,22 @@
 {{- end }}
 {{- /* Kubernetes would stop further pods without a look at those that are away already. */}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $ready := dig "status" "readyReplicas" 0 $live | int }}
+{{- if and (dig "status" "readyReplicas" 0 $live) $nodes (ne (int .Values.riskQuorum) .Release.Revision) }}
 {{- $before := dig "spec" "replicas" 0 $live | int }}
-{{- if and $ready $nodes (not .Values.riskQuorum) (or (lt $ready (min $before $nodes)) (gt (sub $before $nodes) 1)) }}
-{{- fail "this update may cost the quorum: wait until all pods are ready, and remove one pod at a time; or set riskQuorum=true" }}
+{{- range $number := until $before }}
+{{- $pod := printf "%s-%d" $name $number }}
+{{- $isReady := false }}
+{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) }}
+{{- end }}
+{{- if ne $isReady (lt $number $nodes) }}
+{{- $step := $isReady | ternary "let %s leave the cluster first" "wait until %s is ready" }}
+{{- fail (printf "this update may cost the quorum: %s, or set riskQuorum=%d" (printf $step $pod) $.Release.Revision) }}
+{{- end }}
+{{- end }}
+{{- if gt (sub $before $nodes) 1 }}
+{{- fail (printf "this update may cost the quorum: remove one pod at a time, or set riskQuorum=%d" .Release.Revision) }}
+{{- end }}
 {{- end }}
 {{- $members := list }}
 {{- range until (int .Values.initialNodes) }}
