@@ -31,7 +31,9 @@ void MemoryBrake::look(Instant now) {
   }
   const std::uint64_t step = usual_mark_bytes_ / brake_step_part;
   if (on_since_ <= now - brake_patience) mark_bytes_ = std::max(mark_bytes_, used + step);
-  if (used + step < usual_mark_bytes_) mark_bytes_ = usual_mark_bytes_;
+  // Memory that has been freed was held by requests. Otherwise a lasting overload would raise the
+  // mark step by step, until the kernel ends the node.
+  mark_bytes_ = std::min(mark_bytes_, std::max(usual_mark_bytes_, used + step));
   on_since_ = used > mark_bytes_ ? std::min(on_since_, now) : Instant::max();
   if (used > mark_bytes_ && now >= next_warning_) {
     next_warning_ = now + brake_warning_pause;

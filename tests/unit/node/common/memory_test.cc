@@ -134,4 +134,12 @@ TEST_CASE("the memory brake yields to memory that refusals do not free, until it
   CHECK(node.is_on_with(65));
 }
 
+TEST_CASE("a raised mark of the memory brake falls with the memory") {
+  Braked node;
+  CHECK(node.is_on_with(100));
+  CHECK_FALSE(node.is_on_with(100, 1s));
+  CHECK_FALSE(node.is_on_with(70));
+  CHECK(node.is_on_with(80));
+}
+
 }  // namespace coterie::memory_test
