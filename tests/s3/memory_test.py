@@ -242,10 +242,10 @@ class LargeReads(unittest.TestCase):
         def read(seed):
             chance, is_first = random.Random(seed), True
             with self.connect() as client:
-                client.get("small")
                 while is_first or time.monotonic() < until:
                     keys, is_first = chance.sample(range(100), 16), False
                     try:
+                        client.get("small")
                         values = ask(client, keys)
                     except redis.RedisError:
                         counts["failed"] += 1
