@@ -21,7 +21,7 @@ void say(const std::array<std::string_view, count>& words, std::string& out) {
     sizes[i] = words[i].size();
   }
   char* command = nullptr;
-  const int size = redisFormatCommandArgv(&command, count, texts.data(), sizes.data());
+  const auto size = redisFormatCommandArgv(&command, count, texts.data(), sizes.data());
   if (size > 0) out.append(command, static_cast<std::size_t>(size));
   redisFreeCommand(command);
 }
