@@ -270,7 +270,11 @@ void Batch::note_replies(const Lane& lane, std::size_t replies, std::size_t byte
   for (std::size_t part = lane.first; replies-- > 0; part = parts_[part].next) {
     keys += parts_[part].key_count;
   }
-  fitting_keys_ = std::max<std::size_t>(keys * limits::redis_batch_reply_bytes / (bytes + 1), 1);
+  fitting_keys_ = keys * limits::redis_batch_reply_bytes / (bytes + 1) + 1;
+}
+
+std::size_t Batch::proven_keys() const {
+  return std::min(fitting_keys_, std::max(proven_keys_, keys_.size()));
 }
 
 void Batch::answer_first(Lane& lane, BytesView reply) {

@@ -19,7 +19,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
  public:
   /// `on_progress` tells the caller to call advance() again, because there are answers to output or
   /// requests to send. It is always called asynchronously, from the event loop.
-  Batch(Context& context, const Database& database, Version version,
+  /// A shard with little memory begins by reading only `proven` keys at once.
+  Batch(Context& context, const Database& database, Version version, std::size_t proven,
         std::move_only_function<void()> on_progress)
       : context_(context),
         database_(database),
@@ -27,7 +28,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
         on_progress_(std::move(on_progress)),
         is_ordered_(database.may_spread && context.config.redis.ordered_pipelines),
         has_little_memory_(context.memory.redis_bytes < limits::redis_shard_bytes),
-        fitting_keys_(has_little_memory_ ? 1 : limits::redis_batch_commands) {}
+        proven_keys_(proven),
+        fitting_keys_(has_little_memory_ ? proven : limits::redis_batch_commands) {}
 
   /// Adds a copy of the command to the batch. Call this only before the first advance().
   void add(const Command& command, Words words);
@@ -39,6 +41,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   /// Returns true once all commands are answered.
   [[nodiscard]] bool advance(Bytes& out);
   [[nodiscard]] std::size_t held_bytes() const;
+  /// Returns how many keys the connection has shown to fit into one reply.
+  [[nodiscard]] std::size_t proven_keys() const;
 
  private:
   static constexpr std::size_t none = SIZE_MAX;
@@ -91,6 +95,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::move_only_function<void()> on_progress_;
   bool is_ordered_;
   bool has_little_memory_;
+  std::size_t proven_keys_;
   // How many keys fit into one reply, judging by the last one. An owner reads all keys of a
   // request, but stops answering when its reply is full. So further keys would be read in vain.
   std::size_t fitting_keys_;

@@ -66,6 +66,7 @@ Session::Step Session::step() {
     const bool has_ended = batch_->advance(output_);
     stopwatch_.end(BytesView(output_).substr(before));
     if (!has_ended) return Step::busy;
+    proven_keys_ = batch_->proven_keys();
     batch_.reset();
     return Step::advanced;
   }
@@ -206,7 +207,7 @@ void Session::begin_batch(const Command& first, Words words) {
   const auto database = selected_database();
   if (!database) return answer(error_reply(database.error()));
   batch_ =
-      std::make_shared<Batch>(parts_.context, *database, caller_.version,
+      std::make_shared<Batch>(parts_.context, *database, caller_.version, proven_keys_,
                               [&parts = parts_, id = caller_.connection] { parts.resume(id); });
   add_to_batch(first, words);
   while (!batch_->is_full()) {

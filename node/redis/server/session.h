@@ -107,6 +107,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Reader input_;
   Bytes output_;
   std::shared_ptr<Batch> batch_;
+  std::size_t proven_keys_ = 1;  // of the last batch
   std::shared_ptr<Blocked> blocked_;
   std::shared_ptr<Transaction> transaction_;
   bool is_awaiting_ = false;

@@ -112,17 +112,18 @@ TEST_CASE("a shard without memory closes the connection that holds most") {
 
 TEST_CASE("a shard with little memory asks for as many values as the last replies allow") {
   Rig rig(nullptr, {}, {.redis_bytes = 80U << 20});
-  const auto asked_after_first = [&rig] {
+  const auto check_asked = [&rig](std::size_t at_first, std::size_t after_one_reply) {
     rig.write("GET a\nGET b\nGET c\nGET d\nGET e\n");
-    CHECK(rig.requests->waiting.size() == 1);
+    CHECK(rig.requests->waiting.size() == at_first);
     rig.requests->answer_one();
-    const std::size_t asked = rig.requests->waiting.size();
+    CHECK(rig.requests->waiting.size() == after_one_reply);
     rig.read();
-    return asked;
   };
-  CHECK(asked_after_first() == 4);
+  check_asked(1, 4);
+  check_asked(5, 4);
   rig("SETRANGE a 100000 x\n");
-  CHECK(asked_after_first() == 2);
+  rig("GET a\n");
+  check_asked(3, 3);
 }
 
 TEST_CASE("large commands take turns while a shard has little memory") {
