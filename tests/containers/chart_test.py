@@ -148,6 +148,7 @@ class Installed(unittest.TestCase):
             self.wait_for_rollout()
             traffic.wait_for_progress()
 
+            self.assertIn("one pod at a time", self.refusal("--set=nodes=2,initialNodes=2"))
             self.assertIn("let coterie-3 leave", self.refusal("--set=nodes=3"))
             self.change("leave", "coterie-3")
             self.wait(lambda: not self.kubelet.pods["coterie-3"].is_ready, "the pod is unready")

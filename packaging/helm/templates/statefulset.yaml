@@ -16,6 +16,9 @@
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- if and (dig "status" "readyReplicas" 0 $live) $nodes (ne (int .Values.riskQuorum) .Release.Revision) }}
 {{- $before := dig "spec" "replicas" 0 $live | int }}
+{{- if gt (sub $before $nodes) 1 }}
+{{- fail (printf "this update may cost the quorum: remove one pod at a time, or set riskQuorum=%d" .Release.Revision) }}
+{{- end }}
 {{- range $number := until $before }}
 {{- $pod := printf "%s-%d" $name $number }}
 {{- $isReady := false }}
@@ -26,9 +29,6 @@
 {{- $step := $isReady | ternary "let %s leave the cluster first" "wait until %s is ready" }}
 {{- fail (printf "this update may cost the quorum: %s, or set riskQuorum=%d" (printf $step $pod) $.Release.Revision) }}
 {{- end }}
-{{- end }}
-{{- if gt (sub $before $nodes) 1 }}
-{{- fail (printf "this update may cost the quorum: remove one pod at a time, or set riskQuorum=%d" .Release.Revision) }}
 {{- end }}
 {{- end }}
 {{- $members := list }}
