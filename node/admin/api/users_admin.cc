@@ -105,8 +105,9 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
     (*document)["user"] = user == nullptr ? Json() : user_json(*user);
     if (done && user != nullptr && action == "create_key") {
       (*document)["access_key_id"] = user->access_keys.back().id;
-      if (!asked.contains("secret"))
+      if (!asked.contains("secret")) {
         (*document)["secret_access_key"] = user->access_keys.back().secret;
+      }
     }
     return done;
   };
