@@ -13,6 +13,10 @@ constexpr auto brake_warning_pause = std::chrono::minutes(1);
 /// After refusing for this long, the brake allows a further 1/64 of its usual mark.
 constexpr auto brake_patience = std::chrono::seconds(1);
 constexpr std::uint64_t brake_step_part = 64;
+/// A large step may pass the usual mark by 1/6, which is half of the room above it.
+constexpr std::uint64_t brake_excess_part = 6;
+/// The other half is for steps up to this size, such as reading a block of a file.
+constexpr std::size_t brake_harmless_bytes = 8U << 20;
 
 }  // namespace
 
@@ -22,17 +26,29 @@ Error MemoryBrake::refusal() {
           .retry_after_ms = 50};
 }
 
+bool MemoryBrake::has_room_for(std::size_t bytes, Instant now) {
+  if (bytes <= brake_harmless_bytes) return true;
+  const std::uint64_t excess = usual_mark_bytes_ / brake_excess_part;
+  if (bytes <= excess && !is_on(now) && mark_bytes_ == usual_mark_bytes_) return true;
+  const std::uint64_t ceiling = usual_mark_bytes_ + excess;
+  const std::uint64_t most = ceiling - std::min<std::uint64_t>(ceiling, bytes);
+  return measure(most, now) <= most;
+}
+
+/// Returns the memory in use. If that is more than wanted, it first gives back what is free.
+std::uint64_t MemoryBrake::measure(std::uint64_t wanted_bytes, Instant now) {
+  const std::uint64_t used = process_.used_bytes();
+  if (used <= wanted_bytes || now < next_give_back_) return used;
+  next_give_back_ = now + brake_give_back_pause;
+  process_.give_back();
+  return process_.used_bytes();
+}
+
 void MemoryBrake::look(Instant now) {
-  std::uint64_t used = process_.used_bytes();
-  if (used > mark_bytes_ && now >= next_give_back_) {
-    next_give_back_ = now + brake_give_back_pause;
-    process_.give_back();
-    used = process_.used_bytes();
-  }
+  const std::uint64_t used = measure(mark_bytes_, now);
   const std::uint64_t step = usual_mark_bytes_ / brake_step_part;
   if (on_since_ <= now - brake_patience) mark_bytes_ = std::max(mark_bytes_, used + step);
-  // Memory that has been freed was held by requests. Otherwise a lasting overload would raise the
-  // mark step by step, until the kernel ends the node.
+  // A raised mark falls with the memory, so that new requests cannot take what others have freed.
   mark_bytes_ = std::min(mark_bytes_, std::max(usual_mark_bytes_, used + step));
   on_since_ = used > mark_bytes_ ? std::min(on_since_, now) : Instant::max();
   if (used > mark_bytes_ && now >= next_warning_) {

@@ -34,9 +34,13 @@ class MemoryBrake {
     if (now >= next_look_) look(now);
     return on_since_ != Instant::max();
   }
+  /// Returns false if a step that takes so much memory at once could end the process. No raised
+  /// mark changes that.
+  bool has_room_for(std::size_t bytes, Instant now);
   [[nodiscard]] static Error refusal();
 
  private:
+  std::uint64_t measure(std::uint64_t wanted_bytes, Instant now);
   void look(Instant now);
 
   std::uint64_t usual_mark_bytes_;

@@ -82,8 +82,9 @@ void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options)
   shard.coordinator.remembered_requests = plan.request_ids;
 }
 
-std::function<bool()> make_memory_brake(const MemoryPlan& plan, const Clock& clock, Log& log) {
-  if (plan.node_bytes == 0) return {};
+void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log) {
+  const MemoryPlan& plan = shard.memory;
+  if (plan.node_bytes == 0) return;
   const auto warn = [&log, most = plan.node_bytes](std::uint64_t used) {
     log.warn("node", "this node uses " + whole_mib(used) + " of its " + whole_mib(most) +
                          ", so it refuses some requests; give it more memory if this repeats");
@@ -92,7 +93,10 @@ std::function<bool()> make_memory_brake(const MemoryPlan& plan, const Clock& clo
       plan.brake_bytes,
       MemoryBrake::Process{
           .used_bytes = anonymous_memory_bytes, .give_back = give_back_idle_memory, .warn = warn});
-  return [brake, &clock] { return brake->is_on(clock.now()); };
+  shard.is_short_of_memory = [brake, &clock] { return brake->is_on(clock.now()); };
+  shard.has_room_for = [brake, &clock](std::size_t bytes) {
+    return brake->has_room_for(bytes, clock.now());
+  };
 }
 
 }  // namespace coterie

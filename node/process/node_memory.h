@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 
 #include "base/env/clock.h"
 #include "base/error.h"
@@ -18,8 +17,7 @@ namespace coterie {
 /// only a warning, because a node with little load runs well in it.
 [[nodiscard]] MemoryPlan choose_memory_plan(const Config& config, std::uint32_t shards, Log& log);
 void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options);
-/// Returns MemoryBrake::is_on() of a new brake for this process. Empty if the plan has no limit.
-[[nodiscard]] std::function<bool()> make_memory_brake(const MemoryPlan& plan, const Clock& clock,
-                                                      Log& log);
+/// Gives the shard a MemoryBrake for this process, if its plan has a limit.
+void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log);
 
 }  // namespace coterie

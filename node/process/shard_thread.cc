@@ -105,7 +105,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   shard.note_bytes = std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
-  shard.is_short_of_memory = make_memory_brake(shard.memory, loop_.clock(), log_);
+  add_memory_brake(shard, loop_.clock(), log_);
   auto life = ShardLifecycle::open(
       {.clock = loop_.clock(),
        .timers = loop_.timers(),

@@ -73,6 +73,8 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
 /// A node that is short of memory sends a large answer this often, because a single answer may be
 /// the cause of the shortage.
 constexpr auto large_answer_pause = std::chrono::milliseconds(250);
+/// So many further copies of an answer may exist at once, on its way to the client.
+constexpr std::size_t answer_copies = 3;
 
 bool is_reading(activity::Operation operation) {
   return operation != activity::Operation::put && operation != activity::Operation::change;
@@ -670,14 +672,20 @@ void Service::refuse(const Incoming& in, const Error& error) {
   }
 }
 
+bool Service::may_send_large(std::size_t answer_bytes) {
+  if (options_.has_room_for && !options_.has_room_for(answer_copies * answer_bytes)) return false;
+  if (!options_.is_short_of_memory || !options_.is_short_of_memory()) return true;
+  const Instant now = parts_.clock.now();
+  if (now < next_large_answer_) return false;
+  next_large_answer_ = now + large_answer_pause;
+  return true;
+}
+
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
   // Many reads may have begun before their answers filled the memory. A read can be repeated.
   if (answer.bytes.size() > MemoryBrake::small_answer_bytes && ending.error == nullptr &&
-      is_reading(client.timing.operation) && options_.is_short_of_memory &&
-      options_.is_short_of_memory()) {
-    const Instant now = parts_.clock.now();
-    if (now < next_large_answer_) return fail(handle, MemoryBrake::refusal());
-    next_large_answer_ = now + large_answer_pause;
+      is_reading(client.timing.operation) && !may_send_large(answer.bytes.size())) {
+    return fail(handle, MemoryBrake::refusal());
   }
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.

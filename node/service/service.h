@@ -57,7 +57,8 @@ class Service {
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
-    std::function<bool()> is_short_of_memory = {};  ///< may be empty
+    std::function<bool()> is_short_of_memory = {};             ///< may be empty
+    std::function<bool(std::size_t bytes)> has_room_for = {};  ///< may be empty
   };
   struct Counters {
     std::uint64_t gets = 0;
@@ -262,6 +263,7 @@ class Service {
   [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {
     return *protocols_[client.protocol.value];
   }
+  [[nodiscard]] bool may_send_large(std::size_t answer_bytes);
   /// Ends a request, and sends its answer to where the request came from.
   void send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending);
   static Ending ending_of(const wire::GetReply& get) {

@@ -119,7 +119,8 @@ service::Service::Options Shard::service_options() const {
           .value_bytes = options_.value_bytes,
           .admission = options_.admission,
           .slow = options_.slow,
-          .is_short_of_memory = options_.is_short_of_memory};
+          .is_short_of_memory = options_.is_short_of_memory,
+          .has_room_for = options_.has_room_for};
 }
 
 CoordinatorPort::Parts Shard::port_parts() {
@@ -177,7 +178,9 @@ Upkeep::Parts Shard::upkeep_parts() {
 coordinator::Options Shard::coordinator_options() const {
   coordinator::Options out = options_.coordinator;
   out.run = options_.run;
+  out.running_now = [this] { return clock_.running_now(); };
   out.is_short_of_memory = options_.is_short_of_memory;
+  out.has_room_for = options_.has_room_for;
   return out;
 }
 

@@ -77,7 +77,9 @@ class Shard final : public TransportHandler {
     std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds
     Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
     MemoryPlan memory = {};
-    std::function<bool()> is_short_of_memory = {};  ///< asks the MemoryBrake, if there is one
+    /// These two ask the MemoryBrake, if there is one.
+    std::function<bool()> is_short_of_memory = {};
+    std::function<bool(std::size_t bytes)> has_room_for = {};
   };
 
   Shard(const Environment& environment, Options options, Random random,

@@ -51,6 +51,17 @@ class Settings(unittest.TestCase):
                 self.assertEqual(code, expected, errors)
                 self.assertRegex(errors, "2 shards needs at least .*192 MiB")
 
+    def test_a_read_whose_copies_would_pass_the_limit_is_refused(self):
+        with RedisCluster(peers=1, shards=1) as cluster:
+            cluster.peers[0].before = ["env", f"COTERIE__LIMITS__MEMORY_BYTES={128 * MIB}"]
+            cluster.start()
+            with redis.Redis("127.0.0.1", cluster.redis_ports[0], socket_timeout=PATIENCE) as client:
+                for key in range(22):
+                    client.set(key, value_of(key, MIB))
+                self.assertRaisesRegex(redis.ResponseError, "limits.memory_bytes", client.mget,
+                                       range(22))
+                self.assertEqual(client.mget(0, 1), [value_of(0, MIB), value_of(1, MIB)])
+
 
 class MixedLoad:
     """Clients of all three protocols. Each step writes its data, or reads and compares it."""

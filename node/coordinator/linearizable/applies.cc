@@ -48,15 +48,22 @@ void Applies::add(ByKey& index, BytesView key, Caller caller, registers::Call ca
                   const Now& now) {
   const auto [known, is_new] = index.try_emplace(Bytes(key));
   if (is_new) {
-    const auto id = slots_.take(parts_.options.operations);
+    // A round that has begun may yet copy its register so often: into the log, the store, and the
+    // messages to and from the other owners.
+    constexpr std::size_t round_copies = 6;
+    const auto& has_room_for = parts_.options.has_room_for;
+    const bool has_room = !has_room_for || has_room_for(round_copies * shared_.round_bytes);
+    const auto id = has_room ? slots_.take(parts_.options.operations) : std::nullopt;
     if (!id) {
       index.erase(known);
       if (!caller.client) return;
       const Answering answering(parts_, caller.waits);
-      return refuse_call(parts_, *caller.client,
-                         {.code = ErrorCode::overloaded,
-                          .message = "too many partition keys are in use at once",
-                          .retry_after_ms = 10});
+      return refuse_call(
+          parts_, *caller.client,
+          {.code = ErrorCode::overloaded,
+           .message = has_room ? "too many partition keys are in use at once"
+                               : "this node is short of memory (limits.memory_bytes)",
+           .retry_after_ms = 10});
     }
     known->second = *id;
     Slot& slot = *slots_.find(*id);

@@ -46,11 +46,17 @@ bool Driver::find_owners(unsigned rounds_lost) {
 
 std::optional<Bytes> Driver::read_own_copy() {
   auto local = round_.read_own_copy();
+  note_round_bytes(local ? local->size() : 0);
   if (local) return *std::move(local);
   if (local.error().code != ErrorCode::unknown_bucket) return Bytes();
   for (const Caller& caller : std::exchange(callers_, {})) end(caller, local.error());
   close();
   return std::nullopt;
+}
+
+void Driver::note_round_bytes(std::size_t bytes) {
+  shared_.round_bytes -= std::exchange(round_bytes_, bytes);
+  shared_.round_bytes += bytes;
 }
 
 registers::Situation Driver::situation_of(Bytes own_copy, const Now& now) {
@@ -69,6 +75,7 @@ bool Driver::deliver(Orders& orders, const Now& now) {
   parts_.counters.expired_records += orders.expired;
   for (auto& each : orders.answers) answer(std::move(each), now);
   if (orders.ask == Ask::nothing && round_.is_refused()) orders = round_.after_refusal();
+  if (proposer_.is_idle()) note_round_bytes(0);
   return orders.ask != Ask::nothing;
 }
 
@@ -212,6 +219,7 @@ void Driver::end(const Caller& caller, const Error& error) {
 
 void Driver::close() {
   round_.stop();
+  note_round_bytes(0);
   is_closed_ = true;
 }
 

@@ -24,6 +24,7 @@ class Driver {
     registers::RequestNumber next_request = 1;
     std::size_t calls = 0;
     std::size_t repairs = 0;
+    std::size_t round_bytes = 0;  ///< the size of the registers that have a round running
   };
 
   Driver(Parts& parts, Shared& shared, Round::Subject subject);
@@ -92,12 +93,14 @@ class Driver {
 
  private:
   [[nodiscard]] bool pass_on(const Caller& caller, const Now& now);
+  void note_round_bytes(std::size_t bytes);
   void note_silence(Instant now);
   void answer(registers::Answer answer, const Now& now);
   void give_up(const Caller& caller, Error error);
   void end(const Caller& caller, const Error& error);
 
   std::vector<Caller> callers_;
+  std::size_t round_bytes_ = 0;
   bool is_closed_ = false;
 };
 

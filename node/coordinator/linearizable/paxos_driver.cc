@@ -101,7 +101,22 @@ void PaxosDriver::note_borrowed(std::size_t bytes) {
   if (bytes == 0 && room_.favoured == this) room_.favoured = nullptr;
 }
 
+/// Returns the memory that a run of the loan's calls may take. It copies what the loan has read.
+/// The answer to a read may hold all of that, and is copied twice.
+std::size_t PaxosDriver::run_bytes() {
+  const auto only_reads = [this](const Caller& caller) {
+    const registers::Call* call = proposer_.calls().find(caller.request);
+    return call != nullptr && call->only_reads;
+  };
+  if (borrowed_bytes_ <= limits::register_round_bytes ||
+      std::ranges::none_of(callers(), only_reads)) {
+    return borrowed_bytes_;
+  }
+  return borrowed_bytes_ + 3 * std::min(borrowed_bytes_, limits::frame_bytes);
+}
+
 bool PaxosDriver::may_borrow_more() {
+  if (parts_.options.has_room_for && !parts_.options.has_room_for(run_bytes())) return false;
   if (room_.borrowed_bytes <= parts_.options.borrowed_bytes ||
       borrowed_bytes_ <= limits::register_round_bytes) {
     return true;
@@ -120,15 +135,15 @@ void PaxosDriver::send_errands() {
 
 void PaxosDriver::on_errand(const registers::Errand& errand, const Result<BytesView>& answer,
                             const Now& now) {
-  if (!answer) round_.note_error(answer.error());
   using Errand = registers::Errand::Kind;
   const bool borrows =
       errand.kind == Errand::lock || errand.kind == Errand::look || errand.kind == Errand::pages;
-  const bool has_no_room = borrows && !may_borrow_more();
-  proposer_.calls().on_errand(
-      errand,
-      has_no_room ? fail(ErrorCode::overloaded, "transactions hold too much memory") : answer,
-      milliseconds_of(now.wall));
+  const Result<BytesView> taken =
+      borrows && !may_borrow_more()
+          ? fail(ErrorCode::overloaded, "transactions hold too much memory (limits.memory_bytes)")
+          : answer;
+  if (!taken) round_.note_error(taken.error());
+  proposer_.calls().on_errand(errand, taken, milliseconds_of(now.wall));
   go_on(now);
 }
 

@@ -38,6 +38,7 @@ class PaxosDriver final : public Driver {
   void give_back_losers(const Now& now);
   void send_errands();
   void note_borrowed(std::size_t bytes);
+  [[nodiscard]] std::size_t run_bytes();
   [[nodiscard]] bool may_borrow_more();
   void rest(const Now& now);
   [[nodiscard]] bool yield(const Now& now);

@@ -62,8 +62,10 @@ Round::Orders Round::ask(const Orders& orders, Instant now) {
   is_refused_ = false;
   full_.on_asked();
   asked_at_ = now;
-  late_at_ = now + limits::register_patience;
-  hedge_at_ = std::min(now + shared_.partners.patience(), late_at_);
+  // The calls have run since `now`. If that counted, a long run would make each round late.
+  const Instant sent = parts_.options.running_now ? parts_.options.running_now() : now;
+  late_at_ = sent + limits::register_patience;
+  hedge_at_ = std::min(sent + shared_.partners.patience(), late_at_);
   const bool may_spare = orders.ask == Ask::read && copy_ != Copy::unreadable;
   spared_ = may_spare ? shared_.partners.spare(owners_, unlikely_, proposer_) : 0;
   wake_at(spared_ == 0 ? late_at_ : hedge_at_);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/limits.h"
 #include "base/planted.h"
 #include "base/transaction_limits.h"
 #include "node/registers/transactions/other_drafts.h"
@@ -126,6 +127,8 @@ void Borrower::end_loan(std::span<Queued> calls, bool has_succeeded) {
     if (!has_succeeded) each.has_lost_loan = true;
     each.has_lost_locks = !has_succeeded && !error && loan_->takes_locks();
     if (!has_succeeded && !needs_locks(each) && !error) ++each.failed_looks;
+    // Large calls that find no memory together may each find it alone.
+    if (error && is_shared && loan_->bytes() > limits::register_round_bytes) each.is_alone = true;
     if (error && !is_paused_) {
       each.is_alone = true;
       if (!is_shared) each.refusal = error;

@@ -463,3 +463,28 @@ TEST_CASE("a coordinator that is short of memory refuses reads, but not changes"
   is_short = false;
   CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");
 }
+
+TEST_CASE("a coordinator begins no further register while its rounds could fill the memory") {
+  World world;
+  const Bytes value(10'000, 'v');
+  CHECK(reply_of(world.now_at(0, put(value), 1)).is_applied);
+  world.nodes[0]->set_options({.has_room_for = [](std::size_t bytes) { return bytes < 20'000; }});
+  const auto large = world.apply(0, "k", reading);
+  CHECK(world.answer(world.apply(0, "other", reading)).code() == ErrorCode::overloaded);
+  world.deliver_all();
+  CHECK(reply_of(world.answer(large)).results.at(0).value == value);
+  const auto later = world.apply(0, "other", reading);
+  world.deliver_all();
+  CHECK_FALSE(reply_of(world.answer(later)).results.at(0).is_present);
+}
+
+TEST_CASE("the time that a call computes does not count against the other owners") {
+  World world;
+  const Instant sent = world.now.time + limits::register_patience;
+  world.nodes[0]->set_options({.running_now = [sent] { return sent; }});
+  const auto client =
+      world.apply(0, "k", put("one"), {.id = {.high = 1, .low = 1}, .deadline = 5s});
+  world.pass(limits::register_patience + 1ms);
+  world.deliver_all();
+  CHECK(reply_of(world.answer(client)).is_applied);
+}

@@ -142,4 +142,17 @@ TEST_CASE("a raised mark of the memory brake falls with the memory") {
   CHECK(node.is_on_with(80));
 }
 
+TEST_CASE("a large step needs room below a ceiling that no raised mark lifts") {
+  Braked node;
+  node.used = 50 * mib;
+  node.idle = 10 * mib;
+  CHECK(node.brake.has_room_for(24 * mib, node.now));
+  CHECK_FALSE(node.brake.has_room_for(25 * mib, node.now));
+  CHECK_FALSE(node.brake.has_room_for(SIZE_MAX, node.now));
+  CHECK(node.is_on_with(100));
+  CHECK_FALSE(node.is_on_with(100, 1s));
+  CHECK_FALSE(node.brake.has_room_for(9 * mib, node.now));
+  CHECK(node.brake.has_room_for(8 * mib, node.now));
+}
+
 }  // namespace coterie::memory_test
