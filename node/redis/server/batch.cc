@@ -274,7 +274,9 @@ void Batch::note_replies(const Lane& lane, std::size_t replies, std::size_t byte
 }
 
 std::size_t Batch::proven_keys() const {
-  return std::min(fitting_keys_, std::max(proven_keys_, keys_.size()));
+  std::size_t read_keys = 0;
+  for (const Part& part : parts_) read_keys += part.only_reads ? part.key_count : 0;
+  return std::min(fitting_keys_, std::max(proven_keys_, read_keys));
 }
 
 void Batch::answer_first(Lane& lane, BytesView reply) {

@@ -119,6 +119,7 @@ TEST_CASE("a shard with little memory asks for as many values as the last replie
     CHECK(rig.requests->waiting.size() == after_one_reply);
     rig.read();
   };
+  rig("DEL a\nDEL b\nDEL c\n");
   check_asked(1, 4);
   check_asked(5, 4);
   rig("SETRANGE a 100000 x\n");
