@@ -51,11 +51,13 @@ class Settings(unittest.TestCase):
                 self.assertEqual(code, expected, errors)
                 self.assertRegex(errors, "2 shards needs at least .*192 MiB")
 
+    @unittest.skipIf(SLOWNESS > 1, "sanitizers multiply the memory of a process")
     def test_a_read_whose_copies_would_pass_the_limit_is_refused(self):
         with RedisCluster(peers=1, shards=1) as cluster:
             cluster.peers[0].before = ["env", f"COTERIE__LIMITS__MEMORY_BYTES={128 * MIB}"]
             cluster.start()
-            with redis.Redis("127.0.0.1", cluster.redis_ports[0], socket_timeout=PATIENCE) as client:
+            port = cluster.redis_ports[0]
+            with redis.Redis("127.0.0.1", port, socket_timeout=PATIENCE) as client:
                 for key in range(22):
                     client.set(key, value_of(key, MIB))
                 self.assertRaisesRegex(redis.ResponseError, "limits.memory_bytes", client.mget,

@@ -7,6 +7,22 @@
 #include "node/coordinator/linearizable/apply_calls.h"
 
 namespace coterie::coordinator {
+namespace {
+
+/// Returns false if the running rounds may need all memory that is left. A call that passes or
+/// settles a lock always finds room, because others wait for it.
+bool has_room_for_round(const Options& options, std::size_t round_bytes,
+                        const registers::Call& call) {
+  // A round may yet copy its register so often: into the log, the store, and the messages to and
+  // from the other owners.
+  constexpr std::size_t round_copies = 6;
+  using Role = registers::Function::Role;
+  const Role role = call.function == nullptr ? Role::plain : call.function->role;
+  return !options.has_room_for || role == Role::passing || role == Role::settling ||
+         options.has_room_for(round_copies * round_bytes);
+}
+
+}  // namespace
 
 void Applies::admit(ByKey& index, const Start& start, const Now& now) {
   ++parts_.counters.applies;
@@ -48,11 +64,7 @@ void Applies::add(ByKey& index, BytesView key, Caller caller, registers::Call ca
                   const Now& now) {
   const auto [known, is_new] = index.try_emplace(Bytes(key));
   if (is_new) {
-    // A round that has begun may yet copy its register so often: into the log, the store, and the
-    // messages to and from the other owners.
-    constexpr std::size_t round_copies = 6;
-    const auto& has_room_for = parts_.options.has_room_for;
-    const bool has_room = !has_room_for || has_room_for(round_copies * shared_.round_bytes);
+    const bool has_room = has_room_for_round(parts_.options, shared_.round_bytes, call);
     const auto id = has_room ? slots_.take(parts_.options.operations) : std::nullopt;
     if (!id) {
       index.erase(known);

@@ -75,7 +75,7 @@ bool Driver::deliver(Orders& orders, const Now& now) {
   parts_.counters.expired_records += orders.expired;
   for (auto& each : orders.answers) answer(std::move(each), now);
   if (orders.ask == Ask::nothing && round_.is_refused()) orders = round_.after_refusal();
-  if (proposer_.is_idle()) note_round_bytes(0);
+  note_round_bytes(proposer_.is_idle() ? 0 : std::max(round_bytes_, orders.record.size()));
   return orders.ask != Ask::nothing;
 }
 
