@@ -129,6 +129,7 @@ class Healthy(Served):
         for i in range(90):
             client.set(str(i).ljust(100_000), 1)
         self.assertRaisesRegex(redis.ResponseError, "use SCAN", client.keys)
+        self.assertLess(len(client.scan(count=1000)[1]), 20)
         self.assertEqual(len(set(client.scan_iter(count=1000))), 90)
 
     def test_export_reads_small_and_large_registers(self):

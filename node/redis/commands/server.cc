@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "base/limits.h"
 #include "base/redis_limits.h"
 #include "base/text/text.h"
 #include "node/redis/formats/glob.h"
@@ -19,18 +20,20 @@ struct KeyPage {
   std::uint64_t next = 0;
 };
 
-KeyPage page_of_keys(Keyspace& data, const KeySearch& search) {
+KeyPage page_of_keys(Keyspace& data, const KeySearch& search, std::size_t most_found_bytes) {
   KeyPage page;
   if (search.cursor >> register_cursor_bits != 0) return page;
   // The index of the next key. Reading an expired key removes it, which shifts the following keys
   // down by one.
   std::size_t at = data.key_position(search.cursor << register_cursor_shift);
   std::size_t bytes = 0;
+  std::size_t found_bytes = 0;
   std::uint64_t last = 0;
   for (std::size_t seen = 0, size = data.key_count(); at < size && !data.is_stuck(); ++seen) {
     Bytes key(data.key_at(at));
     const std::uint64_t place = Keyspace::key_hash(key) >> register_cursor_shift;
-    if (place != last && (seen >= search.count || bytes > limits::redis_keys_bytes)) {
+    const bool is_full = bytes > limits::redis_keys_bytes || found_bytes > most_found_bytes;
+    if (place != last && (seen >= search.count || is_full)) {
       page.next = place;
       break;
     }
@@ -43,7 +46,9 @@ KeyPage page_of_keys(Keyspace& data, const KeySearch& search) {
     bytes += key.size() + value->text.size();
     const bool is_wanted =
         search.type == expiring_type ? value->expires_ms != 0 : search.wants(key, value->type);
-    if (is_wanted) page.found.push_back(std::move(key));
+    if (!is_wanted) continue;
+    found_bytes += key.size();
+    page.found.push_back(std::move(key));
   }
   return page;
 }
@@ -56,7 +61,7 @@ void write_key_page(Reply& reply, const KeyPage& page) {
 void scan_register(Invocation& call) {
   const auto search = KeySearch::read(call.words);
   if (!search) return call.reply.error(search.error());
-  const KeyPage page = page_of_keys(call.data, *search);
+  const KeyPage page = page_of_keys(call.data, *search, limits::scan_page_bytes);
   call.reply.array(2);
   call.reply.bulk(std::to_string(page.next));
   write_key_page(call.reply, page);
@@ -64,7 +69,8 @@ void scan_register(Invocation& call) {
 
 void list_register(Invocation& call) {
   const KeyPage page =
-      page_of_keys(call.data, {.count = limits::redis_keys, .pattern = Bytes(call.words[1])});
+      page_of_keys(call.data, {.count = limits::redis_keys, .pattern = Bytes(call.words[1])},
+                   limits::redis_keys_bytes);
   if (page.next != 0) return call.reply.error(too_many_keys);
   write_key_page(call.reply, page);
 }
