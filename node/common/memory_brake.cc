@@ -13,9 +13,9 @@ constexpr auto brake_warning_pause = std::chrono::minutes(1);
 /// After refusing for this long, the brake allows a further 1/64 of its usual mark.
 constexpr auto brake_patience = std::chrono::seconds(1);
 constexpr std::uint64_t brake_step_part = 64;
-/// A large step may pass the usual mark by 1/6, which is half of the room above it.
+/// Large allocations may exceed the usual mark by 1/6 of it. That is 7/8 of the memory limit.
 constexpr std::uint64_t brake_excess_part = 6;
-/// The other half is for steps up to this size, such as reading a block of a file.
+/// Allocations up to this size are always allowed, so that blocks of files can still be read.
 constexpr std::size_t brake_harmless_bytes = 8U << 20;
 
 }  // namespace
@@ -35,7 +35,8 @@ bool MemoryBrake::has_room_for(std::size_t bytes, Instant now) {
   return measure(most, now) <= most;
 }
 
-/// Returns the memory in use. If that is more than wanted, it first gives back what is free.
+/// Returns the memory in use. Above `wanted_bytes`, it first makes the allocator release its free
+/// memory, unless it has done so recently.
 std::uint64_t MemoryBrake::measure(std::uint64_t wanted_bytes, Instant now) {
   const std::uint64_t used = process_.used_bytes();
   if (used <= wanted_bytes || now < next_give_back_) return used;

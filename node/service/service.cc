@@ -73,7 +73,7 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
 /// A node that is short of memory sends a large answer this often, because a single answer may be
 /// the cause of the shortage.
 constexpr auto large_answer_pause = std::chrono::milliseconds(250);
-/// So many further copies of an answer may exist at once, on its way to the client.
+/// Sending an answer to a client may make this many extra copies of it.
 constexpr std::size_t answer_copies = 3;
 
 bool is_reading(activity::Operation operation) {

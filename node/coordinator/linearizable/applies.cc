@@ -9,12 +9,12 @@
 namespace coterie::coordinator {
 namespace {
 
-/// Returns false if the running rounds may need all memory that is left. A call that passes or
-/// settles a lock always finds room, because others wait for it.
+/// Returns false if the running rounds may need all remaining memory. Calls that unlock, settle or
+/// fetch pages for a transaction are never refused, because a lock may be blocking other calls.
 bool has_room_for_round(const Options& options, std::size_t round_bytes,
                         const registers::Call& call) {
-  // A round may yet copy its register so often: into the log, the store, and the messages to and
-  // from the other owners.
+  // A running round may make up to six more copies of its register: in the log, in the store, and
+  // in the messages to and from the other owners.
   constexpr std::size_t round_copies = 6;
   using Role = registers::Function::Role;
   const Role role = call.function == nullptr ? Role::plain : call.function->role;

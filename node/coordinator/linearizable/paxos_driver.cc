@@ -101,8 +101,8 @@ void PaxosDriver::note_borrowed(std::size_t bytes) {
   if (bytes == 0 && room_.favoured == this) room_.favoured = nullptr;
 }
 
-/// Returns the memory that a run of the loan's calls may take. It copies what the loan has read.
-/// The answer to a read may hold all of that, and is copied twice.
+/// Estimates the extra memory needed to run the transaction. It makes one copy of the borrowed
+/// data. A read may also return all of that data, and three copies of its answer exist at once.
 std::size_t PaxosDriver::run_bytes() {
   const auto only_reads = [this](const Caller& caller) {
     const registers::Call* call = proposer_.calls().find(caller.request);

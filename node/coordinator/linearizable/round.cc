@@ -62,7 +62,8 @@ Round::Orders Round::ask(const Orders& orders, Instant now) {
   is_refused_ = false;
   full_.on_asked();
   asked_at_ = now;
-  // The calls have run since `now`. If that counted, a long run would make each round late.
+  // Start the timeout when the request is sent. `now` was read before the calls ran, so after a
+  // slow call the round would time out at once.
   const Instant sent = parts_.options.running_now ? parts_.options.running_now() : now;
   late_at_ = sent + limits::register_patience;
   hedge_at_ = std::min(sent + shared_.partners.patience(), late_at_);

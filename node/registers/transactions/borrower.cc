@@ -127,7 +127,7 @@ void Borrower::end_loan(std::span<Queued> calls, bool has_succeeded) {
     if (!has_succeeded) each.has_lost_loan = true;
     each.has_lost_locks = !has_succeeded && !error && loan_->takes_locks();
     if (!has_succeeded && !needs_locks(each) && !error) ++each.failed_looks;
-    // Large calls that find no memory together may each find it alone.
+    // A large shared loan may have failed for lack of memory, so retry each call in its own loan.
     if (error && is_shared && loan_->bytes() > limits::register_round_bytes) each.is_alone = true;
     if (error && !is_paused_) {
       each.is_alone = true;
