@@ -34,8 +34,8 @@ class MemoryBrake {
     if (now >= next_look_) look(now);
     return on_since_ != Instant::max();
   }
-  /// Returns false if a step that takes so much memory at once could end the process. No raised
-  /// mark changes that.
+  /// Returns false if a step that takes so much memory at once could end the process. This check
+  /// ignores the raised mark.
   bool has_room_for(std::size_t bytes, Instant now);
   [[nodiscard]] static Error refusal();
 

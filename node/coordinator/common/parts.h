@@ -33,7 +33,7 @@ struct Options {
   RunId run;  ///< the id of this run, which is part of each ballot
   /// The register functions of client protocols, such as Redis. They must outlive the coordinator.
   std::span<const registers::Function> functions = {};
-  /// Returns the time that goes on during an event. May be empty.
+  /// Reads the clock. Unlike the `now` of an event, it advances during that event. May be empty.
   std::function<Instant()> running_now = {};
   std::function<bool()> is_short_of_memory = {};             ///< may be empty
   std::function<bool(std::size_t bytes)> has_room_for = {};  ///< may be empty

@@ -19,7 +19,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
  public:
   /// `on_progress` tells the caller to call advance() again, because there are answers to output or
   /// requests to send. It is always called asynchronously, from the event loop.
-  /// A shard with little memory begins by reading only `proven` keys at once.
+  /// If the shard has little memory, the batch first reads only `proven` keys; see proven_keys().
   Batch(Context& context, const Database& database, Version version, std::size_t proven,
         std::move_only_function<void()> on_progress)
       : context_(context),
@@ -41,7 +41,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   /// Returns true once all commands are answered.
   [[nodiscard]] bool advance(Bytes& out);
   [[nodiscard]] std::size_t held_bytes() const;
-  /// Returns how many keys the connection has shown to fit into one reply.
+  /// Returns how many keys have fitted into one reply on this connection.
   [[nodiscard]] std::size_t proven_keys() const;
 
  private:
