@@ -37,6 +37,10 @@ class File {
   /// Makes the file at least `size` bytes long and reserves the space, so that later writes need no
   /// new space. New bytes read as zero.
   [[nodiscard]] virtual Result<void> preallocate(std::uint64_t size) = 0;
+  /// Shortens the file to `size` bytes, and frees all space beyond that. Errors: refused, io.
+  [[nodiscard]] virtual Result<void> truncate(std::uint64_t /*size*/) {
+    return fail(ErrorCode::refused, "this file cannot be shortened");
+  }
   /// Gives the space of a range back to the file system. Its bytes then read as zero, and the file
   /// keeps its size. Errors: refused if the file system cannot do that, read_only, io.
   [[nodiscard]] virtual Result<void> punch(std::uint64_t offset, std::uint64_t size) = 0;

@@ -122,6 +122,13 @@ class PosixFile final : public File {
     return {};
   }
 
+  [[nodiscard]] Result<void> truncate(std::uint64_t size) override {
+    if (uninterrupted([&] { return ::ftruncate(fd_.get(), static_cast<off_t>(size)); }) < 0) {
+      return refuse(errno, "shorten", path_);
+    }
+    return {};
+  }
+
   [[nodiscard]] Result<std::uint64_t> size() const override {
     struct stat status {};
     if (::fstat(fd_.get(), &status) < 0) return refuse(errno, "read the size of", path_);

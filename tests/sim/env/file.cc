@@ -81,6 +81,19 @@ class SimFile final : public File {
     return {};
   }
 
+  /// The shorter size is durable at once.
+  [[nodiscard]] Result<void> truncate(std::uint64_t size) override {
+    if (auto usable = check_usable(); !usable) return usable;
+    system_.note("truncate", path_, size);
+    if (size >= inode_->now.size()) return {};
+    inode_->now.resize(size);
+    inode_->durable = inode_->now;
+    inode_->pending.clear();
+    inode_->reserved = size;
+    system_.count_used_bytes();
+    return {};
+  }
+
   [[nodiscard]] Result<std::uint64_t> size() const override {
     if (auto usable = check_usable(); !usable) return std::unexpected(usable.error());
     return inode_->now.size();

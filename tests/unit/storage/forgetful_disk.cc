@@ -53,6 +53,12 @@ class ForgetfulDisk::OpenFile final : public File {
     return size <= inode_->current.size() ? Result<void>() : disk_.resize(*inode_, size);
   }
 
+  Result<void> truncate(std::uint64_t size) override {
+    inode_->current.resize(std::min(inode_->current.size(), size));
+    std::erase_if(inode_->dirty, [&](auto sector) { return sector * sector_bytes >= size; });
+    return {};
+  }
+
   Result<std::uint64_t> size() const override { return inode_->current.size(); }
 
   Result<std::uint64_t> names() const override {
