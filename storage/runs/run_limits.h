@@ -1,0 +1,46 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+namespace coterie::limits {
+
+// A merge closes its file at this size. A table with more than `run_files` such files makes larger
+// ones, up to `run_file_bytes_most`. A small disk makes smaller ones.
+inline constexpr std::uint64_t run_file_bytes = 16U << 20;
+inline constexpr std::uint64_t run_file_bytes_least = 256U << 10;
+inline constexpr std::uint64_t run_file_bytes_most = 1U << 30;
+inline constexpr std::uint64_t run_files = 128;
+// Each file needs about this much space besides its entries.
+inline constexpr std::uint64_t run_file_overhead_bytes = 24U << 10;
+
+// A merge begins when this many adjacent runs have a similar size.
+inline constexpr std::size_t runs_a_merge = 4;
+// All runs below this size count as equally large.
+inline constexpr std::uint64_t small_run_bytes = 1U << 20;
+// A merge reads this many bytes in one step. Checkpoints go on between the steps.
+inline constexpr std::uint64_t merge_step_bytes = 2U << 20;
+// If a space has more runs than this, each commit first does steps of the merges that are due.
+inline constexpr std::size_t calm_runs = 12;
+// A commit merges at most this many bytes for each byte that it writes.
+inline constexpr std::uint64_t merge_debt_most = 8;
+// A step that can only wait for a reader is repeated after this time.
+inline constexpr auto merge_look_again = std::chrono::milliseconds(20);
+// If the table of an earlier release cannot be converted, the next try begins after this time.
+inline constexpr auto conversion_retry = std::chrono::seconds(60);
+
+// A scan that passes this many dead entries in a row asks for a merge of their range.
+inline constexpr std::size_t dead_entries_passed = 1024;
+inline constexpr std::size_t dead_ranges_waiting = 16;
+// Such merges cut files into pieces. They pause while a space has this many more pieces than files.
+inline constexpr std::size_t run_pieces = 2048;
+// A thread that reads a range from the disk yields to other reads after this many entries.
+inline constexpr std::size_t touched_entries = 128;
+// The dead bytes that a new file causes are estimated from at most this many of its keys.
+inline constexpr std::size_t dead_samples = 128;
+
+// Tables leave this much of the disk to the node's small files, such as epochs.
+inline constexpr std::uint64_t small_files_bytes = 4U << 20;
+
+}  // namespace coterie::limits
