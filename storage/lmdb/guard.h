@@ -1,0 +1,39 @@
+#pragma once
+
+#include <lmdb.h>
+
+#include <atomic>
+#include <csetjmp>
+
+/// LMDB trusts its pages. A damaged page can fail an assertion or make LMDB follow a wild pointer,
+/// and a bad sector under the map raises SIGBUS. A guarded read gets an error instead. Otherwise a
+/// merge, which reads every page, would end the process again after each start.
+namespace coterie::lmdb {
+
+/// Where a fault continues while this thread is in guarded().
+inline thread_local sigjmp_buf* fault_exit = nullptr;
+
+/// Installs handlers for SIGBUS and SIGSEGV. They pass a fault outside guarded() on to the handler
+/// that was there before.
+void catch_faults();
+/// Makes the assertions of an environment leave guarded().
+void catch_assertions(MDB_env* environment);
+
+/// Runs `call`, which reads mapped pages, and returns its error code. Returns MDB_CORRUPTED after a
+/// fault. `call` must hold no lock, and no object with a destructor.
+template <class Call>
+int guarded(const Call& call) {
+  sigjmp_buf exit;
+  if (sigsetjmp(exit, 0) != 0) {
+    fault_exit = nullptr;
+    return MDB_CORRUPTED;
+  }
+  fault_exit = &exit;
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+  const int code = call();
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+  fault_exit = nullptr;
+  return code;
+}
+
+}  // namespace coterie::lmdb
