@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "storage/runs/version.h"
+
+namespace coterie::runs {
+
+/// Reads all entries of several runs in key order, including markers and hidden entries. Of the
+/// entries with one key, the newest comes first. The runs must outlive the cursor.
+class MergedCursor {
+ public:
+  struct Range {
+    Space space = Space::records;
+    BytesView from;
+    BytesView to;  // empty if there is no upper bound
+    /// True if the reader will probably read megabytes.
+    bool reads_ahead = false;
+  };
+  /// The keys of `range` must outlive the cursor.
+  MergedCursor(Runs runs, const Range& range);
+
+  /// Moves to the next entry, or to the first one. Returns false at the end, or after an error.
+  [[nodiscard]] bool next();
+  /// Errors: corrupt.
+  [[nodiscard]] const Result<void>& result() const { return result_; }
+
+  [[nodiscard]] const RunEntry& entry() const { return order_.front()->cursor->entry(); }
+  /// True if a newer run also has an entry for this key.
+  [[nodiscard]] bool is_hidden() const { return is_hidden_; }
+  /// The number of the file that has the entry.
+  [[nodiscard]] std::uint64_t file() const {
+    return order_.front()->pieces.front().file->facts().number;
+  }
+
+ private:
+  /// The position in one run.
+  struct Source {
+    std::span<const Piece> pieces;  // the current piece and the later ones
+    std::optional<FileCursor> cursor;
+    BytesView end;  // where reading stops in the current piece
+  };
+
+  [[nodiscard]] bool enter_piece(Source& source);
+  [[nodiscard]] bool advance(Source& source);
+  [[nodiscard]] bool is_inside(Source& source, FileCursor::Found found);
+  void sort_in_front();
+
+  const Range range_;
+  const std::optional<std::uint64_t> prefix_hash_;
+  std::vector<Source> sources_;
+  // The sources that have entries left, sorted by their keys, and then by their age.
+  std::vector<Source*> order_;
+  std::size_t passed_ = 0;
+  bool has_begun_ = false;
+  bool is_hidden_ = false;
+  Result<void> result_;
+};
+
+}  // namespace coterie::runs

@@ -1,0 +1,148 @@
+#include "storage/runs/version.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/check.h"
+#include "base/hash.h"
+
+namespace coterie::runs {
+namespace {
+
+/// Returns the file that would have the key, or null if the run's ranges or filters rule it out.
+const RunFile* file_for(const Run& run, BytesView key, std::uint64_t hash) {
+  const auto pieces = run.pieces_from(key);
+  if (pieces.empty() || key < pieces.front().from) return nullptr;
+  const RunFile& file = *pieces.front().file;
+  return file.may_hold(hash) ? &file : nullptr;
+}
+
+}  // namespace
+
+Piece Piece::whole(std::shared_ptr<const RunFile> file) {
+  const FileFacts& facts = file->facts();
+  return {.file = std::move(file), .from = facts.first, .to = key_after(facts.last)};
+}
+
+Run::Sizes& Run::Sizes::operator+=(const Sizes& more) {
+  file_bytes += more.file_bytes;
+  cut_bytes += more.cut_bytes;
+  dead_bytes += more.dead_bytes;
+  return *this;
+}
+
+Run::Sizes Run::sizes_of(const RunFile& file) const {
+  const FileFacts& facts = file.facts();
+  const auto known = cut_bytes.find(facts.number);
+  const std::uint64_t cut = known == cut_bytes.end() ? 0 : known->second;
+  const double share = std::min(
+      1.0, static_cast<double>(cut) / std::max(1.0, static_cast<double>(facts.entry_bytes)));
+  const auto part = [](std::uint64_t bytes, double factor) {
+    return static_cast<std::uint64_t>(static_cast<double>(bytes) * factor);
+  };
+  return {.file_bytes = facts.file_bytes,
+          .cut_bytes = part(facts.file_bytes, share),
+          .dead_bytes = part(facts.dead_bytes, 1 - share)};
+}
+
+Run::Sizes Run::sizes() const {
+  Sizes sum;
+  for (const RunFile* file : files()) sum += sizes_of(*file);
+  return sum;
+}
+
+std::vector<const RunFile*> Run::files() const {
+  std::vector<const RunFile*> out;
+  std::set<std::uint64_t> seen;
+  for (const Piece& piece : pieces) {
+    if (seen.insert(piece.file->facts().number).second) out.push_back(piece.file.get());
+  }
+  return out;
+}
+
+bool Run::has_old_file() const {
+  return std::ranges::any_of(pieces, [](const Piece& piece) { return piece.file->facts().is_old; });
+}
+
+std::span<const Piece> Run::pieces_from(BytesView key) const {
+  const auto ends_before = [key](const Piece& piece) { return piece.to <= key; };
+  return {std::ranges::partition_point(pieces, ends_before), pieces.end()};
+}
+
+void Run::cut(BytesView from, BytesView to) {
+  std::vector<Piece> kept;
+  for (Piece& piece : pieces) {
+    if (piece.to <= from || (!to.empty() && piece.from >= to)) {
+      kept.push_back(std::move(piece));
+      continue;
+    }
+    if (piece.from < from) kept.push_back({piece.file, piece.from, Bytes(from)});
+    if (!to.empty() && to < piece.to) kept.push_back({piece.file, Bytes(to), piece.to});
+  }
+  pieces = std::move(kept);
+}
+
+void Run::insert(Piece piece) {
+  const auto later = pieces_from(piece.from);
+  check(later.empty() || piece.to <= later.front().from, "the pieces of a run do not overlap");
+  pieces.insert(pieces.end() - std::ssize(later), std::move(piece));
+}
+
+Run::Sizes sizes_of(Runs runs) {
+  Run::Sizes sum;
+  for (const Run& run : runs) sum += run.sizes();
+  return sum;
+}
+
+Runs older_than(Runs runs, std::uint64_t id) {
+  return {std::ranges::find_if(runs, [id](const Run& run) { return run.id < id; }), runs.end()};
+}
+
+Result<std::optional<RunEntry>> find_newest(Runs runs, BytesView key) {
+  const std::uint64_t hash = hash64(key);
+  for (const Run& run : runs) {
+    const RunFile* file = file_for(run, key, hash);
+    if (file == nullptr) continue;
+    if (auto entry = file->find(key); !entry || *entry) return entry;
+  }
+  return std::nullopt;
+}
+
+bool may_hold(Runs runs, BytesView key) {
+  const std::uint64_t hash = hash64(key);
+  return std::ranges::any_of(runs,
+                             [&](const Run& run) { return file_for(run, key, hash) != nullptr; });
+}
+
+Run& Version::run(Space space, std::uint64_t id) {
+  auto& runs = by_space[index_of(space)];
+  const auto place = std::ranges::find_if(runs, [id](const Run& run) { return run.id <= id; });
+  return place != runs.end() && place->id == id ? *place : *runs.insert(place, Run{.id = id});
+}
+
+void Version::tidy() {
+  for (auto& runs : by_space) {
+    std::erase_if(runs, [](const Run& run) { return run.pieces.empty(); });
+    for (Run& run : runs) {
+      std::map<std::uint64_t, std::uint64_t> kept;
+      for (const Piece& piece : run.pieces) {
+        kept.insert(run.cut_bytes.extract(piece.file->facts().number));
+      }
+      run.cut_bytes = std::move(kept);
+    }
+  }
+}
+
+Run::Sizes Version::sizes() const {
+  Run::Sizes sum;
+  for (const auto& runs : by_space) sum += sizes_of(runs);
+  return sum;
+}
+
+bool Version::has_old_file() const {
+  return std::ranges::any_of(
+      by_space, [](const auto& runs) { return !runs.empty() && runs.back().has_old_file(); });
+}
+
+}  // namespace coterie::runs
