@@ -1,0 +1,119 @@
+#include "storage/runs/merge_policy.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "storage/runs/run_limits.h"
+
+namespace coterie::runs {
+namespace {
+
+/// Leaves out the large files of the oldest run that lie below all keys of the newer runs. So a
+/// merge that a restart has interrupted goes on where it was, and ascending keys are not rewritten.
+MergeOrder merge_of(Space space, Runs runs, const MergeRules& rules) {
+  MergeOrder order{.space = space, .newest = runs.front().id, .oldest = runs.back().id};
+  BytesView lowest;
+  for (const Run& run : runs.first(runs.size() - 1)) {
+    const BytesView first = run.pieces.front().from;
+    if (lowest.empty() || first < lowest) lowest = first;
+  }
+  for (const Piece& piece : runs.back().pieces) {
+    if (piece.to > lowest || piece.file->facts().file_bytes < rules.file_bytes / 4) break;
+    order.from = piece.to;
+  }
+  return order;
+}
+
+std::uint64_t wasted_bytes(const Run::Sizes& sizes) {
+  return sizes.cut_bytes + sizes.dead_bytes;
+}
+
+bool has_much_dead(Runs runs, const MergeRules& rules) {
+  const Run::Sizes sizes = sizes_of(runs);
+  // Even on a full disk, merge only if that frees at least this much.
+  const std::uint64_t least =
+      std::max(sizes.file_bytes / 1024, std::min(rules.file_bytes, limits::small_run_bytes) / 4);
+  const std::uint64_t enough = std::min(sizes.file_bytes / 3, rules.room_bytes / 4);
+  return wasted_bytes(sizes) >= std::max(least, enough);
+}
+
+/// Returns the runs at the start of `runs` that are at most twice as large as the largest newer
+/// one.
+Runs similar_runs(Runs runs, const MergeRules& rules) {
+  std::uint64_t largest = std::min(rules.file_bytes, limits::small_run_bytes) / 2;
+  std::size_t count = 0;
+  for (const Run& run : runs) {
+    const std::uint64_t bytes = run.sizes().live_bytes();
+    if (count > 0 && bytes > 2 * largest) break;
+    largest = std::max(largest, bytes);
+    ++count;
+  }
+  return runs.first(count);
+}
+
+}  // namespace
+
+Runs MergeOrder::runs_in(const Version& version) const {
+  const Runs from_newest = older_than(version.runs(space), newest + 1);
+  return from_newest.first(from_newest.size() - older_than(from_newest, oldest).size());
+}
+
+MergeOrder merge_of_all(const Version& version, Space space) {
+  const Runs runs = version.runs(space);
+  return {.space = space, .newest = runs.front().id, .oldest = runs.back().id};
+}
+
+std::optional<MergeOrder> choose_merge(const Version& version, Space space,
+                                       const MergeRules& rules) {
+  Runs runs = version.runs(space);
+  if (runs.empty()) return std::nullopt;
+  const auto is_taken = [&](const Run& run) {
+    return std::ranges::any_of(rules.running,
+                               [&](const auto& order) { return order.covers(space, run.id); });
+  };
+  if (runs.back().has_old_file()) {
+    // Only a compaction merges the file of an earlier release, because that needs room for a copy.
+    runs = runs.first(runs.size() - 1);
+  } else if (std::ranges::none_of(runs, is_taken) && has_much_dead(runs, rules)) {
+    return merge_of(space, runs, rules);
+  }
+  if (rules.is_newest_growing && !runs.empty()) runs = runs.subspan(1);
+  while (!runs.empty()) {
+    const Runs similar = similar_runs({runs.begin(), std::ranges::find_if(runs, is_taken)}, rules);
+    if (similar.size() >= limits::runs_a_merge) return merge_of(space, similar, rules);
+    runs = runs.subspan(1);
+  }
+  return std::nullopt;
+}
+
+std::optional<MergeOrder> choose_trim(const Version& version) {
+  std::optional<MergeOrder> best;
+  std::uint64_t most_bytes = limits::run_file_overhead_bytes;
+  for (const Space space : all_spaces) {
+    for (const Run& run : version.runs(space)) {
+      for (const Piece& piece : run.pieces) {
+        const Run::Sizes sizes = run.sizes_of(*piece.file);
+        const bool is_worth_it =
+            !piece.file->facts().is_old && sizes.cut_bytes >= sizes.file_bytes / 16;
+        if (!is_worth_it || sizes.cut_bytes <= most_bytes) continue;
+        most_bytes = sizes.cut_bytes;
+        best = {.space = space, .newest = run.id, .oldest = run.id};
+        best->from = piece.from;
+        best->to = piece.to;
+      }
+    }
+  }
+  return best;
+}
+
+std::uint64_t merge_debt(const Version& version) {
+  std::uint64_t debt = 0;
+  for (const auto& runs : version.by_space) {
+    debt = std::max<std::uint64_t>(debt, runs.size() - std::min(runs.size(), limits::calm_runs));
+  }
+  const Run::Sizes sizes = version.sizes();
+  if (wasted_bytes(sizes) > sizes.file_bytes / 2) debt += limits::merge_debt_most / 2;
+  return std::min(debt, limits::merge_debt_most);
+}
+
+}  // namespace coterie::runs
