@@ -35,22 +35,17 @@ std::uint64_t bytes_in(const std::vector<Range>& ranges) {
 
 }  // namespace
 
-bool ValueCollector::is_worth_it(const value_ledger::Account& account,
-                                 bool is_short_of_room) const {
-  if (account.dead_bytes == 0) return false;
-  if (!can_punch_) return account.dead_bytes >= account.live_bytes;
-  return is_short_of_room || account.dead_bytes >= account.live_bytes / 8;
-}
-
 Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room) {
   if (++inspections_ % limits::inspections_before_retry == 0) failing_.clear();
-  std::vector<std::uint64_t> due;
-  for (const auto& [file, account] : values_.accounts()) {
-    if (is_worth_it(account, is_short_of_room)) due.push_back(file);
-  }
-  std::ranges::rotate(due, std::ranges::upper_bound(due, last_failed_));
+  using enum value_ledger::Account::Dead;
+  const auto& due = values_.files_with(!can_punch_        ? as_much_as_live
+                                       : is_short_of_room ? some
+                                                          : an_eighth_of_live);
   Inspection out;
-  for (const std::uint64_t file : due) {
+  auto next = due.upper_bound(last_failed_);
+  for (std::size_t left = due.size(); left > 0; --left) {
+    if (next == due.end()) next = due.begin();
+    const std::uint64_t file = *next++;
     if (failing_.contains(file)) {
       out.has_skipped = true;
       continue;

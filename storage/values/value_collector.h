@@ -51,7 +51,6 @@ class ValueCollector {
     Range range;
   };
 
-  [[nodiscard]] bool is_worth_it(const value_ledger::Account& account, bool is_short_of_room) const;
   [[nodiscard]] Result<Finding> inspect_file(std::uint64_t file, std::uint64_t file_bytes,
                                              bool may_move);
   [[nodiscard]] Result<std::vector<Living>> living(std::uint64_t file,

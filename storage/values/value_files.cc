@@ -65,6 +65,10 @@ void ValueFiles::set_account(std::uint64_t file, std::optional<Account> account)
   const Account before = std::exchange(accounts_[file], account.value_or(Account{}));
   live_bytes_ += accounts_[file].live_bytes - before.live_bytes;
   dead_bytes_ += accounts_[file].dead_bytes - before.dead_bytes;
+  for (const auto level : Account::levels) {
+    auto& files = by_level_[std::to_underlying(level)];
+    accounts_[file].has(level) ? (void)files.insert(file) : (void)files.erase(file);
+  }
   if (!account) accounts_.erase(file);
 }
 
@@ -76,7 +80,9 @@ bool ValueFiles::is_large(const Table::Entry& entry) const {
 Result<void> ValueFiles::commit(Commit commit) {
   if (!lasting_) return lasting_;
   Draft draft{.entries = {commit.entries.begin(), commit.entries.end()}};
-  if (auto done = count_deaths(draft); !done) return done;
+  // Damage in the table must not stop a checkpoint. If entries are lost, all files are inspected.
+  if (auto done = count_deaths(draft); !done && done.error().code != ErrorCode::corrupt)
+    return done;
   if (auto done = place_values(commit, draft); !done) return done;
   if (auto done = sync(draft); !done) return done;
   auto& notes = commit.notes;
@@ -170,6 +176,7 @@ std::optional<ValueReference> ValueFiles::keep(const LoggedValue& logged) {
     }
     has_unsynced_names_ = true;
     known = linked_.emplace(logged.segment, next_number_++).first;
+    segment_of_.emplace(known->second, logged.segment);
     set_account(known->second, Account{.dead_bytes = logged.segment_bytes});
   }
   return ValueReference{.file = known->second, .offset = logged.offset, .size = logged.size};
@@ -215,7 +222,7 @@ Result<void> ValueFiles::sync(Draft& draft) {
 Result<void> ValueFiles::settle(std::uint64_t file, std::optional<Account> account,
                                 std::vector<Note> notes) {
   if (!account) {
-    std::erase_if(linked_, [&](const auto& link) { return link.second == file; });
+    if (const auto segment = segment_of_.extract(file)) linked_.erase(segment.mapped());
     // The file goes first, because the commit may need its space.
     auto removed = files_.remove(path_of(file));
     if (!removed && removed.error().code != ErrorCode::not_found) return removed;

@@ -5,8 +5,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/env/file.h"
@@ -74,6 +76,10 @@ class ValueFiles {
                                     std::optional<value_ledger::Account> account,
                                     std::vector<Note> notes);
   [[nodiscard]] const value_ledger::Accounts& accounts() const { return accounts_; }
+  /// Returns the files whose accounts have reached a level.
+  [[nodiscard]] const std::set<std::uint64_t>& files_with(value_ledger::Account::Dead level) const {
+    return by_level_[std::to_underlying(level)];
+  }
   [[nodiscard]] bool is_collecting(std::uint64_t file) const { return collecting_.number == file; }
   /// Returns the offset from which later commits may write to a file.
   [[nodiscard]] std::uint64_t open_from(std::uint64_t file) const {
@@ -114,11 +120,13 @@ class ValueFiles {
   std::optional<Note> new_format_;
   std::atomic<bool> is_allowed_ = false;
   value_ledger::Accounts accounts_;
+  std::array<std::set<std::uint64_t>, value_ledger::Account::levels.size()> by_level_;
   std::atomic<std::uint64_t> live_bytes_ = 0;
   std::atomic<std::uint64_t> dead_bytes_ = 0;
   std::uint64_t next_number_ = 1;
   /// The value files that the segments of this run have become, by the path of the segment.
   std::map<std::string, std::uint64_t> linked_;
+  std::map<std::uint64_t, std::string> segment_of_;  // the reverse of linked_
   Collecting collecting_;
   std::size_t missing_files_ = 0;
   Result<void> lasting_;  // an error after which no commit would be safe

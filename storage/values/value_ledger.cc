@@ -12,7 +12,7 @@ namespace {
 
 constexpr BytesView account_prefix = "store/value-file/";
 constexpr BytesView list_prefix = "store/value-list/";
-constexpr SealedFile list_envelope{.name = "a list of large values in the LMDB table"};
+constexpr SealedFile list_envelope{.name = "a list of large values in the table"};
 
 Bytes numbered_key(BytesView prefix, std::uint64_t number) {
   Bytes key(prefix);
@@ -21,6 +21,11 @@ Bytes numbered_key(BytesView prefix, std::uint64_t number) {
 }
 
 }  // namespace
+
+bool Account::has(Dead level) const {
+  if (dead_bytes == 0 || level == Dead::some) return dead_bytes > 0;
+  return dead_bytes >= (level == Dead::an_eighth_of_live ? live_bytes / 8 : live_bytes);
+}
 
 void Account::on_death(std::uint64_t bytes) {
   live_bytes -= std::min(live_bytes, bytes);

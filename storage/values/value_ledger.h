@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -21,6 +22,11 @@ struct Account {
   std::uint64_t live_bytes = 0;
   std::uint64_t dead_bytes = 0;  // since the last inspection
 
+  /// How much of a file is dead. A file at one level is also at all lower levels.
+  enum class Dead : std::uint8_t { some, an_eighth_of_live, as_much_as_live };
+  static constexpr std::array levels = {Dead::some, Dead::an_eighth_of_live, Dead::as_much_as_live};
+
+  [[nodiscard]] bool has(Dead level) const;
   void on_death(std::uint64_t bytes);
   [[nodiscard]] Bytes encode() const;
 };
