@@ -44,6 +44,7 @@ class Upkeep {
   struct PurgeOptions {
     bool is_enabled = true;
     Duration interval = limits::purge_interval_default;
+    Duration longest_interval{};  ///< see transfer::Purge::Options
   };
   struct Options {
     // `handoff.self` need not be set: Upkeep's constructor fills in this node's id.

@@ -8,6 +8,9 @@ namespace coterie::transfer {
 namespace {
 
 constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
+/// A pass reads all records. For each full page with fewer than ten entries to purge, the pause
+/// after the pass grows by this time. So a shard spends about a tenth of its time on such pages.
+constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 
 /// In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
 /// fallback. So the purge must ask every member, and cannot run while one is down.
@@ -80,7 +83,14 @@ void Purge::set_disk_full(bool is_full) {
 void Purge::arm_next_pass() {
   if (!options_.is_enabled || status_.is_paused) return;
   is_armed_early_ = is_disk_full_;
-  arm(is_disk_full_ ? std::min(options_.interval, full_disk_purge_interval) : options_.interval);
+  const Duration longer = std::min(options_.longest_interval, empty_pages_ * pause_for_empty_page);
+  arm(is_disk_full_ ? std::min(options_.interval, full_disk_purge_interval)
+                    : std::max(options_.interval, longer));
+}
+
+void Purge::count_page(const PurgeListing& listing) {
+  const bool is_full = !listing.reach.empty();
+  if (is_full && listing.entries.size() < limits::scan_page_records / 100) ++empty_pages_;
 }
 
 void Purge::begin_pass() {
@@ -88,6 +98,7 @@ void Purge::begin_pass() {
   left_.clear();
   waiting_.clear();
   differing_ = 0;
+  empty_pages_ = 0;
   if (epoch_ != nullptr) {
     for (const auto partition : epoch_->partitions_of(options_.self)) {
       if (partition.value % options_.shards == options_.shard.value) left_.push_back(partition);
@@ -161,6 +172,7 @@ void Purge::count_waiting(PartitionId partition, NodeId away, const Bytes& from)
              [this, partition, away, from, serial = serial_](Result<PurgeListing> listing) {
                if (serial != serial_) return;
                if (!listing) return later([this] { next_partition(); });
+               count_page(*listing);
                waiting_[away] += static_cast<std::uint64_t>(
                    std::ranges::count(listing->entries, wire::Purging::erase, &PurgeEntry::what));
                if (listing->reach.empty() || listing->reach <= from) {
@@ -192,9 +204,10 @@ void Purge::ask(const PurgeRound::Question& question) {
   switch (round_->step()) {
     case PurgeRound::Step::list:
       return port_.list(owner, partition_, round_->from(),
-                        [answered, id](Result<PurgeListing> listing) {
+                        [this, answered, id, owner](Result<PurgeListing> listing) {
                           answered([&](PurgeRound& round) {
                             if (!listing) return round.on_failed(id, listing.error());
+                            if (owner == options_.self) count_page(*listing);
                             round.on_listed(id, *std::move(listing));
                           });
                         });

@@ -82,6 +82,8 @@ class Purge {
     std::uint16_t shards = 1;
     bool is_enabled = true;
     Duration interval = limits::purge_interval_default;
+    /// A large shard may pause longer than `interval`, up to this time.
+    Duration longest_interval{};
   };
 
   Purge(Timers& timers, PurgePort& port, const Options& options);
@@ -113,6 +115,7 @@ class Purge {
   void ask();
   void ask(const PurgeRound::Question& question);
   void later(std::move_only_function<void()> call);
+  void count_page(const PurgeListing& listing);
   void end_round();
   void end_count();
 
@@ -123,6 +126,7 @@ class Purge {
   // Partitions that the running purge has yet to visit. The next one is at the end.
   std::vector<PartitionId> left_;
   PartitionId partition_;
+  std::int64_t empty_pages_ = 0;  // of the running or the last pass
   // The nodes that the current partition's purge asks: first its owners, then the other members
   // that may hold hints for the partition.
   std::vector<NodeId> owners_;

@@ -50,8 +50,15 @@ std::string text(const ScrubFindings& found) {
 Scrub::Scrub(const Environment& environment, const Options& options)
     : env_(environment),
       options_(options),
-      throttle_(std::max<std::uint64_t>(1, options.schedule.bytes_a_second),
-                options.schedule.bytes_a_second / burst_part) {}
+      rate_(options.schedule.bytes_a_second),
+      throttle_(std::max<std::uint64_t>(1, rate_), rate_ / burst_part) {}
+
+void Scrub::fit_rate_to_data() {
+  const auto seconds = static_cast<std::uint64_t>(options_.schedule.longest.count());
+  if (seconds == 0) return;
+  rate_ = std::max(options_.schedule.bytes_a_second, env_.store.status().data_bytes() / seconds);
+  throttle_ = Throttle(std::max<std::uint64_t>(1, rate_), rate_ / burst_part);
+}
 
 Scrub::~Scrub() {
   env_.timers.cancel(timer_);
@@ -87,11 +94,11 @@ void Scrub::begin() {
 }
 
 /// Resumes a scrub that was interrupted by a restart. If the process has died too often while
-/// scrubbing the same partition, skips that partition. Reading it may be the cause: the kernel
-/// kills the process if a page of the mapped LMDB file cannot be read from disk.
+/// scrubbing the same partition, skips that partition. Reading it may be the cause.
 void Scrub::go_on_after_stop() {
   auto& walk = *state_.walk;
   is_careful_ = true;
+  fit_rate_to_data();
   if (++walk.stops > limits::scrub_stops) {
     last_trouble_ = "partition " + std::to_string(walk.next) +
                     ": skipped, because the process ended " + std::to_string(limits::scrub_stops) +
@@ -143,6 +150,7 @@ bool Scrub::cancel() {
 
 void Scrub::begin_walk() {
   state_.walk = ScrubState::Walk{.began = env_.clock.wall_now()};
+  fit_rate_to_data();
   done_here_ = 0;
   is_careful_ = false;
   went_on_at_ = env_.clock.now();
@@ -201,8 +209,7 @@ void Scrub::run() {
 }
 
 std::size_t Scrub::turn_bytes() const {
-  return std::min<std::size_t>(limits::scrub_turn_bytes,
-                               options_.schedule.bytes_a_second / burst_part);
+  return std::min<std::size_t>(limits::scrub_turn_bytes, rate_ / burst_part);
 }
 
 bool Scrub::fetch_turn() {

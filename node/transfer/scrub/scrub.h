@@ -25,7 +25,7 @@ namespace coterie::transfer {
 ///
 /// Clients can keep writing during a scrub. A leaf that took several turns to read is read again if
 /// it changed in the meantime or seems wrong. A leaf that keeps changing is left for the next
-/// scrub. The work per turn is short (limits::scrub_turn), and so are the LMDB read transactions.
+/// scrub. The work per turn is short (limits::scrub_turn).
 /// The scrub saves its position and resumes there after a restart. Used only on the shard's thread.
 class Scrub {
  public:
@@ -89,6 +89,7 @@ class Scrub {
   void save();
   void run();
   void wake_at(Instant when);
+  void fit_rate_to_data();
   void begin_walk();
   void end_walk();
   [[nodiscard]] std::size_t turn_bytes() const;
@@ -115,6 +116,7 @@ class Scrub {
 
   Environment env_;
   Options options_;
+  std::uint64_t rate_;  // in bytes per second
   Throttle throttle_;
   ScrubState state_;
   std::optional<Leaf> leaf_;

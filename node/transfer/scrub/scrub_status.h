@@ -19,6 +19,8 @@ struct ScrubOptions {
   Duration interval = limits::scrub_interval_default;
   /// The maximum rate at which the scrub reads this shard's records.
   std::uint64_t bytes_a_second = limits::scrub_rate_bytes;
+  /// If this is not zero, a scrub that would take longer exceeds `bytes_a_second`.
+  std::chrono::seconds longest{0};
 };
 
 /// The state of a shard's scrub at one moment, for status and metrics.
