@@ -27,6 +27,7 @@ namespace coterie {
 struct Config {
   struct Node {
     std::string data_directory;
+    std::vector<std::string> drives;
     // The number of shards. 0 means one for each core, but at most limits::shards_default_most.
     std::uint32_t shards = 0;
     std::string zone = "default";

@@ -170,4 +170,15 @@ Result<std::string> path(const SettingValue& value) {
   return *text;
 }
 
+Result<std::vector<std::string>> paths(const SettingValue& value) {
+  auto texts = list(value);
+  const auto is_bad = [&](const std::string& one) {
+    return one.empty() || std::ranges::count(*texts, one) > 1;
+  };
+  if (!texts || std::ranges::any_of(*texts, is_bad)) {
+    return should_be(R"(a list of different paths, as in ["/mnt/a", "/mnt/b"])");
+  }
+  return *std::move(texts);
+}
+
 }  // namespace coterie::values

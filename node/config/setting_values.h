@@ -34,6 +34,7 @@ namespace coterie::values {
 /// The next two functions parse a list of strings, or a single comma-separated string. They trim
 /// whitespace and skip empty entries.
 [[nodiscard]] Result<std::vector<Address>> addresses(const SettingValue& value);
+[[nodiscard]] Result<std::vector<std::string>> paths(const SettingValue& value);
 [[nodiscard]] Result<std::vector<std::string>> host_names(const SettingValue& value);
 
 [[nodiscard]] Result<std::uint32_t> partitions(const SettingValue& value);

@@ -49,6 +49,12 @@ void add_node(std::vector<Setting>& out) {
                  set_with(
                      path, [](Config & c) -> auto& { return c.node.data_directory; }),
                  [](const Config& c) { return quoted(c.node.data_directory); }});
+  out.push_back({"node", "drives", "paths",
+                 "Folders on further drives, over which the node spreads its new shards. Without "
+                 "them, all shards lie in the data directory.",
+                 set_with(
+                     values::paths, [](Config & c) -> auto& { return c.node.drives; }),
+                 [](const Config& c) { return list_of(c.node.drives); }});
   out.push_back(
       {"node", "shards", "threads",
        "The number of threads that serve requests. Each thread holds its own part of the node's "
@@ -415,7 +421,8 @@ void add_rest(std::vector<Setting>& out) {
                  [](const Config& c) { return std::string(c.purge.enabled ? "true" : "false"); }});
   out.push_back(
       {"purge", "interval_seconds", "s",
-       "The pause after this node has purged all its partitions, before it begins again.",
+       "The pause after this node has purged all its partitions, before it begins again."
+       " If this is not stated, a large node pauses longer, up to a day.",
        set_with(
            whole(1, 7 * 86400), [](Config & c) -> auto& { return c.purge.interval_seconds; }),
        [](const Config& c) { return std::to_string(c.purge.interval_seconds); }});
@@ -425,12 +432,14 @@ void add_rest(std::vector<Setting>& out) {
        set_with(
            whole(0, 366 * 86400), [](Config & c) -> auto& { return c.scrub.interval_s; }),
        [](const Config& c) { return std::to_string(c.scrub.interval_s); }});
-  out.push_back({"scrub", "bytes_per_second", "bytes",
-                 "The most data that a scrub reads in a second, for all shards together.",
-                 set_with(
-                     whole(1 << 16, std::int64_t{1} << 40),
-                     [](Config & c) -> auto& { return c.scrub.bytes_a_second; }),
-                 [](const Config& c) { return std::to_string(c.scrub.bytes_a_second); }});
+  out.push_back(
+      {"scrub", "bytes_per_second", "bytes",
+       "The most data that a scrub reads in a second, for all shards together."
+       " If this is not stated, a large node reads faster, so that a scrub ends within two days.",
+       set_with(
+           whole(1 << 16, std::int64_t{1} << 40),
+           [](Config & c) -> auto& { return c.scrub.bytes_a_second; }),
+       [](const Config& c) { return std::to_string(c.scrub.bytes_a_second); }});
   out.push_back({"feed", "disk_percent", "percent",
                  "The share of the disk that the notes of all change feeds may take. Beyond it, "
                  "the node drops the oldest notes of the largest feed.",

@@ -1,0 +1,198 @@
+#include "node/process/drives.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "base/env/posix/system.h"
+
+namespace coterie {
+namespace on_drives {
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path node_folder(const std::string& drive, NodeId node) {
+  std::error_code unknown;
+  return (fs::absolute(drive, unknown) / ("coterie-" + to_hex(node))).lexically_normal();
+}
+
+/// Returns the id of the file system that has the folder, or nullopt if there is no such folder.
+std::optional<dev_t> device_of(const fs::path& folder) {
+  struct stat facts {};
+  if (::stat(folder.c_str(), &facts) != 0 || !S_ISDIR(facts.st_mode)) return std::nullopt;
+  return facts.st_dev;
+}
+
+/// Returns where a shard is. The folder is empty if the shard was not found.
+ShardPlace find(const Config& config, NodeId node, std::uint16_t shard) {
+  const std::string name = std::string(shard_prefix) + std::to_string(shard);
+  ShardPlace place{.folder = {}, .link = fs::path(config.node.data_directory) / name};
+  std::error_code unknown;
+  const fs::path target = fs::read_symlink(place.link, unknown);
+  // An operator's own link counts like a folder in the data directory.
+  if (target.parent_path().filename() != node_folder("", node).filename()) {
+    if (device_of(place.link)) place.folder = place.link;
+    return place;
+  }
+  // Drives may have changed their mount points.
+  for (const std::string& drive : config.node.drives) {
+    const fs::path folder = node_folder(drive, node) / target.filename();
+    if (device_of(folder) && (place.folder.empty() || folder == target)) place.folder = folder;
+  }
+  return place;
+}
+
+std::unexpected<Error> refuse_missing(const std::vector<fs::path>& links) {
+  std::string names;
+  std::error_code unknown;
+  for (const fs::path& link : links) {
+    names += (names.empty() ? "" : ", ") + fs::read_symlink(link, unknown).string();
+  }
+  return fail(ErrorCode::not_found, "these shards are missing: " + names +
+                                        ". Mount their drive, and list it in node.drives. If it is "
+                                        "lost, start the node once with "
+                                        "--refill-shards");
+}
+
+Result<void> check_drives(const Config& config, const Identity& identity, Log& log) {
+  std::set<dev_t> seen = {device_of("/").value_or(0)};
+  for (const std::string& drive : config.node.drives) {
+    const auto device = device_of(drive);
+    if (!device) {
+      return fail(ErrorCode::not_found, "node.drives: " + drive +
+                                            " is no readable folder; mount the drive, or remove "
+                                            "it from the list");
+    }
+    if (seen.insert(*device).second) continue;
+    log.warn("node", "node.drives: " + drive +
+                         " lies on the root file system or on another drive; is it mounted?");
+  }
+  if (config.node.drives.size() > identity.shards) {
+    log.warn("node", "node.drives: this node has only " + std::to_string(identity.shards) +
+                         " shards, so some drives stay empty");
+  }
+  return {};
+}
+
+/// Gives each shard without a folder to the drive with the fewest shards.
+void choose_folders(const Config& config, NodeId node, std::vector<ShardPlace>& places) {
+  const auto shards_on = [&](const std::string& drive) {
+    return std::ranges::count(places, node_folder(drive, node),
+                              [](const ShardPlace& place) { return place.folder.parent_path(); });
+  };
+  const auto& drives = config.node.drives;
+  for (ShardPlace& place : places) {
+    if (!place.folder.empty()) continue;
+    const std::string name = place.link.filename().string() + "-" + to_hex(random_bits());
+    place.folder = drives.empty()
+                       ? place.link
+                       : node_folder(std::ranges::min(drives, {}, shards_on), node) / name;
+  }
+}
+
+void warn_of_leftovers(const Config& config, NodeId node, const std::vector<ShardPlace>& places,
+                       Log& log) {
+  for (const std::string& drive : config.node.drives) {
+    std::error_code unknown;
+    for (fs::directory_iterator at(node_folder(drive, node), unknown), end; at != end;
+         at.increment(unknown)) {
+      const bool is_shard = at->path().filename().string().starts_with(shard_prefix);
+      if (!is_shard || std::ranges::count(places, at->path(), &ShardPlace::folder) != 0) continue;
+      log.warn("node", "node.drives: this node does not use " + at->path().string() +
+                           ", because the data directory has no link to it; you can delete it");
+    }
+  }
+}
+
+/// Returns a folder on the shard's disk. The shard's own folder may not exist yet.
+fs::path disk_of(const ShardPlace& place) {
+  return device_of(place.folder) ? place.folder : place.folder.parent_path();
+}
+
+}  // namespace
+}  // namespace on_drives
+
+Result<void> ShardPlace::make() const {
+  if (const auto made = PosixFileSystem::open(folder); !made) return std::unexpected(made.error());
+  std::error_code error;
+  if (folder == link || std::filesystem::read_symlink(link, error) == folder) return {};
+  // A rename replaces the link, because a shard without one would count as new after a crash.
+  const auto fresh = link.parent_path() / ("new-" + link.filename().string());
+  std::filesystem::remove(fresh, error);
+  std::filesystem::create_directory_symlink(folder, fresh, error);
+  if (!error) std::filesystem::rename(fresh, link, error);
+  if (error) return fail(ErrorCode::io, "cannot make " + link.string() + ": " + error.message());
+  const auto home = PosixFileSystem::open(link.parent_path());
+  return home ? (*home)->sync_directory("") : std::unexpected(home.error());
+}
+
+Result<Drives> Drives::open(const Config& config, const Identity& identity, Log& log) {
+  if (const auto missing = links_of_missing_shards(config, identity); !missing.empty()) {
+    return on_drives::refuse_missing(missing);
+  }
+  if (auto fit = on_drives::check_drives(config, identity, log); !fit) {
+    return std::unexpected(std::move(fit).error());
+  }
+  Drives out;
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    out.places_.push_back(on_drives::find(config, identity.node, shard));
+  }
+  on_drives::choose_folders(config, identity.node, out.places_);
+  on_drives::warn_of_leftovers(config, identity.node, out.places_, log);
+  std::set<std::filesystem::path> locked;
+  for (const ShardPlace& place : out.places_) {
+    const auto folder = place.folder.parent_path();
+    if (place.folder == place.link || !locked.insert(folder).second) continue;
+    // A copy of the data directory has the same links, so its lock does not guard the drives.
+    const auto made = PosixFileSystem::open(folder);
+    auto lock = made ? DirectoryLock::take(folder) : std::unexpected(made.error());
+    if (!lock) return fail(lock.error().code, "node.drives: " + lock.error().message);
+    out.locks_.push_back(*std::move(lock));
+  }
+  const auto device = [](const ShardPlace& place) {
+    return on_drives::device_of(on_drives::disk_of(place));
+  };
+  for (ShardPlace& place : out.places_) {
+    // Subvolumes in one folder have different devices, but share their space.
+    const auto shares_disk = [&](const ShardPlace& other) {
+      return other.folder.parent_path() == place.folder.parent_path() ||
+             device(other) == device(place);
+    };
+    place.sharers = static_cast<std::uint16_t>(std::ranges::count_if(out.places_, shares_disk));
+  }
+  return out;
+}
+
+std::filesystem::space_info Drives::space() const {
+  std::optional<std::filesystem::space_info> least;
+  for (const ShardPlace& place : places_) {
+    std::error_code unknown;
+    auto space = std::filesystem::space(on_drives::disk_of(place), unknown);
+    if (unknown) continue;
+    for (auto* bytes : {&space.capacity, &space.free, &space.available}) {
+      *bytes = *bytes / place.sharers * places_.size();
+    }
+    if (!least || space.available < least->available) least = space;
+  }
+  return least.value_or(std::filesystem::space_info{});
+}
+
+std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,
+                                                           const Identity& identity) {
+  std::vector<std::filesystem::path> links;
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    const ShardPlace place = on_drives::find(config, identity.node, shard);
+    std::error_code unknown;
+    if (place.folder.empty() && std::filesystem::is_symlink(place.link, unknown)) {
+      links.push_back(place.link);
+    }
+  }
+  return links;
+}
+
+}  // namespace coterie

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "base/env/posix/posix_file.h"
+#include "base/log.h"
+#include "node/common/identity.h"
+#include "node/config/config.h"
+
+namespace coterie {
+
+/// Each shard has a folder that is named with this prefix and the shard's index.
+inline constexpr std::string_view shard_prefix = "shard-";
+
+/// Where a shard keeps its files.
+struct ShardPlace {
+  std::filesystem::path folder;
+  /// The shard's name in the data directory. If the folder is on a drive, this is a symbolic link.
+  std::filesystem::path link;
+  /// How many shards share the disk, including this one.
+  std::uint16_t sharers = 1;
+
+  /// Makes the folder and the link durably, if they are missing.
+  [[nodiscard]] Result<void> make() const;
+};
+
+/// Spreads the shards of a node over `node.drives`. A shard on a drive lies in
+/// DRIVE/coterie-NODE/shard-N-RANDOM, and the data directory has a link to it. Only the folder with
+/// the link's name counts. So a drive that is not mounted does not look like a new one, and a drive
+/// that comes back cannot bring an outdated shard.
+class Drives {
+ public:
+  /// Finds each shard, and chooses a drive for those that do not exist yet. Locks the node's
+  /// folders on the drives. Errors: not_found if a drive or a shard is missing, refused, io.
+  [[nodiscard]] static Result<Drives> open(const Config& config, const Identity& identity,
+                                           Log& log);
+
+  [[nodiscard]] const ShardPlace& place(ShardIndex shard) const { return places_[shard.value]; }
+  /// Returns the disk space of the fullest shard, times the number of shards. Keys are spread
+  /// evenly, so that shard is full first.
+  [[nodiscard]] std::filesystem::space_info space() const;
+
+ private:
+  std::vector<ShardPlace> places_;
+  std::vector<DirectoryLock> locks_;
+};
+
+/// Returns the links of the shards that are on none of the drives.
+[[nodiscard]] std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,
+                                                                         const Identity& identity);
+
+}  // namespace coterie
