@@ -104,10 +104,10 @@ inline constexpr std::size_t overlay_partition_records = 25000;
 // refuses writes from other nodes as well as from clients.
 inline constexpr std::size_t overlays_held = 4;
 inline constexpr auto overlay_age = 60s;
-// The target number of records in each LMDB commit of a checkpoint. A partition is never split
-// across commits, so a commit may be larger.
-inline constexpr std::size_t checkpoint_part_entries = 4096;
-// A checkpoint starts a new LMDB commit after about this many bytes.
+// The target number of records in each commit of a checkpoint. A partition is never split across
+// commits, so a commit may be larger.
+inline constexpr std::size_t checkpoint_part_entries = 65536;
+// A checkpoint starts a new commit after about this many bytes.
 inline constexpr std::size_t checkpoint_part_bytes = 8U << 20;
 // A stored value of this size or more lies in a file, and the table holds a reference to it.
 inline constexpr std::size_t large_value_bytes = 4096;
@@ -121,7 +121,7 @@ inline constexpr std::size_t unpacked_value_bytes = 1U << 30;
 // A value file whose inspection has failed is tried again after at most this many inspections.
 inline constexpr std::uint64_t inspections_before_retry = 60;
 // After a change of the key, one step encrypts this many old values. A pause follows each step.
-inline constexpr std::size_t reseal_records = 2048;
+inline constexpr std::size_t reseal_records = 16384;
 inline constexpr auto reseal_pause = 10ms;
 // If the compaction after that has failed, the next one begins after this time.
 inline constexpr auto reseal_compaction_retry = 60s;
@@ -174,9 +174,11 @@ inline constexpr auto cold_time = 1s;
 // After this many reads in a row without a page fault, a shard assumes that its data is in memory.
 inline constexpr std::size_t cold_reads = 1024;
 inline constexpr std::size_t table_key_bytes = 511;  // the longest key that LMDB accepts
+// The tables of a node of release 0.2 hold at most this much. Feeds take their share of the disk
+// from at most this much, too.
 inline constexpr std::uint64_t map_bytes_a_node = 1ULL << 40;
-// Space that is kept free in each table and on its disk, so that deletes still work when either is
-// full. A table with a capacity below 8 GiB keeps an eighth of its capacity free instead.
+// Space that is kept free on the disk for each table, so that deletes still work when it is full.
+// A table with a capacity below 8 GiB keeps an eighth of its capacity free instead.
 inline constexpr std::uint64_t map_reserve_bytes = 1ULL << 30;
 
 inline constexpr auto request_deadline_default = 5s;
@@ -294,8 +296,8 @@ inline constexpr auto comparison_patience = 5s;
 inline constexpr auto damaged_retry = 30s;
 inline constexpr auto verified_saved_every = 10min;
 
-// Scrub limits. The scrub reads records in short steps, because an LMDB read transaction must not
-// stay open for more than 50 ms.
+// Scrub limits. The scrub reads records in short steps, because it shares the event loop with
+// requests.
 inline constexpr auto scrub_interval_default = 7 * 24h;
 // The default limit on a node's scrub rate, in bytes per second.
 inline constexpr std::uint64_t scrub_rate_bytes = 8U << 20;

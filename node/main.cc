@@ -38,8 +38,8 @@ namespace {
 
 using coterie::Config;
 
-/// The SIGBUS handler, which prints an explanation before the process dies. LMDB maps its files
-/// into memory, so a failed disk read raises SIGBUS, and the process cannot recover from that.
+/// The SIGBUS handler, which prints an explanation before the process dies. A failed read of a
+/// mapped file raises SIGBUS. The table catches nearly all of them (storage/lmdb/guard.h).
 void on_bus_error(int /*signal*/) {
   constexpr std::string_view words =
       "coterie-node: a part of a file in the data directory could not be read (SIGBUS). The disk "
@@ -70,7 +70,8 @@ int complain(const coterie::Error& error) {
   return 1;
 }
 
-/// Does what --recover-as asks for, before the node starts. Returns 0, or the exit code.
+/// Does what --recover-as or --refill-shards asks for, before the node starts. Returns 0, or the
+/// exit code.
 int recover(const Config& config, const std::string& config_path,
             const coterie::RecoverOrder& order) {
   const auto user = coterie::become_service_user(config.node.data_directory, config_path);
@@ -94,13 +95,20 @@ void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery, bool& 
                  "or its id, as `cluster-admin members` shows them");
   app.add_flag("--discard-data", recovery.discards_data,
                "with --recover-as: delete what the data directory holds first");
+  app.add_flag("--refill-shards", recovery.refills_shards,
+               "give up the shards that are on none of node.drives, and copy their data from the "
+               "other nodes");
   app.add_flag("--prepare-only", only_prepares,
-               "with --recover-as: prepare the data directory and exit; the next start, for "
-               "example of the service, refills the node");
+               "with --recover-as or --refill-shards: prepare the data directory and exit; the "
+               "next start, for example of the service, refills the node");
 }
 
 /// Returns what is wrong with the options for a recovery, or an empty string.
 std::string recovery_mistake(const CLI::App& app, const coterie::RecoverOrder& order) {
+  if (order.refills_shards) {
+    const bool is_alone = order.node.empty() && !order.discards_data;
+    return is_alone ? "" : "--refill-shards cannot be combined with --recover-as or --discard-data";
+  }
   for (const char* option : {"--discard-data", "--prepare-only"}) {
     if (order.node.empty() && app.count(option) > 0) {
       return std::string(option) + " needs --recover-as NODE";
@@ -180,7 +188,8 @@ void tell_url(const std::string& url_file, Config& config) {
   if (!written) config.warnings.push_back(written.error().message);
 }
 
-int run_node(Config config, const std::string& config_path) {
+/// Returns the exit code, or nullopt if the node must start again.
+std::optional<int> run_node(Config config, const std::string& config_path) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
   for (const std::string& warning : config.warnings) (*log)->warn("node", warning);
@@ -242,7 +251,7 @@ int run_node(Config config, const std::string& config_path) {
   const auto outcome = node->run();
   users.stop();
   signals.end_service();
-  if (outcome) return 0;
+  if (outcome) return node->wants_restart() ? std::nullopt : std::optional(0);
   return outcome.error().code == coterie::ErrorCode::refused ? exit_restored : 1;
 }
 
@@ -304,11 +313,15 @@ int main(int argc, char** argv) {
     report_good(*config, config_path);
     return 0;
   }
-  if (!recovery.node.empty()) {
+  if (recovery.is_given()) {
     if (const int code = recover(*config, config_path, recovery); code != 0) return code;
   }
   tell_url(url_file, *config);
-  if (!only_prepares) return run_node(*std::move(config), config_path);
-  std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
-  return 0;
+  if (only_prepares) {
+    std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
+    return 0;
+  }
+  while (true) {
+    if (const auto code = run_node(*config, config_path)) return *code;
+  }
 }

@@ -36,6 +36,10 @@ inline std::size_t index_of(Space space) {
   return number - 1;
 }
 
+/// A store sets this key of Space::meta when it has lost entries of Space::hints. The node erases
+/// it.
+inline constexpr BytesView lost_hints_key = "store/lost-hints";
+
 /// A position in a shard's log. It grows with every append. An append is durable once
 /// Store::synced() reaches its position.
 struct LogPosition {
@@ -91,8 +95,8 @@ enum class StoreState : std::uint8_t {
   /// The disk or the table is full. The store still accepts reads, erasures and other writes that
   /// free space. It leaves this state when space is available again.
   read_only,
-  /// A write or sync failed, so the store cannot tell which data is durable. It serves no requests
-  /// until the node restarts.
+  /// A write or sync failed, or the table has lost entries. The store serves no requests until the
+  /// node restarts.
   stopped,
 };
 
@@ -109,13 +113,13 @@ struct Compaction {
   enum class State : std::uint8_t { none, waiting, running, done, failed };
   State state = State::none;
   double progress = 0;  // from 0 to 1
-  // The size of the table's file when the compaction began, and when it ended.
+  // The size of the table's files when the compaction began, and when it ended.
   std::uint64_t bytes_before = 0;
   std::uint64_t bytes_after = 0;
   std::string failure{};
 };
-/// True while one of the stores that share it compacts. The others wait, so that the disk needs
-/// room for only one copy.
+/// True while one of the stores that share it compacts. The others wait, so that only one at a time
+/// needs disk space.
 using CompactionTurn = std::shared_ptr<std::atomic<bool>>;
 
 enum class Encryption : std::uint8_t {
@@ -153,10 +157,10 @@ struct StoreStatus {
   // The number of fetch() reads that are queued or running on worker threads.
   std::uint64_t fetching = 0;
   Backlog backlog = Backlog::none;
-  /// Partitions whose log was damaged. Their copies refuse reads until they have been repaired from
-  /// other owners.
+  /// Partitions that have lost records through damage to the log or the table. Their copies refuse
+  /// reads until they have been repaired from other owners.
   std::vector<PartitionId> damaged;
-  std::uint64_t file_bytes = 0;         // the size of the table's file
+  std::uint64_t file_bytes = 0;         // the size of the table's files
   std::uint64_t reclaimable_bytes = 0;  // an estimate of how much of it a compaction frees
   Compaction compaction{};
   // The large values, which are not part of `map_bytes`, and the space of dead ones that has not
@@ -168,6 +172,9 @@ struct StoreStatus {
   std::string value_trouble{};
   /// True while the encryption of old values waits for a record that the disk cannot read.
   bool waits_for_refill = false;
+  std::uint64_t runs = 0;  // the number of sorted runs in the table
+  /// Why the table cannot merge or convert its files. Empty if it can.
+  std::string table_trouble{};
 
   /// The size of all checkpointed data.
   [[nodiscard]] std::uint64_t data_bytes() const { return map_bytes + value_bytes; }
@@ -240,12 +247,12 @@ class Store {
   /// limits::interval_sync. All requests of one turn share one sync.
   virtual void request_sync() = 0;
   /// `handler` is called on the loop whenever written(), synced() or the state in status() has
-  /// changed, and when `encryption`, `value_trouble` or `waits_for_refill` has.
+  /// changed, and when its `encryption`, `waits_for_refill` or troubles have.
   virtual void set_progress_handler(std::function<void()> handler) = 0;
 
   using Visitor = std::function<bool(BytesView key, BytesView value)>;
   /// Visits the keys in [from, to) in order until the visitor returns false. An empty `to` means no
-  /// upper bound. A scan holds an LMDB read transaction open, so keep it short: read at most
+  /// upper bound. A scan blocks the loop, so keep it short: read at most
   /// limits::scan_page_records records per call.
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Visitor& visit) const = 0;

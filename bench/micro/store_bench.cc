@@ -19,9 +19,10 @@
 #include "base/random.h"
 #include "bench/machine/machine_load.h"
 #include "storage/engine/log_store.h"
+#include "storage/lmdb/lmdb_files.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
-#include "storage/table/lmdb_table.h"
+#include "storage/runs/run_table.h"
 
 // Measures puts and gets in the store of one shard, in a real directory:
 //   store_bench DIRECTORY [RECORDS] [VALUE_BYTES]
@@ -96,7 +97,8 @@ class TimedTable final : public Table {
   void end_read() override { table_.end_read(); }
   std::uint64_t used_bytes() const override { return table_.used_bytes(); }
   std::uint64_t free_bytes() const override { return table_.free_bytes(); }
-  std::uint64_t entries(Space space) const override { return table_.entries(space); }
+  bool wants_step() const override { return table_.wants_step(); }
+  Result<bool> step() override { return table_.step(); }
 
   // The checkpoint thread writes these members. Other threads may read them only while no
   // checkpoint is running.
@@ -399,7 +401,8 @@ int run(const Options& options) {
     std::fprintf(stderr, "%s\n", files.error().message.c_str());
     return 1;
   }
-  auto table = LmdbTable::open({.directory = directory + "/table", .map_bytes = 64ULL << 30});
+  LmdbFiles sorted_files(directory);
+  auto table = RunTable::open(**files, sorted_files, {.directory = "table"});
   if (!table) {
     std::fprintf(stderr, "%s\n", table.error().message.c_str());
     return 1;

@@ -31,8 +31,7 @@ constexpr auto rows = std::to_array<Row>({
     // A shard holds up to four overlays, and the log has a copy of their unwritten part.
     {&MemoryPlan::overlay_bytes, 24},
     {&MemoryPlan::overlay_records, 4 * kib},
-    // LMDB copies a page of 4 KiB for each entry of a commit, and never frees these pages.
-    {&MemoryPlan::checkpoint_entries, 192 * kib},
+    {&MemoryPlan::checkpoint_entries, 8 * kib},
     {&MemoryPlan::in_flight_bytes, 12},
     // The next four count slots of tables that never shrink. Blocked clients must leave room for
     // the writes that wake them.

@@ -57,7 +57,8 @@ void NoteLogs::set_epoch(std::shared_ptr<const Epoch> epoch) {
 /// Finds the logs of the last run. A log that may lack notes ends, and a new one takes its place.
 void NoteLogs::load(const Epoch& epoch) {
   const auto is_held = [&](PartitionId partition) { return epoch.holds(options_.self, partition); };
-  bool is_damaged = std::ranges::any_of(store_.status().damaged, is_held);
+  const bool has_lost_notes = store_.get(Space::meta, lost_hints_key).value_or(Bytes()).has_value();
+  bool is_damaged = has_lost_notes || std::ranges::any_of(store_.status().damaged, is_held);
   bool has_stored_any = false;
   std::vector<Log> found;
   for (Bytes from = note_key({}); !from.empty();) {
@@ -93,6 +94,8 @@ void NoteLogs::load(const Epoch& epoch) {
       begin_log(bucket, has_stored_any ? Origin::broken : Origin::wiped);
     }
   }
+  Write noted{.space = Space::meta, .key = Bytes(lost_hints_key)};
+  if (has_lost_notes) (void)store_.append(std::span(&noted, 1));
 }
 
 /// Notes are numbered without holes, so a binary search finds the last one.

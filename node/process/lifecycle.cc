@@ -21,6 +21,9 @@ Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
   Upkeep::Options out;
   out.purge = {.is_enabled = config.purge.enabled,
                .interval = std::chrono::seconds(config.purge.interval_seconds)};
+  if (!config.stated.contains("purge.interval_seconds")) {
+    out.purge.longest_interval = std::chrono::days(1);
+  }
   out.handoff.bytes_a_second = config.handoff.bytes_a_second / shards;
   out.handoff.window = config.handoff.window;
   out.stream_bytes_a_second = config.streams.bytes_a_second / shards;
@@ -28,6 +31,7 @@ Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
   out.anti_entropy = options_of(config.anti_entropy);
   out.scrub = {.interval = std::chrono::seconds(config.scrub.interval_s),
                .bytes_a_second = config.scrub.bytes_a_second / shards};
+  if (!config.stated.contains("scrub.bytes_per_second")) out.scrub.longest = std::chrono::days(2);
   return out;
 }
 
@@ -168,6 +172,7 @@ void Lifecycle::look_at_logs() {
     // If post() fails because the shard is too busy, the next call of this function tries again.
     (void)parts_.shards.post(shard, [this, shard](const ShardLifecycle& running) {
       if (running.is_closing()) return;
+      if (running.store().needs_restart()) (void)parts_.mailbox.post([this] { restart(); });
       (void)parts_.mailbox.post([this, shard, log = running.own_log()] {
         if (!is_stopping_) control_.note_log(shard, log);
       });
@@ -176,6 +181,15 @@ void Lifecycle::look_at_logs() {
   look_at_copies();
   look_at_links();
   look_at_unconfirmed();
+}
+
+/// A shard that has lost records must be opened again. Its copies, streams, hints and feeds look
+/// for damage only then.
+void Lifecycle::restart() {
+  if (is_stopping_) return;
+  parts_.log.warn("node", "this node starts again, to refill what a damaged file has lost");
+  wants_restart_ = true;
+  stop();
 }
 
 void Lifecycle::look_at_unconfirmed() {
@@ -268,7 +282,8 @@ void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes
       sizes_patience,
       [this, done = std::move(done)](const std::vector<ShardSizes>& shards) {
         NodeSizes sizes = sum_of(shards);
-        sizes.free_bytes = parts_.files.free_bytes().value_or(0);
+        sizes.free_bytes =
+            parts_.disk_free ? parts_.disk_free() : parts_.files.free_bytes().value_or(0);
         done(std::move(sizes));
       });
 }

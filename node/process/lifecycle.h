@@ -53,6 +53,8 @@ class Lifecycle final : public Mesh {
     /// Returns why the node is not ready although its shards serve, or an empty string. May be left
     /// empty.
     std::function<std::string()> obstacle = {};
+    /// Returns the free disk space of the shards. If this is empty, they share the disk of `files`.
+    std::function<std::uint64_t()> disk_free = {};
   };
 
   Lifecycle(Parts parts, Control::Options options, Random random);
@@ -69,6 +71,8 @@ class Lifecycle final : public Mesh {
   /// Returns an error if the node has to exit for any reason other than stop(). `refused` means
   /// that the node must not be restarted with this data directory.
   [[nodiscard]] const Result<void>& outcome() const { return outcome_; }
+  /// Returns true if the node has stopped only in order to start again.
+  [[nodiscard]] bool wants_restart() const { return wants_restart_ && !is_stop_announced_; }
 
   [[nodiscard]] Control& control() { return control_; }
   [[nodiscard]] const Control& control() const { return control_; }
@@ -114,6 +118,7 @@ class Lifecycle final : public Mesh {
   void log_when_ready();
   void on_restored(const Error& why);
   void look_at_logs();
+  void restart();
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
@@ -153,6 +158,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, Unconfirmed> unconfirmed_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stop_announced_ = false;
+  bool wants_restart_ = false;
   bool is_stopping_ = false;
   bool is_finished_ = false;  // shutdown has ended everything except the shards
   // The number of components (each shard, plus gossip) that are still shutting down after stop().

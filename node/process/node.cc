@@ -76,6 +76,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   if (!identity) return std::unexpected(identity.error());
   if (auto fits = check_memory(config, identity->shards); !fits)
     return std::unexpected(fits.error());
+  auto drives = Drives::open(config, *identity, log);
+  if (!drives) return std::unexpected(drives.error());
   const MemoryPlan memory = choose_memory_plan(config, identity->shards, log);
   config.limits.in_flight_bytes = memory.in_flight_bytes;  // `cluster-admin config` shows it
   std::unique_ptr<Node> node(new Node({.config = std::move(config),
@@ -86,7 +88,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
                                        .has_data = has_data,
                                        .host_name = is_node_name(host) ? host : ""},
                                       std::move(ports), log, *std::move(files), *std::move(lock),
-                                      *std::move(tls)));
+                                      *std::move(drives), *std::move(tls)));
   node->shards_.set_memory(memory);
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
@@ -101,14 +103,15 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
 }
 
 Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-           DirectoryLock lock, std::shared_ptr<Tls> tls)
+           DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls)
     : log_(log),
       files_(std::move(files)),
       lock_(std::move(lock)),
+      drives_(std::move(drives)),
       tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(options.config.node.data_directory, std::move(ports), tls_at("peer", tls_), log),
+      shards_(drives_, std::move(ports), tls_at("peer", tls_), log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       listeners_({.loop = loop_,
                   .worker = worker_,
@@ -134,7 +137,8 @@ Lifecycle::Parts Node::lifecycle_parts() {
           .exit = [this] { loop_.stop(); },
           .look_at_machine = [this] { look_at_machine(); },
           .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
-          .obstacle = [this] { return obstacle_ ? obstacle_() : ""; }};
+          .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
+          .disk_free = [this] { return drives_.space().available; }};
 }
 
 Result<void> Node::run() {
@@ -243,11 +247,10 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->clock = control.clock_status();
   status->local_health = control.gossip().local_health_multiplier();
   status->resident_bytes = resident_bytes();
-  status->disk_free_bytes = files_->free_bytes().value_or(0);
   status->descriptors = listeners_.descriptors();
-  std::error_code unknown;
-  const auto space = std::filesystem::space(options.config.node.data_directory, unknown);
-  status->disk_total_bytes = unknown ? 0 : space.capacity;
+  const auto space = drives_.space();
+  status->disk_free_bytes = space.available;
+  status->disk_total_bytes = space.capacity;
   status->started = started_wall_;
   status->process = activity::measure_process();
   if (const std::uint64_t stated = options.config.limits.memory_bytes; stated != 0) {

@@ -101,6 +101,8 @@ class Node {
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
+  /// Returns true if run() has ended only so that the node starts again.
+  [[nodiscard]] bool wants_restart() const { return lifecycle_.wants_restart(); }
   /// Serves for `node.stop_delay_s`, finishes the requests in progress (for at most
   /// limits::drain_most), leaves the cluster's gossip and writes checkpoints. Then run() returns.
   /// This may be called from any thread, and more than once.
@@ -138,7 +140,7 @@ class Node {
 
  private:
   Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-       DirectoryLock lock, std::shared_ptr<Tls> tls);
+       DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
   void collect_status(Duration patience, std::function<void(NodeStatus)> done);
@@ -147,6 +149,7 @@ class Node {
   Log& log_;
   std::unique_ptr<PosixFileSystem> files_;
   DirectoryLock lock_;
+  const Drives drives_;
   std::shared_ptr<Tls> tls_;
   UvLoop loop_;
   Instant started_;

@@ -105,6 +105,7 @@ Result<NodeNames> ask_cluster(Config config) {
   const auto folder = std::filesystem::path(config.node.data_directory) / inquiry_folder;
   if (auto erased = erase(folder); !erased) return std::unexpected(erased.error());
   config.node.data_directory = folder;
+  config.node.drives.clear();
   auto members = run_empty_node(config);
   if (members && !members->empty() && std::ranges::none_of(*members, &NamedNode::is_alive)) {
     // The members have only shown their epoch. Their gossip says who is alive and has which name.
@@ -171,6 +172,37 @@ Result<void> discard_data(FileSystem& files, const std::filesystem::path& direct
   return {};
 }
 
+/// Lets the shards that are on none of the drives begin without data. The node keeps its votes and
+/// its other shards. It begins a new life, because the others remember the logs that it has lost.
+Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
+  const auto identity = load_identity(files);
+  if (!identity) return std::unexpected(identity.error());
+  const auto missing = *identity ? links_of_missing_shards(config, **identity)
+                                 : std::vector<std::filesystem::path>();
+  if (missing.empty()) {
+    log.warn("node", "no shard is missing; leave --refill-shards out at the next start");
+    return {};
+  }
+  if (read_file(files, restored_path).value_or(std::nullopt)) {
+    return fail(ErrorCode::refused,
+                "--refill-shards: the data directory is an old copy; start the "
+                "node with --recover-as and --discard-data instead");
+  }
+  const auto before = load_recovery(files);
+  if (!before) return std::unexpected(before.error());
+  Recovery next =
+      before->value_or(Recovery{.life = 0, .votes = Recovery::Votes::over, .through = {}});
+  // In a stored recovery, 0 means that the node has yet to ask the others for its life.
+  if (!*before || next.life != 0) ++next.life;
+  if (auto kept = keep_recovery(files, next); !kept) return kept;
+  for (const auto& link : missing) {
+    log.warn("node", link.filename().string() +
+                         " starts without data, and will copy its data from the other nodes");
+    if (auto erased = erase(link); !erased) return erased;
+  }
+  return files.sync_directory("");
+}
+
 }  // namespace
 }  // namespace recovering
 
@@ -181,20 +213,22 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   const auto lock = recovering::lock(directory);
   if (!lock) return std::unexpected(lock.error());
   give_up_ballast(**files);
+  if (order.refills_shards) return recovering::refill_shards(config, **files, log);
   const auto id = recovering::id_of(order.node, config, **files, log);
   if (!id) return fail(id.error().code, "--recover-as " + order.node + ": " + id.error().message);
   if (order.discards_data) {
     if (auto done = recovering::discard_data(**files, directory, log); !done) return done;
   }
   const auto [high, low] = hex_to_128(*id).value();
-  const auto begun = begin_anew(
-      **files, {.node = {.high = high, .low = low}, .shards = shards_wanted(config, true)});
+  const NodeId node{.high = high, .low = low};
+  const auto begun = begin_anew(**files, {.node = node, .shards = shards_wanted(config, true)});
   if (!begun) return std::unexpected(begun.error());
   log.warn("node", *begun ? "this node starts without data as node " + *id +
                                 " and will copy its data from the others"
                           : "this node continues as node " + *id +
                                 " and has done what --recover-as asks for; leave the option out "
-                                "at the next start");
+                                "at the next start. Nothing was deleted. To begin anew once more, "
+                                "move the data directory away");
   return {};
 }
 

@@ -8,14 +8,18 @@
 
 namespace coterie {
 
-/// The options --recover-as and --discard-data.
+/// The options --recover-as, --discard-data and --refill-shards.
 struct RecoverOrder {
   std::string node;  ///< a name, an id, or the first digits of an id
   bool discards_data = false;
+  bool refills_shards = false;
+
+  [[nodiscard]] bool is_given() const { return !node.empty() || refills_shards; }
 };
 
-/// Prepares the data directory, so that the next start recovers the node. The directory is locked
-/// from the first look at it to the last change. Nothing is deleted before the node is known.
+/// Prepares the data directory, so that the next start recovers the node or its missing shards. The
+/// directory is locked from the first look at it to the last change. Nothing is deleted before the
+/// node is known.
 ///
 /// The directory may say which node a name or a short id means. Otherwise this function asks the
 /// cluster, and listens at the node's addresses meanwhile.

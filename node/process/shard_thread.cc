@@ -15,7 +15,8 @@
 #include "base/limits.h"
 #include "node/process/idle_memory.h"
 #include "node/process/node_memory.h"
-#include "storage/table/lmdb_table.h"
+#include "storage/lmdb/lmdb_files.h"
+#include "storage/runs/run_table.h"
 
 namespace coterie {
 namespace {
@@ -44,7 +45,8 @@ Error too_many_connections() {
 /// destroyed in reverse order.
 struct ShardThread::Running {
   std::unique_ptr<PosixFileSystem> files;
-  std::unique_ptr<LmdbTable> table;
+  std::unique_ptr<LmdbFiles> sorted_files;
+  std::unique_ptr<RunTable> table;
   std::unique_ptr<UvWorker> commit;
   std::unique_ptr<UvWorker> checkpoint;
   std::unique_ptr<UvWorker> fetch;
@@ -78,12 +80,21 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   auto out = std::make_unique<Running>();
   Shard::Options& shard = options_.shard.shard;
   const auto name = std::to_string(shard.shard.value);
-  auto files = PosixFileSystem::open(options_.directory);
+  const ShardPlace& place = options_.place;
+  if (auto made = place.make(); !made) return std::unexpected(made.error());
+  auto files = PosixFileSystem::open(place.folder);
   if (!files) return std::unexpected(files.error());
   out->files = *std::move(files);
-  auto table = LmdbTable::open({.directory = options_.directory + "/lmdb",
-                                .map_bytes = options_.map_bytes,
-                                .disk_free = disk_free(*out->files, loop_.clock())});
+  std::error_code unknown;
+  const auto disk = std::filesystem::space(place.folder, unknown);
+  const std::uint64_t share =
+      unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / place.sharers;
+  out->sorted_files = std::make_unique<LmdbFiles>(place.folder);
+  RunTable::Options of_table{.directory = "lmdb",
+                             .merges = {.files = options_.table_files},
+                             .disk_free = disk_free(*out->files, loop_.clock())};
+  of_table.fit_to_disk(share);
+  auto table = RunTable::open(*out->files, *out->sorted_files, std::move(of_table));
   if (!table) return std::unexpected(table.error());
   out->table = *std::move(table);
   out->commit = std::make_unique<UvWorker>(loop_, "commit " + name);
@@ -95,14 +106,11 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
                                                                   .clock = loop_.clock(),
                                                                   .faults = pages_waited_for});
   if (const auto room = out->files->free_bytes()) {
-    shard.upkeep.handoff.book.bytes = *room / limits::hint_disk_part / shard.shards;
+    shard.upkeep.handoff.book.bytes = *room / limits::hint_disk_part / place.sharers;
   }
-  std::error_code unknown;
-  const auto disk = std::filesystem::space(options_.directory, unknown);
-  const std::uint64_t share =
-      unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / shard.shards;
   options_.shard.store.fit_to_disk(share);
-  shard.note_bytes = std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
+  shard.note_bytes = std::min(share, limits::map_bytes_a_node / shard.shards) / 100 *
+                     options_.shard.feed_disk_percent;
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
   add_memory_brake(shard, loop_.clock(), log_);

@@ -9,19 +9,21 @@
 #include "base/env/uv/uv_loop.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "node/process/drives.h"
 #include "node/process/shard_loops.h"
 
 namespace coterie {
 
-/// A shard together with its thread, its libuv loop, its sockets, its log and its LMDB environment.
+/// A shard together with its thread, its libuv loop, its sockets, its log and its table.
 /// The control loop creates, stops and destroys it.
 class ShardThread {
  public:
   struct Options {
     ShardLifecycle::Options shard;
-    /// The directory of this shard's files. It is created if it does not exist.
-    std::string directory;
-    std::uint64_t map_bytes = 0;
+    /// The shard's folder is created if it does not exist.
+    ShardPlace place;
+    /// The table makes its files larger if it would otherwise need more of them.
+    std::uint64_t table_files = 0;
     Ports ports = {};
     PrepareShard prepare = {};
     std::shared_ptr<Tls> tls = {};  ///< the node's TLS context; null without TLS

@@ -9,20 +9,20 @@
 namespace coterie {
 
 void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
-  const std::uint64_t map_bytes = limits::map_bytes_a_node / options.shard.shards;
+  const std::uint64_t table_files = table_files_wanted(descriptor_use().most, options.shard.shards);
   apply_memory_plan(memory_, options);
   options.shard.coordinator.functions = functions_;
   options.store.compaction_turn = compaction_turn_;
   options.store.open_value_files =
       value_files_kept_open(descriptor_use().most, options.shard.shards);
   threads_.push_back(std::make_unique<ShardThread>(
-      ShardThread::Options{.shard = std::move(options),
-                           .directory = data_directory_ + "/" + std::string(shard_prefix) +
-                                        std::to_string(threads_.size()),
-                           .map_bytes = map_bytes,
-                           .ports = ports_,
-                           .prepare = prepare_,
-                           .tls = tls_},
+      ShardThread::Options{
+          .shard = std::move(options),
+          .place = drives_.place(ShardIndex{static_cast<std::uint16_t>(threads_.size())}),
+          .table_files = table_files,
+          .ports = ports_,
+          .prepare = prepare_,
+          .tls = tls_},
       mesh, log_, std::move(opened)));
 }
 

@@ -11,18 +11,12 @@
 
 namespace coterie {
 
-/// Each shard has a subdirectory in the data directory, named with this prefix and the shard's
-/// index.
-inline constexpr std::string_view shard_prefix = "shard-";
-
 /// The threads of a node's shards.
 class ShardThreads final : public ShardLoops {
  public:
-  ShardThreads(std::string data_directory, Ports ports, std::shared_ptr<Tls> tls, Log& log)
-      : data_directory_(std::move(data_directory)),
-        ports_(std::move(ports)),
-        tls_(std::move(tls)),
-        log_(log) {}
+  /// `drives` must outlive this object.
+  ShardThreads(const Drives& drives, Ports ports, std::shared_ptr<Tls> tls, Log& log)
+      : drives_(drives), ports_(std::move(ports)), tls_(std::move(tls)), log_(log) {}
 
   void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
   [[nodiscard]] bool post(ShardIndex shard,
@@ -47,7 +41,7 @@ class ShardThreads final : public ShardLoops {
  private:
   void join();
 
-  std::string data_directory_;
+  const Drives& drives_;
   Ports ports_;
   PrepareShard prepare_;
   std::span<const registers::Function> functions_;

@@ -1,6 +1,7 @@
 #include "node/process/signals.h"
 
 #include <pthread.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <cstdlib>
@@ -26,6 +27,9 @@ Signals::~Signals() {
   // Wake the thread, so that it sees is_ending_. Any signal that it waits for would do.
   pthread_kill(thread_.native_handle(), SIGUSR1);
   thread_.join();
+  // A node that was about to start again must not miss its stop. The signal stays pending for the
+  // next Signals object.
+  if (is_told_to_stop_) ::kill(::getpid(), SIGTERM);
 }
 
 void Signals::serve(std::function<void()> stop, std::function<void()> reload) {
@@ -44,7 +48,9 @@ void Signals::end_service() {
 
 void Signals::wait() {
   int signal = 0;
-  while (sigwait(&signals_, &signal) == 0 && !is_ending_) {
+  while (sigwait(&signals_, &signal) == 0) {
+    if (signal == SIGINT || signal == SIGTERM) is_told_to_stop_ = true;
+    if (is_ending_) return;
     if (signal == SIGHUP) on_hang_up();
     if (signal == SIGINT) on_interrupt();
     if (signal == SIGINT || signal == SIGTERM) on_stop(signal);

@@ -49,6 +49,7 @@ class Signals {
   std::function<void()> stop_;
   std::function<void()> reload_;
   bool has_hung_up_ = false;
+  bool is_told_to_stop_ = false;
   bool has_served_ = false;
   std::thread thread_;
 };

@@ -67,6 +67,9 @@ void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
                                     std::to_string(missing) +
                                     " of its files in the folder `values`; a scrub now fetches "
                                     "their values from the other owners");
+  }
+  // After losses, a scrub looks for more damage, and replaces the findings of the last one.
+  if (store_->missing_value_files() > 0 || store_->had_table_losses()) {
     // An interrupted scrub would leave out the partitions that it has already read.
     (void)shard_->scrub().cancel();
     (void)shard_->scrub().start();

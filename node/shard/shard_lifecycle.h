@@ -33,7 +33,7 @@ class ShardLifecycle {
     Table& table;
     Worker& commit;
     Worker& checkpoint;
-    /// Reads the LMDB table on worker threads. May be null; see LogStoreParts.
+    /// Reads the table on worker threads. May be null; see LogStoreParts.
     PrefetchPool* pages = nullptr;
     Mesh& mesh;
     Log& log;

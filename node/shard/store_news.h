@@ -21,6 +21,10 @@ class StoreNews {
                               " cannot free dead values or encrypt old ones, and tries again: " +
                               status.value_trouble);
     }
+    if (!std::exchange(has_table_trouble_, !status.table_trouble.empty()) && has_table_trouble_) {
+      log.warn("storage", which() + " cannot merge the files of its table, and tries again: " +
+                              status.table_trouble);
+    }
     if (std::exchange(state_, status.state) == status.state) return false;
     if (state_ == StoreState::healthy) {
       log.info("storage", which() + " accepts writes again");
@@ -51,6 +55,7 @@ class StoreNews {
   StoreState state_ = StoreState::healthy;
   Encryption encryption_ = Encryption::off;
   bool has_trouble_ = false;
+  bool has_table_trouble_ = false;
   bool waits_for_refill_ = false;
 };
 

@@ -10,7 +10,7 @@ namespace {
 // A log needs one segment for new writes, and one in reserve so that data can still be erased when
 // the disk is full.
 constexpr std::uint64_t segments_at_rest = 2;
-// Writes go to one overlay while a checkpoint moves the other one into LMDB.
+// Writes go to one overlay while a checkpoint moves the other one into the table.
 constexpr std::uint64_t overlays = 2;
 constexpr std::uint64_t spare_part = 8;  // the spare disk space is 1/8 of the data size
 

@@ -14,7 +14,6 @@ namespace coterie {
 
 namespace {
 
-constexpr std::uint64_t table_page_bytes = 4096;
 constexpr std::array other_spaces = {Space::hints, Space::acceptors, Space::meta};
 
 /// Sorts Merkle tree leaves by partition, depth and index. If a leaf is in the list several times,
@@ -42,11 +41,9 @@ std::uint32_t CheckpointParts::partition_of(BytesView key) const {
   return bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits));
 }
 
-void CheckpointParts::begin(const Table& table) {
+void CheckpointParts::begin() {
   has_begun_ = true;
   if (values_->is_allowed()) choose_kept();
-  const bool is_sparse = frozen_->overlay.records() < 2 * (table.used_bytes() / table_page_bytes);
-  if (is_sparse) options_.part_entries = std::max<std::size_t>(1, options_.part_entries / 2);
   next_.record = frozen_->overlay.entries(Space::records).begin();
   leaves_ = sorted(frozen_->leaves);
   next_.other = frozen_->overlay.entries(other_spaces.front()).begin();
@@ -86,12 +83,12 @@ void CheckpointParts::add(Part& part, const Table::Entry& entry) const {
 
 bool CheckpointParts::is_full(const Part& part) const {
   if (options_.is_one_part) return false;
-  return part.entries.size() + part.leaves.size() >= options_.part_entries ||
+  return part.entries.size() + part.leaves.size() >= part_entries_ ||
          part.bytes >= options_.part_bytes;
 }
 
-/// Adds one partition's changed records and Merkle tree leaves to `part`, which is one LMDB
-/// transaction of the checkpoint. Each call takes the next partition that has changes.
+/// Adds one partition's changed records and Merkle tree leaves to `part`. Each call takes the next
+/// partition that has changes.
 void CheckpointParts::add_partition(Part& part) {
   part.pieces += 1;
   auto partition = options_.partitions;
@@ -110,9 +107,8 @@ void CheckpointParts::add_partition(Part& part) {
   }
 }
 
-/// Adds hints, votes and meta entries to `part`, which is one LMDB transaction of the checkpoint.
-/// These entries are independent of each other, so they can be split across transactions at any
-/// point.
+/// Adds hints, votes and meta entries to `part`. These entries are independent of each other, so a
+/// part can end after any of them.
 void CheckpointParts::add_others(Part& part) {
   while (next_.other_space < other_spaces.size()) {
     const auto space = other_spaces[next_.other_space];
@@ -133,9 +129,9 @@ double CheckpointParts::progress() const {
   return records == 0 ? 1 : static_cast<double>(next_.moved) / static_cast<double>(records);
 }
 
-Result<void> CheckpointParts::commit_next(Table& table) {
+Result<void> CheckpointParts::commit_next() {
   check(!is_done_, "a checkpoint has an end");
-  if (!has_begun_) begin(table);
+  if (!has_begun_) begin();
   const Place from = next_;
   Part part;
   const auto has_more = [&] {
@@ -157,10 +153,11 @@ Result<void> CheckpointParts::commit_next(Table& table) {
                        .kept = &kept_,
                        .is_trusted = true});
   if (done && is_last) is_done_ = true;
+  if (done) part_entries_ = std::min(options_.part_entries, 2 * part_entries_);
   if (done || done.error().code != ErrorCode::read_only || options_.is_one_part) return done;
   if (part.pieces > 1) {
     next_ = from;
-    options_.part_entries = std::max<std::size_t>(1, part.entries.size() / 4);
+    part_entries_ = std::max<std::size_t>(1, part.entries.size() / 4);
     return {};
   }
   if (!has_records) return done;

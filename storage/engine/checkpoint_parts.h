@@ -25,8 +25,8 @@ struct Frozen {
   LogPosition position;
 };
 
-/// Commits a checkpoint's overlay to the table in key order, in several transactions called parts.
-/// A small part needs little memory, lets the table's file grow only a little, and syncs quickly.
+/// Commits a checkpoint's overlay to the table in key order, in several commits called parts. A
+/// part needs little memory, and writers are paced by the parts that are done.
 /// The records of a partition and the leaves of its tree go into the same part.
 ///
 /// Only the last part stores the new log position. If a crash comes between two parts, the next
@@ -34,7 +34,7 @@ struct Frozen {
 /// is synced through the new position, each write is independent of the others, and a partition's
 /// tree always matches its records.
 ///
-/// LMDB copies each page that it changes, so even deletes need room. A part that finds none is
+/// Each commit writes new files, so even deletes need room. A part that finds none is
 /// tried again in smaller parts. A single partition that finds none is left out, because deletes in
 /// the others may make room. The checkpoint then fails at its end, and must be repeated.
 ///
@@ -43,16 +43,10 @@ class CheckpointParts {
  public:
   struct Options {
     std::uint32_t partitions = 0;
-    /// A checkpoint's transaction is full at this many entries, and is then committed.
-    ///
-    /// A transaction keeps every LMDB page that it changes in memory. So the limit is halved when
-    /// most records are likely to land on different pages: when the overlay has fewer than two
-    /// records for each page of the table.
+    /// A part is full at this many entries, or at this many bytes.
     std::size_t part_entries = 0;
-    /// A checkpoint's transaction is full at this many bytes, even if it has fewer than
-    /// `part_entries` entries.
     std::size_t part_bytes = limits::checkpoint_part_bytes;
-    /// True if everything must go into one transaction, whatever its size.
+    /// True if everything must go into one commit, whatever its size.
     bool is_one_part = false;
   };
   /// `logged` has the large values that may stay in the log's segments.
@@ -64,7 +58,7 @@ class CheckpointParts {
         options_(options) {}
 
   /// Commits the next part of the checkpoint's data. Returns the table's error if that fails.
-  [[nodiscard]] Result<void> commit_next(Table& table);
+  [[nodiscard]] Result<void> commit_next();
   [[nodiscard]] bool is_done() const { return is_done_; }
   /// Returns the fraction of the checkpoint's data that has been committed, from 0 to 1.
   [[nodiscard]] double progress() const;
@@ -82,7 +76,7 @@ class CheckpointParts {
     std::size_t bytes = 0;   // of the keys and values in `entries` that must be written
   };
 
-  void begin(const Table& table);
+  void begin();
   void choose_kept();
   void add(Part& part, const Table::Entry& entry) const;
   [[nodiscard]] bool is_full(const Part& part) const;
@@ -94,7 +88,8 @@ class CheckpointParts {
   std::shared_ptr<ValueFiles> values_;
   std::vector<LoggedValue> logged_;
   ValueFiles::Kept kept_;
-  Options options_;
+  const Options options_;
+  std::size_t part_entries_ = options_.part_entries;  // lower after a part has found no room
   bool has_begun_ = false;
   bool is_done_ = false;
   // The changed Merkle tree leaves that this checkpoint stores, sorted by key, without duplicates.

@@ -25,14 +25,9 @@ void CheckpointSchedule::on_freeze() {
 void CheckpointSchedule::fit_to_room(std::uint64_t table_free_bytes,
                                      std::uint64_t disk_free_bytes) {
   constexpr std::uint64_t least_bytes = 512U << 10;
-  constexpr std::uint64_t least_records = 256;
-  // A checkpoint copies a page of 4 KiB for each record, unless they share one.
-  constexpr std::uint64_t room_a_record = 4 * std::uint64_t{4096};
   const auto of_log = std::max<std::uint64_t>(disk_free_bytes / 4, options_.segment_bytes / 4);
   most_bytes_ = std::min<std::uint64_t>(
       options_.overlay_bytes, std::max(least_bytes, std::min(table_free_bytes / 16, of_log)));
-  most_records_ = std::min<std::uint64_t>(
-      options_.overlay_records, std::max(least_records, table_free_bytes / room_a_record));
 }
 
 Backlog CheckpointSchedule::backlog() const {

@@ -45,7 +45,7 @@ class CheckpointSchedule {
   /// Makes a checkpoint due now, unless the overlay is empty.
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
 
-  /// Lowers the limits of the overlay when room is short, so that its checkpoint fits into the
+  /// Lowers the size of the overlay when room is short, so that its checkpoint fits into the
   /// table and the log needs no new segments.
   void fit_to_room(std::uint64_t table_free_bytes, std::uint64_t disk_free_bytes);
 
@@ -75,15 +75,14 @@ class CheckpointSchedule {
       return static_cast<double>(of) / static_cast<double>(whole);
     };
     return std::max(part(data_.active().bytes(), most_bytes_),
-                    part(data_.active().records(), most_records_));
+                    part(data_.active().records(), options_.overlay_records));
   }
 
   const ShardData& data_;
   const Checkpointer& checkpointer_;
   const Options options_;
-  // The limits of an overlay, as fit_to_room() has set them.
+  // The limit of an overlay, as fit_to_room() has set it.
   std::size_t most_bytes_ = options_.overlay_bytes;
-  std::size_t most_records_ = options_.overlay_records;
   SingleTimer age_timer_;
   bool is_overdue_ = false;
   bool held_writers_ = false;

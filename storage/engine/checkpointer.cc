@@ -6,13 +6,9 @@
 
 namespace coterie {
 
-Checkpointer::Checkpointer(Table& table, Worker& worker, Timers& timers, const Options& options,
+Checkpointer::Checkpointer(Worker& worker, Timers& timers, const Options& options,
                            Handler on_progress)
-    : table_(table),
-      worker_(worker),
-      timers_(timers),
-      options_(options),
-      on_progress_(std::move(on_progress)) {}
+    : worker_(worker), timers_(timers), options_(options), on_progress_(std::move(on_progress)) {}
 
 Checkpointer::~Checkpointer() {
   if (retry_timer_) timers_.cancel(*retry_timer_);
@@ -65,8 +61,8 @@ void Checkpointer::submit(std::shared_ptr<CheckpointParts> parts) {
   };
   auto job = std::make_shared<Job>(Job{.parts = std::move(parts), .result = {}});
   worker_.submit(
-      [&table = table_, job]() {
-        job->result = job->parts->commit_next(table);
+      [job]() {
+        job->result = job->parts->commit_next();
         job->is_done = !job->result || job->parts->is_done();
         // Free the checkpoint's memory on the worker thread, so that the event loop is not delayed.
         if (job->is_done) job->parts.reset();

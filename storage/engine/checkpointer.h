@@ -29,8 +29,7 @@ class Checkpointer {
     /// See Committer::large_values().
     std::function<std::vector<LoggedValue>()> logged_values;
   };
-  Checkpointer(Table& table, Worker& worker, Timers& timers, const Options& options,
-               Handler on_progress);
+  Checkpointer(Worker& worker, Timers& timers, const Options& options, Handler on_progress);
   ~Checkpointer();
   Checkpointer(const Checkpointer&) = delete;
   Checkpointer& operator=(const Checkpointer&) = delete;
@@ -48,7 +47,7 @@ class Checkpointer {
   /// log has no room for its next batch. `synced` is how far the log is synced.
   ///
   /// Some of the checkpoint's data is not in the log yet, so everything is committed in one
-  /// transaction. Otherwise a crash between two transactions could leave half of an append in the
+  /// part. Otherwise a crash between two parts could leave half of an append in the
   /// table.
   ///
   /// The table stores `synced` as its log position, although it also holds later appends. A replay
@@ -76,7 +75,6 @@ class Checkpointer {
   void submit(std::shared_ptr<CheckpointParts> parts);
   void finish(const Result<void>& result);
 
-  Table& table_;
   Worker& worker_;
   Timers& timers_;
   const Options options_;

@@ -1,12 +1,11 @@
 #include "storage/engine/compactor.h"
 
-#include <chrono>
 #include <utility>
+
+#include "storage/runs/run_limits.h"
 
 namespace coterie {
 namespace {
-
-constexpr auto compaction_look_again = std::chrono::milliseconds(20);
 
 std::unexpected<Error> compaction_cancelled() {
   return fail(ErrorCode::closed, "the compaction was cancelled");
@@ -37,7 +36,7 @@ bool Compactor::cancel() {
 void Compactor::try_to_begin() {
   if (is_cancelled_) return end(compaction_cancelled());
   if (!parts_.is_table_current() || turn_->exchange(true)) {
-    return timer_.start(compaction_look_again);
+    return timer_.start(limits::merge_look_again);
   }
   status_ = {.state = Compaction::State::running, .bytes_before = parts_.table.sizes().file_bytes};
   submit_step();
@@ -51,7 +50,7 @@ void Compactor::submit_step() {
         *result = table.compact_step();
       },
       lifeline_.guard([this, result] {
-        // The table can close its old file only when the loop no longer reads it.
+        // The table can close its old files only when the loop no longer reads them.
         parts_.table.end_read();
         if (!*result || **result >= 1) return end(*result);
         status_.progress = **result;

@@ -12,7 +12,7 @@
 
 namespace coterie {
 
-/// The partitions of a shard that have lost synced appends and have not yet been repaired from
+/// The partitions of a shard that have lost records and have not yet been repaired from
 /// other owners. Each is recorded under a key in Space::meta (docs/reference/storage-formats.md,
 /// The store's own meta keys).
 class DamagedPartitions {

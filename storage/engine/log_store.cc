@@ -27,7 +27,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
       values_(parts.files, options_, keys),
       value_upkeep_(parts, options_, keys, upkeep_hooks()),
       checkpointer_(
-          parts.table, parts.checkpoint, parts.timers,
+          parts.checkpoint, parts.timers,
           {.full_retry = options.full_retry,
            .parts = {.partitions = options.partitions, .part_entries = options.checkpoint_part},
            .values = value_upkeep_.files(),
@@ -57,6 +57,9 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
                         room_.renew();
                         on_progress();
                       }}),
+      merger_(parts, compactor_, options.full_retry,
+              {.on_step = [this] { on_progress(); },
+               .compact = [this] { compact(options_.compaction_turn); }}),
       turn_end_(parts.timers, [this]() { flush(); }),
       room_timer_(parts.timers,
                   [this]() {
@@ -71,6 +74,18 @@ LogStore::~LogStore() = default;
 
 Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreParts& parts,
                                                  const LogStoreOptions& options) {
+  while (true) {
+    auto store = recover(parts, options);
+    if (store || store.error().code != ErrorCode::corrupt) return store;
+    // Loading the trees or replaying the log may have met a damaged file of the table.
+    const auto has_salvaged = parts.table.salvage();
+    if (!has_salvaged) return std::unexpected(has_salvaged.error());
+    if (!*has_salvaged) return store;
+  }
+}
+
+Result<std::unique_ptr<LogStore>> LogStore::recover(const LogStoreParts& parts,
+                                                    const LogStoreOptions& options) {
   const auto keys = unlock_keys(parts.table, options.encryption);
   if (!keys) return std::unexpected(keys.error());
   std::unique_ptr<LogStore> store(new LogStore(parts, options, keys->keys));
@@ -118,6 +133,7 @@ ValueUpkeep::Hooks LogStore::upkeep_hooks() {
 
 void LogStore::begin(RecoveredLog log) {
   recovery_note_ = std::move(log.note);
+  had_table_losses_ = log.has_table_losses;
   const auto last = log.writer->written();
   committer_ = std::make_unique<Committer>(
       std::move(log.writer), parts_.commit, parts_.clock, parts_.timers,
@@ -141,6 +157,7 @@ void LogStore::begin(RecoveredLog log) {
   // segments in use.
   freeze();
   deepening_.on_change();
+  merger_.convert();
   arm_turn_end();
 }
 
@@ -165,7 +182,10 @@ Result<Store::Stored> LogStore::read(Space space, BytesView key, Detail detail) 
 
 bool LogStore::is_at_hand(Space space, BytesView key) const {
   if (parts_.pages == nullptr || !parts_.pages->is_cold()) return true;
-  return data_.is_in_memory(space, key);
+  if (data_.is_in_memory(space, key)) return true;
+  // Filters are small and much used, so they usually stay in memory. If the loop has waited for the
+  // disk, they may be cold too.
+  return !key.empty() && !parts_.pages->has_loop_waited() && !parts_.table.may_hold(space, key);
 }
 
 bool LogStore::fetch(std::vector<Wanted> wanted, Instant until,
@@ -270,7 +290,9 @@ StoreStatus LogStore::status() const {
           .dead_value_bytes = value_upkeep_.dead_bytes(),
           .encryption = value_upkeep_.encryption(),
           .value_trouble = value_upkeep_.trouble(),
-          .waits_for_refill = value_upkeep_.failed_reads() > 0};
+          .waits_for_refill = value_upkeep_.failed_reads() > 0,
+          .runs = sizes.runs,
+          .table_trouble = merger_.trouble()};
 }
 
 Backlog LogStore::backlog() const {
@@ -290,6 +312,7 @@ Result<LogPosition> LogStore::clear_damage(PartitionId partition) {
 void LogStore::flush() {
   turn_end_.cancel();
   parts_.table.end_read();
+  merger_.look();
   if (parts_.pages != nullptr) parts_.pages->look();
   schedule_.end_turn();
   committer_->flush();
@@ -323,6 +346,7 @@ void LogStore::continue_checkpoint() {
 void LogStore::on_progress() {
   continue_checkpoint();
   recycle_log();
+  merger_.look();
   schedule_.fit_to_room(parts_.table.free_bytes(), parts_.table.disk_free_bytes());
   if (schedule_.is_due()) freeze();
   // Writes to the log were paused so that a checkpoint could catch up. Flush them once the pause
@@ -380,6 +404,7 @@ LogStore::News LogStore::news() const {
           .state = health_.state(),
           .encryption = value_upkeep_.encryption(),
           .has_value_trouble = !value_upkeep_.trouble().empty(),
+          .has_table_trouble = !merger_.trouble().empty(),
           .failed_reads = value_upkeep_.failed_reads()};
 }
 
@@ -388,6 +413,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   is_closing_ = true;
   schedule_.stop_holding();
   compactor_.cancel();
+  merger_.stop();
   value_upkeep_.stop();
   close_done_ = std::move(done);
   close_timer_.start(Duration::zero());

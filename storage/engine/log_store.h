@@ -12,6 +12,7 @@
 #include "storage/engine/compactor.h"
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/log_store_options.h"
+#include "storage/engine/merger.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/store_recovery.h"
@@ -71,10 +72,14 @@ class LogStore final : public Store {
   bool cancel_compaction() override;
   void close(std::move_only_function<void()> done) override;
 
-  /// Writes this turn's appends to the log, or hands them to the commit thread, and ends the
-  /// table's read transaction. May call the progress handler. Call this at the end of each event
+  /// Writes this turn's appends to the log, or hands them to the commit thread, and calls
+  /// Table::end_read(). May call the progress handler. Call this at the end of each event
   /// loop turn; otherwise a timer calls it right afterwards.
   void flush();
+
+  /// Returns true if the table has lost entries through damage. The store has then stopped. When
+  /// it is opened again, it marks the partitions that must be copied from other owners.
+  [[nodiscard]] bool needs_restart() const { return parts_.table.has_new_losses(); }
 
   /// Returns the log's id: a random number, chosen when the log was created.
   [[nodiscard]] std::uint64_t log_id() const { return committer_->log_id(); }
@@ -84,6 +89,9 @@ class LogStore final : public Store {
     return value_upkeep_.files()->missing_files();
   }
 
+  /// Returns true if open() has dealt with entries that the table had lost.
+  [[nodiscard]] bool had_table_losses() const { return had_table_losses_; }
+
   /// Returns a log message that describes the problems open() found, or an empty string if there
   /// were none.
   [[nodiscard]] const std::string& recovery_note() const { return recovery_note_; }
@@ -91,6 +99,8 @@ class LogStore final : public Store {
  private:
   LogStore(const LogStoreParts& parts, const LogStoreOptions& options, const DataKeys& keys);
 
+  [[nodiscard]] static Result<std::unique_ptr<LogStore>> recover(const LogStoreParts& parts,
+                                                                 const LogStoreOptions& options);
   void begin(RecoveredLog log);
   [[nodiscard]] Result<Stored> read(Space space, BytesView key, Detail detail) const;
   [[nodiscard]] Result<void> check_writes(std::span<const Write> writes);
@@ -115,6 +125,7 @@ class LogStore final : public Store {
     StoreState state = StoreState::healthy;
     Encryption encryption = Encryption::off;
     bool has_value_trouble = false;
+    bool has_table_trouble = false;
     std::uint64_t failed_reads = 0;
     bool operator==(const News&) const = default;
   };
@@ -132,6 +143,7 @@ class LogStore final : public Store {
   StoreHealth health_;
   TableRoom room_;
   Compactor compactor_;
+  Merger merger_;
   LogPosition compact_from_;  // a compaction begins when the table has the log up to here
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   std::string recovery_note_;
@@ -141,6 +153,7 @@ class LogStore final : public Store {
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;
   SingleTimer close_timer_;
+  bool had_table_losses_ = false;
   bool is_closing_ = false;
   std::move_only_function<void()> close_done_;
 };

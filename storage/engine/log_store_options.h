@@ -72,7 +72,7 @@ struct LogStoreOptions {
   /// - It is raised to at least `delete_room_bytes` and what the overlays' data will need, so that
   ///   all accepted writes fit.
   std::uint64_t table_reserve_bytes = limits::map_reserve_bytes;
-  /// The table allocates this much disk space beyond the end of its file, plus what the overlays
+  /// The table sets this much disk space aside, plus what the overlays
   /// will need. Deletes then work even if another program fills the disk. 0 turns this off.
   std::uint64_t delete_room_bytes = 0;
   /// Begins the message of a write that is refused for lack of room, and names the node.

@@ -25,8 +25,6 @@ class ShardData {
             ShardValues& values, std::uint32_t partitions);
 
   /// These functions read one key or scan a range of keys, as Store::read() and Store::scan() do.
-  /// If they need the table, they begin a read transaction, which stays open until
-  /// Table::end_read().
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key,
                                            Detail detail = Detail::whole) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,

@@ -148,6 +148,30 @@ Result<void> ShardTrees::recount(BytesView key, const Scan& scan) {
   return {};
 }
 
+Result<void> ShardTrees::recount_range(PartitionId partition, const KeyRange& range,
+                                       const Scan& scan) {
+  const auto& tree = tree_for(partition, wanted_depth(0));
+  KeyRange whole;
+  std::map<std::size_t, TreeCell> cells;
+  for (std::size_t index = 0; index < tree.leaves(); ++index) {
+    auto [from, to] = tree.range_of(tree.depth(), index);
+    if (!to.empty() && to <= range.from) continue;
+    if (!range.to.empty() && from >= range.to) break;
+    if (cells.empty()) whole.from = std::move(from);
+    whole.to = std::move(to);
+    cells[index] = {};
+  }
+  if (cells.empty()) return {};
+  auto scanned = scan(whole.from, whole.to, [&](BytesView key, BytesView value) {
+    const auto hash = stored_leaf_hash(key, value);
+    if (hash != 0) cells[tree.leaf_of(token_of(key))] += {.hash = hash, .records = 1};
+    return true;
+  });
+  if (!scanned) return scanned;
+  for (const auto& [index, cell] : cells) (void)mend_leaf(partition, tree.depth(), index, cell);
+  return {};
+}
+
 bool ShardTrees::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                            const TreeCell& cell) {
   check(partition.value < partitions_, "a partition of this cluster");

@@ -48,6 +48,11 @@ class ShardTrees {
   /// Recomputes the leaf that covers `key` from all records in the leaf's range, which `scan` reads
   /// from Space::records. Errors: those of `scan`; the leaf is then unchanged.
   [[nodiscard]] Result<void> recount(BytesView key, const Scan& scan);
+  /// Recomputes all leaves of a partition that overlap `range`. Call this only before the first
+  /// deepen(). Errors: those of `scan`.
+  [[nodiscard]] Result<void> recount_range(PartitionId partition, const KeyRange& range,
+                                           const Scan& scan);
+  [[nodiscard]] PartitionId partition_of(Token token) const;
   /// Overwrites a leaf with `cell`, which the caller has computed from all of the leaf's records.
   /// Returns false and changes nothing if the tree's depth is not `depth`.
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
@@ -79,7 +84,6 @@ class ShardTrees {
     Bytes end;
   };
 
-  [[nodiscard]] PartitionId partition_of(Token token) const;
   [[nodiscard]] PartitionTree& tree_for(PartitionId partition, unsigned depth);
   void restore(const StoredLeaf& stored);
   void begin_deepening();

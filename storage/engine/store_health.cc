@@ -22,13 +22,15 @@ void StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
     stop("the log could not be written, so the shard has stopped: " + failure->message);
   } else if (const auto& failed = checkpointer.failure()) {
     stop("a checkpoint failed, so the shard has stopped: " + failed->message);
+  } else if (table_.has_new_losses()) {
+    stop("a file of the table was damaged, so the shard has stopped until the node starts again");
   } else if (const auto& full = committer.full()) {
     enter(StoreState::read_only, "the disk is full: " + full->message);
   } else if (const auto& no_room = checkpointer.full()) {
     enter(StoreState::read_only, "the disk has no room for a checkpoint: " + no_room->message);
   } else if (is_table_nearly_full()) {
     enter(StoreState::read_only,
-          "the disk or the LMDB map is full, except for the space that is reserved for deletes");
+          "the disk is full, except for the space that is reserved for deletes");
   } else {
     enter(StoreState::healthy, "");
     if (has_room_for(refused_)) refused_ = {};
@@ -73,11 +75,11 @@ bool StoreHealth::has_room_for(Need need) const {
       files_.free_bytes().value_or(UINT64_MAX) < batch_bytes) {
     return false;
   }
-  return !need.adds_data || table_.free_bytes_for(bytes) >= promised_bytes(bytes);
+  return !need.adds_data || table_.free_bytes() >= promised_bytes(bytes);
 }
 
 /// Returns the room that the table needs for deletes, for the overlays, and for `more_bytes` of new
-/// data. LMDB's pages are about two thirds full, so data takes one and a half times its size.
+/// data. Values of 1 to 4 KiB fill their pages badly, so this counts data one and a half times.
 std::uint64_t StoreHealth::promised_bytes(std::size_t more_bytes) const {
   return options_.delete_room_bytes + (data_.overlay_bytes() + more_bytes) * 3 / 2;
 }
@@ -91,9 +93,7 @@ bool StoreHealth::is_table_nearly_full(std::uint64_t more_bytes) const {
   // The store counts as full before it must refuse values of a usual size.
   const auto reserve = std::max(std::min(options_.table_reserve_bytes, whole),
                                 promised_bytes(options_.delete_room_bytes / 16));
-  // Deleting small values frees hardly any page, but leaves gaps that new records can fill. These
-  // may also land elsewhere, so the gaps stand in for only a third of the reserve.
-  return free < more_bytes + reserve - std::min(table_.sizes().gap_bytes, reserve / 3);
+  return free < more_bytes + reserve;
 }
 
 }  // namespace coterie

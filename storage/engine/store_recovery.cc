@@ -10,6 +10,7 @@
 #include "base/codec.h"
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/shard_trees.h"
+#include "storage/engine/table_losses.h"
 #include "storage/file_names.h"
 #include "storage/log/log_reader.h"
 #include "storage/values/resealer.h"
@@ -57,7 +58,7 @@ struct Identity {
                       .shard = reader.u16(),
                       .shards = reader.u16()};
     if (!reader.finished())
-      return fail(ErrorCode::corrupt, "the description of the log in the LMDB table is malformed");
+      return fail(ErrorCode::corrupt, "the description of the log in the table is malformed");
     return identity;
   }
 
@@ -129,7 +130,7 @@ Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& o
                             const DataKeys& keys) {
   auto position = parts.table.position();
   if (!position) return std::unexpected(std::move(position).error());
-  if (position->value != 0) return fail(ErrorCode::corrupt, "the LMDB table does not name its log");
+  if (position->value != 0) return fail(ErrorCode::corrupt, "the table does not name its log");
   if (auto done = make_directories(parts.files, options.directory); !done) {
     return std::unexpected(std::move(done).error());
   }
@@ -198,9 +199,8 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
                              std::uint64_t log_id, ShardData& data) {
   auto table = parts.table.position();
   if (!table) return std::unexpected(std::move(table).error());
-  if (auto done = data.trees().load(parts.table); !done) {
-    return std::unexpected(std::move(done).error());
-  }
+  const auto losses = TableLosses::take(parts.table, data, options);
+  if (!losses) return std::unexpected(losses.error());
   if (auto done = make_directories(parts.files, options.directory); !done) {
     return std::unexpected(std::move(done).error());
   }
@@ -210,7 +210,10 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
                    return apply(data, position, std::move(writes));
                  });
   if (!replayed) return std::unexpected(std::move(replayed).error());
-  RecoveredLog log;
+  auto of_table = losses->store(parts.table, replayed->end.run);
+  if (!of_table) return std::unexpected(std::move(of_table).error());
+  RecoveredLog log{.writer = nullptr, .note = *std::move(of_table)};
+  log.has_table_losses = !log.note.empty();
   if (replayed->is_damaged) {
     // Part of the log is lost, and new appends will continue after that gap. The log position
     // stored in the table must therefore move past the gap, too. Normally the checkpoint after the
@@ -218,7 +221,7 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
     const auto position = data.active().is_empty() ? replayed->end.last : *table;
     auto note = record_damage(parts, options, *replayed, position);
     if (!note) return std::unexpected(std::move(note).error());
-    log.note = *std::move(note);
+    log.note += (log.note.empty() ? "" : "; ") + *note;
     // If the disk read such a page again later, its batches would displace those of this run.
     for (const auto& page : replayed->bad_pages) {
       auto done = page.file->write_at(page.offset, Bytes(page.size, '\0'));

@@ -15,6 +15,7 @@ struct RecoveredLog {
   std::unique_ptr<LogWriter> writer;
   /// The problems that were found, for the node's log. Empty if there were none.
   std::string note;
+  bool has_table_losses = false;
   /// See ValueFiles::open().
   std::optional<ValueFiles::Note> new_format = {};
 };

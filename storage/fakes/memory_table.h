@@ -36,7 +36,7 @@ class MemoryTable final : public Table {
   void end_read() override {}
   [[nodiscard]] std::uint64_t used_bytes() const override;
   [[nodiscard]] std::uint64_t free_bytes() const override;
-  [[nodiscard]] std::uint64_t entries(Space space) const override;
+  [[nodiscard]] std::uint64_t entries(Space space) const;
 
  private:
   using Map = std::map<Bytes, Bytes, std::less<>>;

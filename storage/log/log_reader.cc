@@ -282,7 +282,7 @@ class Replayer {
       for (const auto& batch : later_) reached = std::max(reached, batch.header.last());
       replay.what_happened =
           is_older && is_readable
-              ? "the log ends earlier than the LMDB table, so it was lost or comes from an old copy"
+              ? "the log ends earlier than the table, so it was lost or comes from an old copy"
               : "a part of the log that was already synced cannot be read";
       if (!is_short && !may_go_on) replay.damaged = damaged_partitions();
     }

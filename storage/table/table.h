@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -12,7 +13,8 @@
 
 namespace coterie {
 
-/// The place where checkpoints put their data: LMDB in production, memory in the simulator.
+/// The place where checkpoints put their data: sorted runs in production (storage/runs), or
+/// memory in tests.
 class Table {
  public:
   virtual ~Table() = default;
@@ -25,8 +27,8 @@ class Table {
 
   /// Writes `entries` and `position` to the table, atomically and durably. `position` says how much
   /// of the log the table then contains; nullopt keeps the old position. The entries must be sorted
-  /// by (space, key), without duplicates. Called on the checkpoint thread. Errors: read_only (map
-  /// or disk full; may be tried again), io.
+  /// by (space, key), without duplicates. Called on the checkpoint thread. Errors: read_only (the
+  /// disk is full; may be tried again), corrupt, io.
   [[nodiscard]] virtual Result<void> commit(std::span<const Entry> entries,
                                             std::optional<LogPosition> position) = 0;
   /// Returns the log position that commit() last stored, or 0 for a new table.
@@ -38,6 +40,8 @@ class Table {
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Store::Visitor& visit) const = 0;
+  /// Returns false only if get() would find nothing. Reads only filters. Call this on the loop.
+  [[nodiscard]] virtual bool may_hold(Space /*space*/, BytesView /*key*/) const { return true; }
   /// Like scan(), but any thread may call it at any time. The visitor must not call the table.
   [[nodiscard]] virtual Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                                 const Store::Visitor& visit) const = 0;
@@ -49,48 +53,66 @@ class Table {
   /// Prefetches what a value refers to, and returns its size.
   using OnTouched =
       std::function<std::size_t(const Wanted& wanted, BytesView key, BytesView value)>;
-  /// Prefetches the data that `wanted` describes into memory. If a range is too long for one read
-  /// transaction, reads only part of it, sets `wanted` to the rest and returns true. Subtracts the
+  /// Prefetches the data that `wanted` describes into memory. If a range is too long for one
+  /// call, reads only part of it, sets `wanted` to the rest and returns true. Subtracts the
   /// bytes read from `wanted.bytes`. Ignores errors. Any thread may call this at any time.
   /// `on_touched` may be empty.
   [[nodiscard]] virtual bool touch(Wanted& wanted, const OnTouched& on_touched) const = 0;
-  /// Ends the read transaction that get() and scan() keep open between calls. The loop calls this
-  /// at the end of each turn, because an open transaction prevents the reuse of free LMDB pages and
-  /// so makes the table grow.
+  /// Lets go of the files that get() and scan() keep open between calls. The loop calls this at the
+  /// end of each turn, because the space of a merged file returns only when nobody reads it.
   virtual void end_read() = 0;
   /// Returns how many bytes of the table were in use after the last commit.
   [[nodiscard]] virtual std::uint64_t used_bytes() const = 0;
   /// Returns how many more bytes can be used before commits fail.
   [[nodiscard]] virtual std::uint64_t free_bytes() const = 0;
-  [[nodiscard]] virtual std::uint64_t entries(Space space) const = 0;
 
-  // The methods below concern the table's file. Their defaults fit a table that has none.
+  // The methods below concern the table's files. Their defaults fit a table that has none.
 
   struct Sizes {
     std::uint64_t file_bytes = 0;
-    /// An estimate of how much smaller a compaction makes the file.
+    /// An estimate of how much smaller a compaction makes the files.
     std::uint64_t reclaimable_bytes = 0;
-    /// The room that deletes have left in pages that are still in use. free_bytes() does not count
-    /// it, because only keys that belong into these pages can use it.
-    std::uint64_t gap_bytes = 0;
+    /// The number of sorted runs in all spaces.
+    std::uint64_t runs = 0;
+    /// True while the table has the file of an earlier release. A compaction converts it.
+    bool has_old_file = false;
   };
   [[nodiscard]] virtual Sizes sizes() const { return {.file_bytes = used_bytes()}; }
-  /// Returns the part of free_bytes() that values of this size can use. A large value needs
-  /// consecutive free pages.
-  [[nodiscard]] virtual std::uint64_t free_bytes_for(std::size_t /*value_bytes*/) const {
-    return free_bytes();
-  }
   /// Returns the free space on the disk, which the table shares with the log.
   [[nodiscard]] virtual std::uint64_t disk_free_bytes() const { return UINT64_MAX; }
+
+  /// Returns true if step() may have work. Any thread may call this.
+  [[nodiscard]] virtual bool wants_step() const { return false; }
+
+  /// A range of keys in which the table has lost entries, because a file was damaged.
+  struct Loss {
+    Space space = Space::records;
+    Bytes from;
+    Bytes to;  // not empty, and not part of the range
+  };
+  /// Returns true if there are losses that take_losses() has not returned. get() and scan() then
+  /// fail in their spaces, because lost keys must not read as absent. Call this on the loop.
+  [[nodiscard]] virtual bool has_new_losses() const { return false; }
+  /// Returns all losses. They survive a restart until forget_losses() is called. Call these two on
+  /// the loop, and only while the checkpoint thread is idle.
+  [[nodiscard]] virtual std::vector<Loss> take_losses() { return {}; }
+  /// Forgets the losses that take_losses() has returned. Errors: read_only, io.
+  [[nodiscard]] virtual Result<void> forget_losses() { return {}; }
 
   // Call the following methods on the checkpoint thread.
 
   /// Takes disk space for `bytes` of growth, or as much of it as there is, so that no other program
   /// can use it up. If `gives_back`, space far beyond that goes back to the file system.
   virtual void set_aside(std::uint64_t /*bytes*/, bool /*gives_back*/) {}
+  /// Does a short step of background work, such as a merge. Returns false if there was none to do.
+  /// After an error the table has all its data. Errors: read_only, corrupt, io.
+  [[nodiscard]] virtual Result<bool> step() { return false; }
+  /// Replaces one file in which a read has met damage, which may cause losses. step() also does
+  /// this. Returns false if there is no such file. Errors: those of step().
+  [[nodiscard]] virtual Result<bool> salvage() { return false; }
   /// Does a short step of a compaction, and begins one if none is under way. Commits may come
   /// between the steps. Returns the progress, which is 1 at the end. An error ends the compaction,
-  /// and the table keeps all its data. Errors: read_only (no room for a copy), corrupt, io.
+  /// and the table keeps all its data. Errors: those of step().
   [[nodiscard]] virtual Result<double> compact_step() { return 1.0; }
   virtual void cancel_compaction() {}
 };

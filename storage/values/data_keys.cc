@@ -10,7 +10,7 @@ namespace {
 
 /// The checksum of this envelope tells damage from a wrong key.
 constexpr SealedFile wrapped_keys{
-    .name = "the list of encryption keys in the LMDB table",
+    .name = "the list of encryption keys in the table",
     .advice = "start the node with --recover-as and --discard-data to refill it"};
 
 Result<DataKeys> decode_data_keys(BytesView plain) {
@@ -55,7 +55,12 @@ Result<UnlockedKeys> unlock_keys(const Table& table, const EncryptionOptions& op
   if (!stored) return std::unexpected(stored.error());
   if (!*stored && options.keys.empty()) return UnlockedKeys{};
   if (!*stored) {
-    const bool is_new_table = table.entries(Space::meta) == 0;
+    bool is_new_table = true;
+    const auto scanned = table.scan(Space::meta, {}, {}, [&](BytesView, BytesView) {
+      is_new_table = false;
+      return false;
+    });
+    if (!scanned) return std::unexpected(scanned.error());
     return with_new_key({.by_number = {}, .takes_plain = !is_new_table}, options.fill);
   }
   if (options.keys.empty()) {

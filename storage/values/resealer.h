@@ -17,7 +17,7 @@ class Resealer {
     done = 0,
     records = 1,
     hints = 2,
-    /// All values have the newest key, but the table's free pages still hold their old forms.
+    /// All values have the newest key, but older runs of the table still hold their old forms.
     compaction = 3,
   };
 

@@ -146,9 +146,9 @@ Command compact_command() {
   return command_with<CompactOptions>(
       {.name = "compact",
        .summary = "Give the disk space of deleted data back to the file system",
-       .details = "A node reuses that space by itself, but its files do not shrink. The nodes "
-                  "compact one after the other, and serve meanwhile. Each needs room for a copy of "
-                  "the data of one shard. After Ctrl-C, the current node still finishes.",
+       .details = "A node does this by itself when a third of its table is unused. The nodes "
+                  "compact one after the other, and serve meanwhile. After Ctrl-C, the current "
+                  "node still finishes.",
        .examples = R"(
   cluster-admin compact --status              show how much space is unused
   cluster-admin compact                       give it back to the file system)"},

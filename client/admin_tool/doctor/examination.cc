@@ -43,8 +43,9 @@ std::string key_label(const Json& entry) {
 void read_report(const Json& report, ExaminedNode& node) {
   const std::uint64_t shards = report.at("shards").size();
   node.large_value_bytes = report.value("large_value_bytes", std::uint64_t{0});
-  node.data = {number(report, "disk_used_bytes") - node.large_value_bytes,
-               limits::map_bytes_a_node};
+  // Nodes that keep their table in one file do not report its runs, and hold at most 1 TiB in it.
+  const std::uint64_t most_bytes = report.contains("table_runs") ? 0 : limits::map_bytes_a_node;
+  node.data = {number(report, "disk_used_bytes") - node.large_value_bytes, most_bytes};
   node.connections = {number(report, "connections"), shards * limits::connections_a_shard};
   node.hints = {number(report, "hints_waiting"), shards * limits::hints_a_shard};
   if (!report.contains("certificates")) return;

@@ -107,7 +107,7 @@ constexpr NodeLimit node_limits[] = {
     {"disk_limit", &ExaminedNode::disk, "its disk", bytes_text,
      "Free disk space, enlarge the disk, or add nodes. A full node refuses writes.", 0.9},
     {"data_limit", &ExaminedNode::data, "the data that a node can hold", bytes_text,
-     "Add nodes, or delete data. A larger disk does not raise this limit."},
+     "Upgrade the node. Later releases have no such limit."},
     {"memory_limit", &ExaminedNode::memory, "its memory", bytes_text,
      "Give the node more memory, or lower limits.in_flight_bytes. At the limit, the system ends "
      "the process."},
@@ -140,8 +140,8 @@ void check_limits(const ExaminedNode& node, Diagnosis& out) {
   }
 }
 
-/// Says when a compaction pays. A table in normal use has pages that are two thirds full, and some
-/// free pages for its checkpoints. A compaction would free that space only for a short time.
+/// Says when a compaction pays. A table of sorted runs frees its dead space before this warns. The
+/// single file of an earlier release never shrinks by itself.
 void check_unused_space(const ExaminedNode& node, Diagnosis& out) {
   constexpr double unused_share = 0.6;
   constexpr std::uint64_t usual_bytes_a_shard = 64U << 20;

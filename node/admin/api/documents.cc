@@ -141,7 +141,9 @@ Json report_of(const NodeStatus& status, WallTime now) {
   Json shards = Json::array();
   std::uint64_t applies = 0;
   std::uint64_t votes_lost = 0;
+  std::uint64_t runs = 0;
   for (const auto& shard : status.shards) {
+    runs += shard.store.runs;
     applies += shard.coordinator.applies;
     votes_lost += shard.coordinator.rounds_lost;
     shards.push_back({{"shard", shard.shard.value},
@@ -159,6 +161,7 @@ Json report_of(const NodeStatus& status, WallTime now) {
           {"memory_bytes", status.resident_bytes},
           {"disk_used_bytes", totals.data_bytes + totals.log_bytes},
           {"large_value_bytes", totals.value_bytes},
+          {"table_runs", runs},
           {"encryption", name(totals.encryption)},
           {"disk_free_bytes", status.disk_free_bytes},
           {"records", totals.records},

@@ -12,9 +12,10 @@ void write_process(Page& page, const NodeStatus& status) {
   const activity::ProcessUse& use = status.process;
   page.process("cpu_seconds_total", "CPU time of the process, in user and system mode, in seconds.",
                use.cpu_seconds);
-  page.process("resident_memory_bytes",
-               "Memory of the process that is in RAM, in bytes. It includes cached pages of LMDB.",
-               status.resident_bytes);
+  page.process(
+      "resident_memory_bytes",
+      "Memory of the process that is in RAM, in bytes. It includes cached pages of the tables.",
+      status.resident_bytes);
   page.process("virtual_memory_bytes", "Address space that the process has mapped, in bytes.",
                use.virtual_bytes);
   page.process("virtual_memory_max_bytes", "Address space that the process may map, in bytes.",

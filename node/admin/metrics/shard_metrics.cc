@@ -286,8 +286,12 @@ void write_store(Page& page, const NodeStatus& status) {
          [](const S& s) { return s.store.records; });
   gauges(page, status, "store_log_bytes", "Size of the log files on disk, in bytes.",
          [](const S& s) { return s.store.log_bytes; });
-  gauges(page, status, "store_map_bytes", "Space that the shard's LMDB database uses, in bytes.",
+  gauges(page, status, "store_map_bytes", "Size of the live data in the shard's table, in bytes.",
          [](const S& s) { return s.store.map_bytes; });
+  gauges(page, status, "store_table_bytes", "Size of the files of the shard's table, in bytes.",
+         [](const S& s) { return s.store.file_bytes; });
+  gauges(page, status, "store_runs", "Number of sorted runs in the shard's table.",
+         [](const S& s) { return s.store.runs; });
   gauges(page, status, "store_value_bytes", "Size of the large values in value files, in bytes.",
          [](const S& s) { return s.store.value_bytes; });
   gauges(page, status, "store_dead_value_bytes",
@@ -297,10 +301,10 @@ void write_store(Page& page, const NodeStatus& status) {
          "Encryption at rest: 0 off, 1 old data is being encrypted with the current key, 2 on.",
          [](const S& s) { return static_cast<std::uint64_t>(s.store.encryption); });
   gauges(page, status, "store_overlay_bytes",
-         "Size of the records that are in memory and the log, but not yet in LMDB, in bytes.",
+         "Size of the records that are in memory and the log, but not yet in the table, in bytes.",
          [](const S& s) { return s.store.overlay_bytes; });
   gauges(page, status, "store_overlay_records",
-         "Number of records that are in memory and the log, but not yet in LMDB.",
+         "Number of records that are in memory and the log, but not yet in the table.",
          [](const S& s) { return s.store.overlay_records; });
   gauges(page, status, "store_behind",
          "How far checkpoints are behind: 0 not at all, 1 writes are slowed down, 2 client writes "
@@ -312,7 +316,7 @@ void write_store(Page& page, const NodeStatus& status) {
   counters(page, status, "store_checkpoints_total", "Checkpoints that have ended.",
            [](const S& s) { return s.store.checkpoints; });
   gauges(page, status, "store_cold",
-         "1 while reads of LMDB have to wait for the disk, otherwise 0.",
+         "1 while reads of the table have to wait for the disk, otherwise 0.",
          [](const S& s) { return s.store.is_cold ? 1 : 0; });
   counters(page, status, "store_fetches_total",
            "Reads that were given to a separate thread because they could wait for the disk.",

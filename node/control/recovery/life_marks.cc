@@ -96,7 +96,7 @@ std::optional<std::string> what_is_missing(const wire::LifeMark& own, const wire
   if (is_planted("unnoticed restore")) return std::nullopt;
   if (own.life != known.life) {
     if (own.life > known.life) return std::nullopt;
-    return "the node was started with --recover-as later";
+    return "the node was started with --recover-as or --refill-shards later";
   }
   if (own.run != known.run && own.incarnation <= known.incarnation) {
     return "the node was started again later";

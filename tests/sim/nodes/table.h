@@ -11,9 +11,9 @@
 
 namespace coterie::sim {
 
-/// Simulates a node's LMDB environment. It is a MemoryTable whose commits take time, and which can
-/// become full or damaged. It survives a crash of the node. A commit that has returned is durable.
-/// If the node crashes during a commit, the commit may be kept or lost.
+/// Simulates a shard's table at little cost. It is a MemoryTable whose commits take time, and which
+/// can become full or damaged. It survives a crash of the node. A commit that has returned is
+/// durable. If the node crashes during a commit, the commit may be kept or lost.
 class SimTable final : public Table {
  public:
   SimTable(SimWorld& world, NodeIndex node, SimFileSystem& disk);
@@ -44,7 +44,6 @@ class SimTable final : public Table {
   void end_read() override {}
   [[nodiscard]] std::uint64_t used_bytes() const override { return inner_->used_bytes(); }
   [[nodiscard]] std::uint64_t free_bytes() const override { return inner_->free_bytes(); }
-  [[nodiscard]] std::uint64_t entries(Space space) const override { return inner_->entries(space); }
 
   /// If set, every commit that needs more space fails.
   void set_full(bool full);
@@ -56,7 +55,6 @@ class SimTable final : public Table {
   /// Deletes the content. The node must be down.
   void clear();
 
-  [[nodiscard]] SimFileSystem& disk() { return disk_; }
   [[nodiscard]] std::vector<Bytes> record_keys() const;
   /// Removes a record, but not its entry in the hash tree.
   void lose(BytesView key);
@@ -91,8 +89,9 @@ class SimTable final : public Table {
 /// The PrefetchPool through which a shard reads its table. Sometimes a page is not in memory, and
 /// the read must wait.
 struct SimPages {
-  SimPages(SimWorld& world, NodeIndex node, SimTable& table, const Clock& clock)
-      : threads(world, node, table.disk()),
+  SimPages(SimWorld& world, NodeIndex node, const Table& table, SimFileSystem& disk,
+           const Clock& clock)
+      : threads(world, node, disk),
         pool({.table = table, .worker = threads, .clock = clock, .faults = threads.faults()}) {}
 
   SimPool threads;

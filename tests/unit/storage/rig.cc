@@ -118,7 +118,18 @@ LogStoreOptions Rig::small_options() {
           .checkpoint_part = 8};
 }
 
+void Rig::use_runs(std::uint64_t file_bytes) {
+  run_options = {.directory = "table",
+                 .merges = {.file_bytes = file_bytes, .step_bytes = file_bytes / 3}};
+}
+
 Result<void> Rig::try_open() {
+  if (run_options) {
+    auto runs = RunTable::open(disk, plain_files, *run_options);
+    if (!runs) return std::unexpected(std::move(runs).error());
+    run_table = *std::move(runs);
+    table = run_table.get();
+  }
   auto opened = LogStore::open({.files = disk,
                                 .table = *table,
                                 .commit = commit,
@@ -157,6 +168,7 @@ void Rig::kill() {
   store.reset();
   commit.forget();
   checkpoint.forget();
+  run_table.reset();
 }
 
 void Rig::lose_power(Random& random, double kept) {

@@ -8,6 +8,8 @@
 
 #include "storage/engine/log_store.h"
 #include "storage/fakes/memory_table.h"
+#include "storage/fakes/plain_files.h"
+#include "storage/runs/run_table.h"
 #include "tests/unit/storage/by_hand.h"
 #include "tests/unit/storage/forgetful_disk.h"
 
@@ -41,6 +43,9 @@ void copy_table(const Table& from, Table& to);
 struct Rig {
   ForgetfulDisk disk;
   MemoryTable memory_table;
+  PlainFiles plain_files{disk};
+  std::optional<RunTable::Options> run_options;
+  std::unique_ptr<RunTable> run_table;
   Table* table = &memory_table;
   WorkerByHand commit;
   WorkerByHand checkpoint;
@@ -50,6 +55,8 @@ struct Rig {
   std::unique_ptr<LogStore> store;
 
   [[nodiscard]] static LogStoreOptions small_options();
+  /// Makes each later start open a table of runs on `disk`, with files of this size.
+  void use_runs(std::uint64_t file_bytes = 2000);
   /// Opens the store with segments of 256 KiB, and allows value files.
   void open_for_values();
   /// Advances the clock by 150 s, so that checkpoints, collection and re-encryption can finish.

@@ -1,8 +1,10 @@
 #include <doctest/doctest.h>
 
+#include "base/env/posix/posix_file.h"
 #include "base/limits.h"
 #include "storage/fakes/memory_store.h"
-#include "storage/table/lmdb_table.h"
+#include "storage/lmdb/lmdb_files.h"
+#include "storage/runs/run_table.h"
 #include "tests/unit/storage/rig.h"
 #include "tests/unit/storage/temporary_directory.h"
 
@@ -31,7 +33,9 @@ struct OverMemory {
 
 struct OverLmdb {
   TemporaryDirectory directory;
-  std::unique_ptr<LmdbTable> table;
+  std::unique_ptr<PosixFileSystem> files = *PosixFileSystem::open(directory.path);
+  LmdbFiles sorted_files{directory.path};
+  std::unique_ptr<RunTable> table;
   Rig rig;
 
   OverLmdb() { open(); }
@@ -39,7 +43,7 @@ struct OverLmdb {
   Store& store() { return *rig.store; }
   void settle() { rig.settle(); }
   void open() {
-    auto opened = LmdbTable::open({.directory = directory.path, .map_bytes = 16 << 20});
+    auto opened = RunTable::open(*files, sorted_files, {.directory = "table"});
     REQUIRE(opened);
     table = std::move(*opened);
     rig.table = table.get();

@@ -188,6 +188,12 @@ TEST_CASE_FIXTURE(NoteWorld, "a reader learns of each way in which notes get los
     store->set_damaged({PartitionId{1}});
     start();
   }
+  SUBCASE("a table that has lost notes") {
+    Write lost{.space = Space::meta, .key = Bytes(lost_hints_key), .value = Bytes()};
+    REQUIRE(store->append(std::span(&lost, 1)));
+    start();
+    CHECK_FALSE(*store->get(Space::meta, lost_hints_key));
+  }
   SUBCASE("an old copy of the disk, on which the same number is given again") {
     overwrite(note_key({place.log, 2}), std::nullopt);
     start();

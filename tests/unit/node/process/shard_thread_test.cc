@@ -29,8 +29,8 @@ struct Started {
     out.shard.shard.shard = ShardIndex{index};
     out.shard.shard.shards = 2;
     out.shard.partitions = 16;
-    out.directory = directory + "/shard-" + std::to_string(index);
-    out.map_bytes = std::uint64_t{64} << 20;
+    out.place.folder = out.place.link = directory + "/shard-" + std::to_string(index);
+    out.table_files = 8;
     out.connections = 8;
     return out;
   }

@@ -313,29 +313,6 @@ std::shared_ptr<ValueFiles> no_value_files(FileSystem& disk, Table& table) {
   return std::make_shared<ValueFiles>(disk, table, ValueFiles::Options{}, Packer({}, {}, 0));
 }
 
-TEST_CASE("a part of a checkpoint is half as large where its entries lie far apart") {
-  MemoryTable table;
-  ForgetfulDisk disk;
-  const auto parts_of = [&](std::uint64_t position, std::string_view value) {
-    auto frozen = std::make_shared<Frozen>(Frozen{.position = LogPosition{position}});
-    for (int i = 0; i < 16; ++i) {
-      const auto key = "key " + std::to_string(i);
-      frozen->overlay.apply(frozen->position, Space::meta, key, value);
-    }
-    CheckpointParts parts(std::move(frozen), no_value_files(disk, table), {},
-                          {.partitions = rig_partitions, .part_entries = 8});
-    int count = 0;
-    for (; !parts.is_done(); ++count) CHECK(parts.commit_next(table));
-    CHECK(table.position()->value == position);
-    return count;
-  };
-  const Bytes page(4096, 'v');
-  CHECK(parts_of(1, page) == 2);
-  CHECK(parts_of(2, page) == 4);  // the sixteen entries of a partition are on sixteen pages
-  CHECK(parts_of(3, "v") == 4);
-  CHECK(parts_of(4, "v") == 2);
-}
-
 TEST_CASE("a part of a checkpoint ends with few entries where they are large") {
   MemoryTable table;
   ForgetfulDisk disk;
@@ -348,7 +325,7 @@ TEST_CASE("a part of a checkpoint ends with few entries where they are large") {
       std::move(frozen), no_value_files(disk, table), {},
       {.partitions = rig_partitions, .part_entries = 1000, .part_bytes = 5 * value.size()});
   int count = 0;
-  for (; !parts.is_done(); ++count) CHECK(parts.commit_next(table));
+  for (; !parts.is_done(); ++count) CHECK(parts.commit_next());
   CHECK(count == 4);
   CHECK(table.entries(Space::meta) == 16);
 }

@@ -37,6 +37,7 @@ class Life {
   explicit Life(std::uint64_t seed) : random_(seed) {
     rig_.options.overlay_records = 5 + random_.below(40);
     rig_.options.batch_writes = 1 + random_.below(8);
+    if (seed % 2 == 0) rig_.use_runs();
     rig_.open();
   }
 

@@ -1,8 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "storage/table/lmdb_table.h"
 #include "tests/unit/storage/rig.h"
-#include "tests/unit/storage/temporary_directory.h"
 
 // Tests of a LogStore whose disk or table is full.
 
@@ -318,12 +316,12 @@ TEST_CASE("puts stop before the overlay has more than the table has room for") {
   CHECK(try_put(rig, taken));
 }
 
-TEST_CASE("deletes get into a full LMDB table, although each of them copies a page") {
-  const TemporaryDirectory directory;
-  auto table = LmdbTable::open({.directory = directory.path, .map_bytes = 1U << 20});
-  REQUIRE(table);
+TEST_CASE("deletes get into a table of runs on a full disk, although they need new files") {
   Rig rig;
-  rig.table = table->get();
+  rig.use_runs(30'000);
+  rig.disk.set_capacity(limits::small_files_bytes + 800'000);
+  rig.options.segment_bytes = 32U << 10;
+  rig.options.delete_room_bytes = 150'000;
   rig.options.overlay_records = 1000000;
   rig.options.checkpoint_part = 1000000;
   rig.open();
@@ -333,11 +331,17 @@ TEST_CASE("deletes get into a full LMDB table, although each of them copies a pa
   };
   std::uint64_t taken = 0;
   for (; rig.state() == StoreState::healthy; wait()) taken += fill(rig, taken);
-  CHECK(taken > 2000);
+  CHECK(taken > 1000);
+  const std::uint64_t full_bytes = rig.disk.used_bytes("table/run-");
+  rig.disk.set_capacity(rig.disk.used_bytes(""));  // another program takes the rest
   for (std::uint64_t number = 0; number < taken; ++number) {
     if (number % 8 != 0) rig.erase(number);
+    if (number % 500 == 0) wait();
   }
   for (int seconds = 0; seconds < 3; ++seconds) wait();
+  CHECK(rig.disk.used_bytes("table/run-") < full_bytes / 5);
+  rig.disk.set_capacity(limits::small_files_bytes + 800'000);
+  wait();
   CHECK(rig.state() == StoreState::healthy);
   CHECK(rig.store->status().overlay_records == 0);
   rig.kill();

@@ -7,7 +7,8 @@
 #include "base/env/uv/uv_worker.h"
 #include "base/random.h"
 #include "storage/engine/log_store.h"
-#include "storage/table/lmdb_table.h"
+#include "storage/lmdb/lmdb_files.h"
+#include "storage/runs/run_table.h"
 #include "tests/unit/storage/rig.h"
 #include "tests/unit/storage/temporary_directory.h"
 
@@ -23,11 +24,13 @@ constexpr std::uint64_t puts = 4000;
 /// One run of a process that uses the store in a directory.
 class Run {
  public:
-  explicit Run(const std::string& directory) {
+  explicit Run(const std::string& directory) : sorted_files_(directory) {
     auto files = PosixFileSystem::open(directory);
     REQUIRE(files);
     files_ = std::move(*files);
-    auto table = LmdbTable::open({.directory = directory + "/table", .map_bytes = 64 << 20});
+    auto table = RunTable::open(
+        *files_, sorted_files_,
+        {.directory = "table", .merges = {.file_bytes = 10'000, .step_bytes = 3000}});
     REQUIRE(table);
     table_ = std::move(*table);
     commit_ = std::make_unique<UvWorker>(loop, "commit");
@@ -58,7 +61,8 @@ class Run {
 
  private:
   std::unique_ptr<PosixFileSystem> files_;
-  std::unique_ptr<LmdbTable> table_;
+  LmdbFiles sorted_files_;
+  std::unique_ptr<RunTable> table_;
   std::unique_ptr<UvWorker> commit_;
   std::unique_ptr<UvWorker> checkpoint_;
 

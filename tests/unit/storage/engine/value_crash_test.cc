@@ -14,6 +14,7 @@ class ValueTrial {
   explicit ValueTrial(std::uint64_t seed) : random_(seed), changes_keys_(seed % 3 == 0) {
     rig_.disk.set_simple(seed % 7 == 0);
     rig_.options.overlay_age = std::chrono::seconds(2);
+    if (seed % 2 == 0) rig_.use_runs(20'000);
     open();
   }
 

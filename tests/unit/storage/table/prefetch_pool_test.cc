@@ -10,10 +10,8 @@
 
 #include "base/limits.h"
 #include "storage/fakes/memory_table.h"
-#include "storage/table/lmdb_table.h"
 #include "tests/unit/storage/by_hand.h"
 #include "tests/unit/storage/rig.h"
-#include "tests/unit/storage/temporary_directory.h"
 
 using namespace coterie;
 using namespace std::chrono_literals;
@@ -25,12 +23,24 @@ struct PoolRig {
   WorkerByHand worker;
   TimersByHand timers;
   std::uint64_t faults = 0;
-  PrefetchPool pool{
-      {.table = table, .worker = worker, .clock = timers, .faults = [this] { return faults; }}};
+  bool is_waiting = false;
+  PrefetchPool pool{{.table = table, .worker = worker, .clock = timers, .faults = [this] {
+                       return is_waiting ? ++faults : faults;
+                     }}};
 
   void pass(Duration time) {
     timers.advance(time);
     pool.look();
+  }
+
+  void wait_on_fetch_thread() {
+    REQUIRE(pool.fetch({Wanted{.key = "a"}}, Instant::max(), [] {}));
+    const std::uint64_t of_loop = faults;
+    is_waiting = true;
+    REQUIRE(worker.run());
+    is_waiting = false;
+    faults = of_loop;
+    REQUIRE(worker.tell());
   }
 };
 
@@ -131,9 +141,33 @@ TEST_CASE("a store sends reads of what is in its overlay nowhere") {
   rig.settle();
 }
 
-TEST_CASE("LMDB's pages are touched by key and by range, and nothing is pinned or changed") {
-  const TemporaryDirectory directory;
-  auto table = *LmdbTable::open({.directory = directory.path + "/lmdb", .map_bytes = 1U << 26});
+TEST_CASE("with cold data, a new key is at hand unless the loop itself has waited for the disk") {
+  Rig rig;
+  rig.use_runs();
+  rig.open();
+  rig.put_synced(1, 1);
+  rig.close();
+  PoolRig cold;
+  rig.pages = &cold.pool;
+  rig.open();
+  ++cold.faults;
+  cold.pass(limits::cold_look);
+  CHECK(rig.store->is_at_hand(Space::records, record_key(2)));
+  ++cold.faults;
+  cold.pass(limits::cold_look);
+  CHECK_FALSE(rig.store->is_at_hand(Space::records, record_key(2)));
+  cold.pass(Duration{limits::cold_time} * 2);
+  cold.wait_on_fetch_thread();
+  REQUIRE(cold.pool.is_cold());
+  CHECK(rig.store->is_at_hand(Space::records, record_key(2)));
+  CHECK_FALSE(rig.store->is_at_hand(Space::records, record_key(1)));
+  rig.kill();
+}
+
+TEST_CASE("a table's pages are touched by key and by range, and a long range in parts") {
+  ForgetfulDisk disk;
+  PlainFiles files(disk);
+  const auto table = *RunTable::open(disk, files, {.directory = "table"});
   const Bytes large(100000, 'l');
   std::vector<Bytes> keys;
   for (int i = 100; i < 400; ++i) keys.push_back("key" + std::to_string(i));
@@ -149,19 +183,14 @@ TEST_CASE("LMDB's pages are touched by key and by range, and nothing is pinned o
   touch_all(*table, {.key = "", .records = 1000});
   touch_all(*table, {.key = "key1", .to = "key3", .records = 1000});
   CHECK(*table->get(Space::records, "key250") == large);
-  const auto used = table->used_bytes();
-  for (std::uint64_t i = 2; i < 50; ++i) {
-    CHECK(touch_all(*table, {.key = "key1", .to = {}, .records = 100}) ==
-          (100 + limits::fetch_reader_records - 1) / limits::fetch_reader_records);
-    REQUIRE(table->commit(std::span(entries).first(1), LogPosition{i}));
-    table->end_read();
-  }
-  CHECK(table->used_bytes() <= used + (1U << 16));
+  CHECK(touch_all(*table, {.key = "key1", .to = {}, .records = limits::touched_entries}) == 1);
+  CHECK(touch_all(*table, {.key = "key1", .to = {}, .records = limits::touched_entries + 1}) == 2);
 }
 
 TEST_CASE("of a range of large values no more is touched than a page may have") {
-  const TemporaryDirectory directory;
-  auto table = *LmdbTable::open({.directory = directory.path + "/lmdb", .map_bytes = 1U << 26});
+  ForgetfulDisk disk;
+  PlainFiles files(disk);
+  const auto table = *RunTable::open(disk, files, {.directory = "table"});
   const Bytes large(1U << 20, 'l');
   for (std::uint64_t i = 1; i <= 8; ++i) {
     const Bytes key = "key" + std::to_string(i);
