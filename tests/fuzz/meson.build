@@ -30,6 +30,7 @@ fuzz_targets = [
   ['key', [storage]],
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],
+  ['manifest', [storage]],
   ['packing', [packing, wire, declare_dependency(sources: files('../../node/peers/bundles.cc'))]],
   ['record', [storage]],
   ['redis', [redis]],
