@@ -78,6 +78,7 @@ Changes::Changes(std::uint64_t seed)
 
 Cluster::Settings Changes::draw_cluster() {
   Cluster::Settings settings;
+  settings.has_runs = seed_ % 4 == 3;
   settings.has_cold_reads = seed_ % 3 == 0;
   settings.has_registers = seed_ >= first_with_registers;
   settings.nodes = static_cast<std::size_t>(4 + random_.below(2));

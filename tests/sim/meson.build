@@ -24,6 +24,8 @@ test('sim cluster', sim_cluster,
 test('sim cluster registers', sim_cluster,
   args: ['--registers', '--seeds', '60', '--small', '3', '--first', '5001'], suite: 'sim',
   timeout: 300)
+test('sim cluster runs', sim_cluster,
+  args: ['--runs', '--seeds', '50', '--small', '3', '--first', '7001'], suite: 'sim', timeout: 300)
 test('sim cluster repeats', sim_cluster,
   args: ['--seeds', '8', '--small', '3', '--first', '9001', '--twice'], suite: 'sim', timeout: 300)
 test('sim cluster trace', sim_cluster,

@@ -91,6 +91,7 @@ class Simulation {
     // In some runs, nodes scrub their records all the time while there are faults.
     if (options_.seed % 4 == 1) settings.scrub = {.interval_s = 2, .bytes_a_second = 100'000};
     settings.has_cold_reads = options_.seed % 3 == 0;
+    settings.has_runs = options_.has_runs;
     settings.vary_values(options_.seed);
     auto& store = settings.store;
     store.segment_bytes = std::size_t{16384} << random_.below(5);
@@ -189,7 +190,9 @@ class Simulation {
     // Half of the runs with damaged records let a scrub repair them. In the other half, reads must
     // do it. Those reads would not reach the pages of registers, so these need a scrub, unless
     // the nodes scrub all the time.
-    const bool needs_scrub = options_.seed % 2 == 0 || (registers_ && options_.seed % 4 != 1);
+    // In a table of runs, the damage may also lie in an entry that a newer one hides.
+    const bool needs_scrub =
+        options_.seed % 2 == 0 || ((registers_ || options_.has_runs) && options_.seed % 4 != 1);
     if (!history_.damages.empty() && needs_scrub) {
       if (auto bad = scrub()) return bad;
     }

@@ -22,6 +22,8 @@ struct RunOptions {
   bool is_calm = false;
   /// If set, the run has a linearizable bucket, whatever its seed.
   bool has_registers = false;
+  /// If set, the nodes have real tables of runs on their disks.
+  bool has_runs = false;
   /// If set, the nodes encrypt gossip and rotate its keys, whatever the seed.
   bool encrypts_gossip = false;
   Nemesis::Selection strikes;

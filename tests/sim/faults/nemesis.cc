@@ -452,7 +452,7 @@ bool Nemesis::hit_data(FaultKind kind) {
   if (kind == FaultKind::flipped_log) return flip_log(node);
   if (kind == FaultKind::old_snapshot) return restore_later(node);
   if (kind == FaultKind::wipe) return wipe(node);
-  return hit_record(kind, node);
+  return node.runs(ShardIndex{0}) != nullptr ? flip_run(node) : hit_record(kind, node);
 }
 
 Damage& Nemesis::note_damage(bool is_silent) {
@@ -476,8 +476,9 @@ std::set<KeyIndex> Nemesis::only_logged(SimNode& node, ShardIndex shard) const {
     const auto place = cluster_.place_of(history_.keys[key]);
     if (place.partition.value % node.shards() != shard.value) continue;
     const auto held = node.store(place.partition).get(Space::records, place.stored_key);
+    // A table of runs shows a commit before it is durable, so it cannot tell what a crash keeps.
     const auto kept = table->get(Space::records, place.stored_key);
-    if (!held || !kept || *held != *kept) out.insert(key);
+    if (node.runs(shard) != nullptr || !held || !kept || *held != *kept) out.insert(key);
   }
   return out;
 }
@@ -514,6 +515,22 @@ bool Nemesis::hit_record(FaultKind kind, SimNode& node) {
   kill(node, Crash::process, some_time(10ms, 15s));
   table.lose(key);
   return true;
+}
+
+/// Flips a bit in a file of records or of trees. The node reads the file again at its next start.
+bool Nemesis::flip_run(SimNode& node) {
+  const ShardIndex shard{static_cast<std::uint16_t>(draws_.below(node.shards()))};
+  const auto version = node.runs(shard)->version();
+  const auto runs = version->runs(draws_.chance(0.8) ? Space::records : Space::trees);
+  if (runs.empty()) return false;
+  const auto& pieces = runs[draws_.below(runs.size())].pieces;
+  const runs::RunFile& file = *pieces[draws_.below(pieces.size())].file;
+  const std::uint64_t at = draws_.below(file.facts().file_bytes);
+  tell("a bit of " + file.path() + " of " + node.name() + " flips at " + std::to_string(at));
+  history_.wrong_trees.insert(node.index());
+  note_damage(false);
+  kill(node, Crash::process, some_time(10ms, 15s));
+  return node.disk().flip_bit(file.path(), at, static_cast<unsigned>(draws_.below(8)));
 }
 
 bool Nemesis::flip_log(SimNode& node) {

@@ -55,6 +55,7 @@ class Nemesis {
   bool hit_data(FaultKind kind);
   bool hit_record(FaultKind kind, SimNode& node);
   bool flip_log(SimNode& node);
+  bool flip_run(SimNode& node);
   bool restore_later(SimNode& node);
   bool wipe(SimNode& node);
   bool change_version(SimNode& node);

@@ -37,6 +37,7 @@ Recipe one_site(Random& random, std::uint64_t variant) {
   cluster.nodes = static_cast<std::size_t>(3 + random.below(3));
   cluster.shards = {1, 2, 1};
   cluster.has_registers = true;
+  cluster.has_runs = variant % 4 == 3;
   cluster.has_cold_reads = random.chance(0.3);
   cluster.brakes = cluster.has_cold_reads && random.chance(0.5);
   cluster.anti_entropy.interval_s = 5;

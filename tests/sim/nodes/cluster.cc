@@ -92,6 +92,7 @@ void Cluster::make_node(NodeIndex index) {
   node.changes_keys = settings_.changes_keys;
   node.port = settings_.port;
   node.brakes = settings_.brakes;
+  node.has_runs = settings_.has_runs;
   node.has_cold_reads = settings_.has_cold_reads;
   nodes_.push_back(std::make_unique<SimNode>(network_, story_, index, std::move(node)));
 }

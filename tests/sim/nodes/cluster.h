@@ -44,6 +44,7 @@ class Cluster {
     transfer::HintBook::Limits hints;
     LogStoreOptions store;
     bool has_registers = false;   // whether there is a linearizable bucket
+    bool has_runs = false;        // see SimShards::Options
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
     bool brakes = false;          // see SimShards::Options
     bool encrypts_gossip = false;

@@ -32,6 +32,7 @@ struct SimNode::Running {
                {.hints = node.settings_.hints,
                 .store = node.settings_.store,
                 .has_cold_reads = node.settings_.has_cold_reads,
+                .has_runs = node.settings_.has_runs,
                 .brakes = node.settings_.brakes,
                 .boot = "boot " + std::to_string(node.boot_),
                 .is_older = node.is_older_,
@@ -207,8 +208,10 @@ void SimNode::exit_soon() {
     log_.info("node", "exits");
     const auto& outcome = running_->lifecycle.outcome();
     is_restored_ = !outcome && outcome.error().code == ErrorCode::refused;
+    const bool restarts = outcome && running_->lifecycle.wants_restart();
     world_.crash(index_, Crash::process);
     end_run();
+    if (restarts && !start()) log_.error("node", "cannot start again");
     if (is_restored_) start_later();
   });
 }
@@ -242,6 +245,10 @@ void SimNode::propose(std::shared_ptr<const Epoch> next, Control::Decided done) 
 
 std::shared_ptr<const RingView> SimNode::view() const {
   return running_ == nullptr ? nullptr : running_->lifecycle.control().view();
+}
+
+const RunTable* SimNode::runs(ShardIndex shard) const {
+  return running_ == nullptr ? nullptr : running_->shards.runs(shard);
 }
 
 ShardIndex SimNode::index_of(PartitionId partition) const {

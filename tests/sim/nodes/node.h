@@ -20,7 +20,7 @@ namespace coterie::sim {
 
 /// One node of the simulated cluster. It runs the production Lifecycle, with its Control and
 /// Shards, on a simulated disk, network and clock. Its disk and tables survive a crash. A table
-/// stands for an LMDB environment, whose commits are atomic and synced.
+/// is a SimTable, or a real table of runs on the simulated disk.
 class SimNode final {
  public:
   struct Settings {
@@ -34,7 +34,8 @@ class SimNode final {
     LogStoreOptions store;
     /// If set, some reads must wait for the disk, because a page of the table is not in memory.
     bool has_cold_reads = false;
-    bool brakes = false;  ///< see SimShards::Options
+    bool has_runs = false;  ///< see SimShards::Options
+    bool brakes = false;    ///< see SimShards::Options
     /// If set, the node gets a new key for encryption at rest at two of three starts.
     bool changes_keys = false;
     SimPort port;
@@ -133,6 +134,8 @@ class SimNode final {
   /// Returns how many copies the node has emptied in all its runs because they had missed a purge.
   [[nodiscard]] std::uint64_t destroyed_copies() const;
   [[nodiscard]] SimFileSystem& disk() { return disk_; }
+  /// Returns nullptr unless the node runs and has tables of runs.
+  [[nodiscard]] const RunTable* runs(ShardIndex shard) const;
   [[nodiscard]] SimTable& table(ShardIndex shard) { return *tables_[shard.value]; }
 
  private:

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/fakes/plain_files.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/worker.h"
 #include "tests/sim/nodes/older.h"
@@ -27,6 +28,8 @@ struct SimShards::Loop {
   SimClock clock;
   SimTimers timers;
   SimTurns turns;
+  std::optional<PlainFiles> sorted_files;
+  std::unique_ptr<RunTable> runs;
   std::unique_ptr<SimWorker> commit;
   std::unique_ptr<SimWorker> checkpoint;
   std::optional<SimPages> pages;
@@ -54,10 +57,21 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
                      const OnOpened& opened) {
   auto& world = parts_.network.world();
   const ShardIndex shard = options.shard.shard;
-  SimTable& table = *parts_.tables[shard.value];
+  if (options_.has_runs) {
+    // Small files and steps, so that a crash often comes in the middle of a merge.
+    auto runs =
+        RunTable::open(parts_.disk, loop.sorted_files.emplace(parts_.disk),
+                       {.directory = std::string(table_prefix) + std::to_string(shard.value),
+                        .merges = {.file_bytes = 4000, .step_bytes = 1500}});
+    if (!runs) return opened(std::unexpected(runs.error()));
+    loop.runs = *std::move(runs);
+  }
+  Table& table =
+      loop.runs != nullptr ? static_cast<Table&>(*loop.runs) : *parts_.tables[shard.value];
   loop.commit = std::make_unique<SimWorker>(world, parts_.node, parts_.disk);
   loop.checkpoint = std::make_unique<SimWorker>(world, parts_.node, parts_.disk);
-  if (options_.has_cold_reads) loop.pages.emplace(world, parts_.node, table, loop.clock);
+  if (options_.has_cold_reads)
+    loop.pages.emplace(world, parts_.node, table, parts_.disk, loop.clock);
   options.shard.upkeep.handoff.book = options_.hints;
   options.shard.coordinator.functions = options_.port.functions;
   if (options_.brakes) options.shard.is_short_of_memory = [this] { return random_.chance(0.01); };
@@ -141,6 +155,10 @@ void SimShards::drop() {
   destroyed_before_ = destroyed_copies();
   loops_.clear();
   ended_ = nullptr;
+}
+
+const RunTable* SimShards::runs(ShardIndex shard) const {
+  return shard.value < loops_.size() ? loops_[shard.value]->runs.get() : nullptr;
 }
 
 bool SimShards::are_serving() const {

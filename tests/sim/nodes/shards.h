@@ -9,6 +9,7 @@
 
 #include "node/process/shard_loops.h"
 #include "storage/engine/log_store.h"
+#include "storage/runs/run_table.h"
 #include "tests/sim/env/transport.h"
 #include "tests/sim/nodes/story.h"
 #include "tests/sim/nodes/table.h"
@@ -41,6 +42,8 @@ class SimShards final : public ShardLoops {
     LogStoreOptions store;
     /// If set, some reads must wait for the disk, because a page of the table is not in memory.
     bool has_cold_reads = false;
+    /// If set, each shard has a table of runs on the disk, and does not use Parts::tables.
+    bool has_runs = false;
     /// If set, a shard now and then refuses a step as if it were short of memory.
     bool brakes = false;
     /// See ShardLifecycle::Options.
@@ -65,6 +68,8 @@ class SimShards final : public ShardLoops {
   /// These functions return nullptr if the shard does not serve or its log is not open.
   [[nodiscard]] Shard* shard(ShardIndex shard) const;
   [[nodiscard]] const LogStore* store(ShardIndex shard) const;
+  /// Returns nullptr unless the shard has an open table of runs.
+  [[nodiscard]] const RunTable* runs(ShardIndex shard) const;
   /// Makes the shards behave like those of an older version of the program, or normally again.
   void set_older(bool older);
   /// Returns how many copies these shards have emptied because they had missed a purge.
@@ -73,6 +78,7 @@ class SimShards final : public ShardLoops {
   /// The names of the files on the node's disk begin with these.
   static constexpr std::string_view log_prefix = "log-";
   static constexpr std::string_view values_prefix = "values-";
+  static constexpr std::string_view table_prefix = "table-";
   static constexpr std::string_view run_prefix = "run-";
 
  private:

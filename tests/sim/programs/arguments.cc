@@ -17,6 +17,7 @@ const char* const usage = R"(usage: tests/sim/run [options]
   --floors         fail below what ./check demands of a run (not if the scale is small)
   --nodes N        nodes of the cluster (default: drawn)
   --calm           in two of three runs clients are not in a hurry
+  --runs           with tables of runs on the simulated disks
   --registers      with a linearizable bucket in each run (default: in some)
   --encrypted      with encrypted gossip in each run (default: in some)
   --only 3,17      of the faults only those with these numbers
@@ -59,7 +60,8 @@ bool* flag(Arguments& out, std::string_view option) {
                                                    {"--floors", &out.has_floors},
                                                    {"--calm", &out.run.is_calm},
                                                    {"--encrypted", &out.run.encrypts_gossip},
-                                                   {"--registers", &out.run.has_registers}};
+                                                   {"--registers", &out.run.has_registers},
+                                                   {"--runs", &out.run.has_runs}};
   const auto found = flags.find(option);
   return found == flags.end() ? nullptr : found->second;
 }
@@ -139,6 +141,7 @@ std::string replay_options(const RunOptions& options) {
   std::string out;
   if (options.nodes != 0) out += " --nodes " + std::to_string(options.nodes);
   if (options.is_calm) out += " --calm";
+  if (options.has_runs) out += " --runs";
   if (options.has_registers) out += " --registers";
   if (options.encrypts_gossip) out += " --encrypted";
   if (options.strikes.only) out += " --only '" + list_text(*options.strikes.only) + "'";
