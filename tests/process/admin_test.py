@@ -129,7 +129,7 @@ class ClusterAdmin(unittest.TestCase):
         victim = self.peers[1]
         self.assertEqual(victim.terminate(), 0)
         flipped = 0
-        for path in glob.glob(os.path.join(victim.data, "**", "data.mdb"), recursive=True):
+        for path in glob.glob(os.path.join(victim.data, "**", "run-*.mdb"), recursive=True):
             with open(path, "r+b") as table:
                 data = table.read()
                 good = value.encode()

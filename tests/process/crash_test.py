@@ -1,12 +1,10 @@
 """Commit buckets keep every acknowledged write after kill -9, stops and power loss."""
 
-import glob
-import os
 import signal
 import time
 import unittest
 
-from cluster import ADMIN, PATIENCE, POWER_LOSS, Cluster, run, wait_until
+from cluster import ADMIN, POWER_LOSS, Cluster, run, wait_until
 from load import PACE, Load
 
 
@@ -114,20 +112,6 @@ class Crashes(unittest.TestCase):
             report = load.stop()
             self.assertEqual(report["failed"], 0, report)
             load.verify(self)
-
-    def test_a_table_cut_short_ends_the_process_in_words(self):
-        with Cluster(peers=1) as cluster:
-            cluster.start()
-            load = Load(cluster)
-            load.wait_for(100)
-            load.stop()
-            peer, = cluster.peers
-            self.assertEqual(peer.terminate(), 0)
-            table, = glob.glob(f"{peer.data}/shard-*/lmdb/data.mdb")
-            os.truncate(table, 2 * 4096)  # the first two pages describe the others
-            peer.start()
-            self.assertEqual(peer.process.wait(PATIENCE), -signal.SIGBUS)
-            self.assertIn("could not be read (SIGBUS)", peer.log_text())
 
 
 if __name__ == "__main__":

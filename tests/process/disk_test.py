@@ -46,7 +46,7 @@ def refusal(client, key):
 
 
 def write_small(client, prefix, numbers):
-    """Writes values that stay in the table, where only a compaction frees their space."""
+    """Writes values that stay in the table, where only a merge frees their space."""
     with client.pipeline(transaction=False) as pipeline:
         for number in numbers:
             pipeline.set(f"{prefix}{number}", SMALL)
@@ -77,11 +77,9 @@ class FullDisks(unittest.TestCase):
             self.assertGreater(count, 100)
             self.assertTrue(error.startswith(("OOM", "command not allowed")), error)
             self.assert_names_disk(error, [peer])
-            # The room that the node leaves free is about the size of a copy, so fill that, too.
             fill_disk(peer)
-            code, out, _ = cluster.admin("compact")
-            self.assertEqual(code, 1)
-            self.assertIn("no room for a copy", out)
+            code, out, errors = cluster.admin("compact")
+            self.assertEqual(code, 0, out + errors)
 
             peer.kill()
             cluster.start()
@@ -94,6 +92,19 @@ class FullDisks(unittest.TestCase):
             self.assertEqual(cluster.admin("compact")[0], 0)
             self.assertGreater(free_bytes(peer), count * len(VALUE) // 2)
             self.assertEqual(client.get("again"), VALUE)
+
+    def test_deleting_small_values_frees_a_disk_that_another_program_has_filled(self):
+        with SmallDisks(100, peers=1) as cluster:
+            cluster.start()
+            peer, client = cluster.peers[0], cluster.client(EVENTUAL)
+            write_small(client, "small", range(8000))
+            self.assertEqual(peer.terminate(), 0)
+            cluster.start()
+            fill_disk(peer)
+            for first in range(0, 7000, 500):
+                client.delete(*(f"small{number}" for number in range(first, first + 500)))
+            wait_until(lambda: free_bytes(peer) > 15 * MIB, "the space returns")
+            self.assertEqual(client.mget(["small6999", "small7000"]), [None, SMALL])
 
     def test_another_program_fills_the_disks_of_the_other_owners(self):
         with SmallDisks(100) as cluster:
@@ -138,11 +149,13 @@ class Compaction(unittest.TestCase):
             write_small(eventual, "small", range(15_000))
             self.assertEqual(peer.terminate(), 0)
             cluster.start()
-            for first in range(0, 15_000, 500):
+            # The node would merge by itself if a third of the table were dead.
+            for first in range(0, 4000, 500):
                 eventual.delete(*(f"small{number}" for number in range(first, first + 500)))
             self.assertEqual(peer.terminate(), 0)
             cluster.start()
-            self.assertIn("cluster-admin compact", cluster.admin("doctor", "--duration", "1s")[1])
+            status = json.loads(cluster.admin("compact", "--status", "--json")[1])["nodes"][0]
+            self.assertGreater(status["reclaimable_bytes"], 10 * MIB)
 
             written, is_over = [], threading.Event()
 
@@ -160,8 +173,8 @@ class Compaction(unittest.TestCase):
             self.assertEqual(code, 0, out + errors)
             node = json.loads(out)["nodes"][0]
             self.assertEqual(node["state"], "done")
-            self.assertGreater(node["bytes_before"] - node["bytes_after"], 35 * MIB)
-            self.assertGreater(free_bytes(peer) - free_before, 30 * MIB)
+            self.assertGreater(node["bytes_before"] - node["bytes_after"], 12 * MIB)
+            self.assertGreater(free_bytes(peer) - free_before, 8 * MIB)
 
             peer.kill()
             cluster.start()

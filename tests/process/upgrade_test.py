@@ -5,9 +5,11 @@ They begin with the last release, and in `./check --long` also with each older o
 
 import os
 import pathlib
+import re
+import shutil
 import unittest
 
-from cluster import ADMIN, COTERIE, NODE, run, wait_until
+from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
 from load import Load
 from releases import LAST, RELEASES, node_of, release_has
 from safe_cluster import SafeCluster
@@ -77,6 +79,23 @@ class Upgrade(unittest.TestCase):
                 peer.kill()
                 peer.program = NODE
             cluster.start()
+            cluster.wait_well()
+            self.assertEqual(cluster.records(), before)
+            peer = cluster.peers[0]
+            old_files = list(pathlib.Path(peer.data).glob("shard-*/lmdb/data.mdb"))
+            self.assertEqual(len(old_files), 2)
+            wait_until(lambda: sum(file.stat().st_size for file in old_files) < 50_000,
+                       "the tables are converted")
+            self.assertEqual(cluster.records(), before)
+            self.assertEqual(peer.terminate(), 0)
+            peer.program = node_of(self.release)
+            peer.start()
+            self.assertEqual(peer.process.wait(PATIENCE), 1)
+            self.assertIn("format 2", peer.log_text())
+            node = re.search(r"node ([0-9a-f]{32}),", peer.log_text())[1]
+            shutil.rmtree(peer.data)
+            peer.start(arguments=["--recover-as", node])
+            cluster.wait_ready()
             cluster.wait_well()
             self.assertEqual(cluster.records(), before)
 

@@ -1,0 +1,149 @@
+"""Nodes whose shards lie on several drives."""
+
+import json
+import os
+import pathlib
+import shutil
+import unittest
+
+from cluster import ADMIN, COTERIE, NODE, PATIENCE, Cluster, run, wait_until
+
+
+class DriveCluster(Cluster):
+    """Each peer has four shards on two drives."""
+
+    def __init__(self, **options):
+        self.drives = {}
+        self.texts = {}
+        super().__init__(shards=4, **options)
+
+    def configure(self, peer, zone, cluster):
+        super().configure(peer, zone, cluster)
+        self.texts[peer.name] = pathlib.Path(peer.config).read_text()
+        self.drives[peer.name] = [pathlib.Path(self.path(f"{peer.name}-{one}")) for one in "ab"]
+        for drive in self.drives[peer.name]:
+            drive.mkdir()
+        self.list_drives(peer, self.drives[peer.name])
+
+    def list_drives(self, peer, drives):
+        line = f"[node]\ndrives = {json.dumps([str(drive) for drive in drives])}\n"
+        pathlib.Path(peer.config).write_text(self.texts[peer.name].replace("[node]\n", line))
+
+    def coterie(self, *words):
+        code, out, errors = run([COTERIE, *words, *self.seeds()])
+        if code != 0:
+            raise AssertionError(f"coterie {words} ended with {code}: {out}{errors}")
+        return out
+
+    def start_with_data(self):
+        self.start()
+        lines = sorted(f"key{i}\tvalue{i}" for i in range(2000))
+        pathlib.Path(self.path("in.tsv")).write_text("\n".join(lines) + "\n")
+        self.coterie("import", "--w", "all", self.path("in.tsv"))
+        return lines
+
+    def start_again(self, peer, *arguments):
+        peer.start(arguments=arguments)
+        self.wait_ready()
+        wait_until(lambda: run([ADMIN, "status", "--node", peer.address("admin")])[0] == 0, "well")
+
+    def lines_of(self, peer):
+        """Kills the other peers, and returns what this one has."""
+        for other in self.peers:
+            if other is not peer:
+                other.kill()
+        return sorted(self.coterie("export", "--r", "1").splitlines())
+
+
+def shards_on(drive):
+    return sorted(path.name[:len("shard-0")] for path in drive.glob("coterie-*/shard-*"))
+
+
+class Drives(unittest.TestCase):
+    def assert_refuses(self, peer, words):
+        before = len(peer.log_text())
+        peer.start()
+        self.assertEqual(peer.process.wait(PATIENCE), 1)
+        self.assertIn(words, peer.log_text()[before:])
+
+    def test_a_missing_drive_is_noticed_and_a_new_one_gets_only_its_shards(self):
+        with DriveCluster() as cluster:
+            lines = cluster.start_with_data()
+            peer = cluster.peers[2]
+            first, second = cluster.drives[peer.name]
+            self.assertEqual(shards_on(first), ["shard-0", "shard-2"])
+            self.assertEqual(shards_on(second), ["shard-1", "shard-3"])
+            self.assertEqual(peer.terminate(), 0)
+            kept = {path: path.stat().st_ino for path in first.glob("*/*/lmdb/data.mdb")}
+            away = second.rename(cluster.path("away"))
+            second.mkdir()
+            self.assert_refuses(peer, "these shards are missing")
+            self.assertEqual(os.listdir(second), [])
+
+            cluster.start_again(peer, "--refill-shards")
+            self.assertEqual(shards_on(second), ["shard-1", "shard-3"])
+            self.assertEqual({path: path.stat().st_ino for path in kept}, kept)
+            self.assertEqual(len(kept), 2)
+            # The lost drive comes back. Its shards are outdated, and must not be used.
+            self.assertEqual(peer.terminate(), 0)
+            cluster.list_drives(peer, [away, first])
+            self.assert_refuses(peer, "these shards are missing")
+            cluster.list_drives(peer, [away, first, second])
+            cluster.start_again(peer)
+            self.assertIn(f"does not use {away}", peer.log_text())
+            self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_a_node_goes_on_without_a_lost_drive(self):
+        with DriveCluster() as cluster:
+            lines = cluster.start_with_data()
+            peer = cluster.peers[0]
+            first, _ = cluster.drives[peer.name]
+            peer.kill()
+            cluster.list_drives(peer, [first])
+            self.assert_refuses(peer, "--refill-shards")
+            code, _, errors = run([NODE, "-c", peer.config, "--refill-shards", "--prepare-only"])
+            self.assertEqual(code, 0, errors)
+            cluster.start_again(peer)
+            self.assertEqual(len(shards_on(first)), 4)
+            self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_shards_are_found_after_a_move_and_after_a_swap_of_mount_points(self):
+        with DriveCluster(peers=1) as cluster:
+            peer, = cluster.peers
+            first, second = cluster.drives[peer.name]
+            cluster.list_drives(peer, [])
+            lines = cluster.start_with_data()
+            self.assertEqual(peer.terminate(), 0)
+            node = peer.log_text().split(" shards, listens")[0].split()[-2].rstrip(",")
+            (first / f"coterie-{node}").mkdir()
+            shutil.move(f"{peer.data}/shard-1", first / f"coterie-{node}")
+            os.symlink(first / f"coterie-{node}/shard-1", f"{peer.data}/shard-1")
+            # An operator's own link needs no drive.
+            shutil.move(f"{peer.data}/shard-2", cluster.path("own"))
+            os.symlink(cluster.path("own"), f"{peer.data}/shard-2")
+            cluster.list_drives(peer, [first, second])
+            cluster.start_again(peer)
+            self.assertEqual(peer.terminate(), 0)
+            second.rmdir()
+            first.rename(second)
+            self.assert_refuses(peer, f"{first} is no readable folder")
+            first.mkdir()
+            cluster.start_again(peer)
+            self.assertEqual((shards_on(first), shards_on(second)), ([], ["shard-1"]))
+            self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_a_node_that_begins_anew_does_not_use_the_shards_on_its_drives(self):
+        with DriveCluster() as cluster:
+            lines = cluster.start_with_data()
+            peer = cluster.peers[1]
+            first, _ = cluster.drives[peer.name]
+            node = os.listdir(first)[0].removeprefix("coterie-")
+            peer.kill()
+            shutil.rmtree(peer.data)
+            cluster.start_again(peer, "--recover-as", node)
+            self.assertEqual(peer.log_text().count("does not use"), 4)
+            self.assertEqual(cluster.lines_of(peer), lines)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,86 @@
+"""Damage to the files of a table, with real nodes."""
+
+import os
+import pathlib
+import unittest
+
+from cluster import ADMIN, COTERIE, PATIENCE, Cluster, run, wait_until
+
+KEYS = 3000
+PAGE = 4096
+
+
+class TableCluster(Cluster):
+    def coterie(self, *words):
+        code, out, errors = run([COTERIE, *words, *self.seeds()])
+        if code != 0:
+            raise AssertionError(f"coterie {words} ended with {code}: {out}{errors}")
+        return out
+
+    def admin(self, *words):
+        return run([ADMIN, *words, "--node", self.peers[0].address("admin")])
+
+    def fill(self, keys, value):
+        lines = [f"key{i}\t{value}-{i}-{'x' * 60}" for i in range(keys)]
+        pathlib.Path(self.path("in.tsv")).write_text("\n".join(lines) + "\n")
+        self.coterie("import", "--w", "all", self.path("in.tsv"))
+
+    def stop_last(self):
+        """A clean stop makes a checkpoint."""
+        if self.peers[-1].terminate() != 0:
+            raise AssertionError(self.peers[-1].log_text())
+
+    def start_last(self):
+        self.peers[-1].start()
+        self.wait_ready()
+        wait_until(lambda: self.admin("status")[0] == 0, "all is well")
+
+    def file_with(self, text):
+        return next(path for path in pathlib.Path(self.peers[-1].data).glob("*/lmdb/run-*")
+                    if text in path.read_bytes())
+
+
+class Damage(unittest.TestCase):
+    def test_a_node_mends_a_damaged_page_by_itself(self):
+        with TableCluster(shards=1) as cluster:
+            cluster.start()
+            victim = cluster.peers[-1]
+            cluster.fill(KEYS, "old")
+            cluster.stop_last()
+            cluster.start_last()
+            cluster.fill(KEYS // 5, "new")
+            expected = sorted(cluster.coterie("export").splitlines())
+            cluster.stop_last()
+            path = cluster.file_with(b"new-7-")
+            with open(path, "r+b") as file:
+                file.seek(path.read_bytes().index(b"new-7-") // PAGE * PAGE)
+                file.write(bytes(PAGE))
+            victim.start()
+            cluster.wait_ready()
+            process = victim.process.pid
+            cluster.admin("scrub")
+            wait_until(lambda: "must be copied again" in victim.log_text(), "a new start")
+            cluster.wait_ready()
+            wait_until(lambda: cluster.admin("status")[0] == 0, "the copies are refilled")
+            self.assertEqual((victim.process.pid, victim.process.poll()), (process, None))
+            self.assertEqual(victim.metric("coterie_store_records"), KEYS)
+            for peer in cluster.peers[:-1]:
+                peer.kill()
+            self.assertEqual(sorted(cluster.coterie("export", "--r", "1").splitlines()), expected)
+            self.assertEqual(victim.terminate(), 0)
+
+    def test_a_file_that_is_cut_short_is_named(self):
+        with TableCluster(peers=1, shards=1) as cluster:
+            cluster.start()
+            cluster.fill(KEYS, "old")
+            cluster.stop_last()
+            path = cluster.file_with(b"old-7-")
+            os.truncate(path, 2 * PAGE)
+            peer, = cluster.peers
+            peer.start()
+            self.assertEqual(peer.process.wait(PATIENCE), 1)
+            self.assertIn(f"{path.name} has 8192 bytes instead of", peer.log_text())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
