@@ -4,6 +4,7 @@ import argparse
 import contextlib
 import dataclasses
 import os
+import pathlib
 import resource
 import shutil
 import signal
@@ -48,12 +49,43 @@ class Server:
         self.process.wait()
 
 
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE
+def wait_until(condition: Callable[[], bool], what: str, patience: float = PATIENCE) -> None:
+    deadline = time.monotonic() + patience
     while not condition():
         if time.monotonic() > deadline:
-            raise Failed(f"not seen within {PATIENCE} s: {what}")
+            raise Failed(f"not seen within {patience} s: {what}")
         time.sleep(0.1)
+
+
+def disk_counter(directory: str, field: int) -> float:
+    """Returns a field of the statistics of a directory's disk, or NaN if the disk has none."""
+    device = os.stat(directory).st_dev
+    counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    if not counters.exists():
+        return float("nan")
+    return int(counters.read_text(encoding="ascii").split()[field])
+
+
+def disk_reads(directory: str) -> float:
+    return disk_counter(directory, 0)
+
+
+def disk_written(directory: str) -> float:
+    """Returns the bytes that the disk of a directory has written. Linux's count for a process is
+    too high, because it counts whole pages of the file cache."""
+    os.sync()
+    return 512 * disk_counter(directory, 6)
+
+
+def read_files(directory: str) -> None:
+    """Reads the tables and value files of a cluster. Call this just before a measurement, because
+    some machines drop idle pages from the file cache."""
+    buffer = bytearray(1 << 20)
+    for pattern in ("*/shard-*/lmdb/*.mdb", "*/shard-*/values/*"):
+        for path in pathlib.Path(directory).glob(pattern):
+            with contextlib.suppress(FileNotFoundError), open(path, "rb", buffering=0) as file:
+                while file.readinto(buffer):
+                    pass
 
 
 def bench_command(options: argparse.Namespace, words: Sequence[str]) -> list[str]:
