@@ -64,7 +64,7 @@ class ReadCursor final : public SortedCursor {
     }
     MDB_val value{};
     const int code = guarded([&] {
-      int got = cursor_ == nullptr ? mdb_cursor_open(transaction_.get(), database_, &cursor_) : 0;
+      int got = cursor_ == nullptr ? open() : 0;
       if (got == 0) got = mdb_cursor_get(cursor_, &key, &value, operation);
       if (got != 0) return got;
       if (key.mv_size == 0 || key.mv_size > limits::table_key_bytes) return MDB_CORRUPTED;
@@ -79,6 +79,14 @@ class ReadCursor final : public SortedCursor {
     // LMDB treats a transaction as broken after an error, so the next read gets a new one.
     close();
     return code == MDB_NOTFOUND ? Found::end : Found::damage;
+  }
+
+  int open() {
+    // A transaction reads the database's root at its first use. mdb_stat() comes first, because a
+    // fault inside mdb_cursor_open() would leak the cursor.
+    MDB_stat unused{};
+    const int code = mdb_stat(transaction_.get(), database_, &unused);
+    return code != 0 ? code : mdb_cursor_open(transaction_.get(), database_, &cursor_);
   }
 
   void close() {
