@@ -72,7 +72,7 @@ bool take_number(Arguments& out, std::string_view option, const char* text) {
   if (option == "--seeds")
     out.seeds = *value;
   else if (option == "--small")
-    out.small = *value;
+    out.small = value;
   else if (option == "--first")
     out.first = *value;
   else if (option == "--jobs")
@@ -80,7 +80,7 @@ bool take_number(Arguments& out, std::string_view option, const char* text) {
   else if (option == "--nodes")
     out.run.nodes = static_cast<std::size_t>(*value);
   else if (option == "--minimise")
-    out.minimised = *value;
+    out.minimised = value;
   else
     return false;
   return true;

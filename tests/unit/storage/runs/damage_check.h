@@ -43,7 +43,8 @@ inline std::size_t check_damaged(TableWorld& world, std::uint64_t keys) {
   }
   auto next = world.model.begin();
   const auto scanned = world.table->scan(Space::records, {}, {}, [&](auto key, auto value) {
-    REQUIRE((next != world.model.end() && next++->first.second == key));
+    REQUIRE((next != world.model.end() && next->first.second == key));
+    ++next;
     REQUIRE(is_right_or_noticed(world, key, value));
     return true;
   });
