@@ -331,7 +331,7 @@ TEST_CASE("deletes get into a table of runs on a full disk, although they need n
   };
   std::uint64_t taken = 0;
   for (; rig.state() == StoreState::healthy; wait()) taken += fill(rig, taken);
-  CHECK(taken > 1000);
+  CHECK(taken > 2000);
   const std::uint64_t full_bytes = rig.disk.used_bytes("table/run-");
   rig.disk.set_capacity(rig.disk.used_bytes(""));  // another program takes the rest
   for (std::uint64_t number = 0; number < taken; ++number) {
