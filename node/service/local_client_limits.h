@@ -20,7 +20,8 @@ inline constexpr unsigned local_put_moves = 2;
 /// Each attempt of a transaction gets this much more time, and the next constant for each key. An
 /// attempt that ends loses its locks and its place in the queue.
 inline constexpr auto local_transaction_time = std::chrono::seconds(3);
-inline constexpr auto local_key_time = std::chrono::milliseconds(1);
+/// If the coordinator changes, the new one must settle, remove and retake each lock in this time.
+inline constexpr auto local_key_time = std::chrono::milliseconds(3);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);
 /// How long a shard relies on its list of lost nodes.
