@@ -22,6 +22,7 @@
 #include "node/config/config.h"
 #include "node/config/settings.h"
 #include "node/first_start/first_start.h"
+#include "node/process/drives.h"
 #include "node/process/log_file.h"
 #include "node/process/node.h"
 #include "node/process/node_accounts.h"
@@ -167,7 +168,11 @@ coterie::Result<Config> settings_from(const std::string& path,
   return config;
 }
 
-void report_good(const Config& config, const std::string& config_path) {
+int report_check(const Config& config, const std::string& config_path) {
+  if (const auto fit = coterie::check_drives(config); !fit) {
+    complain(fit.error());
+    return exit_usage;
+  }
   auto warnings = config.warnings;
   for (const auto& secret :
        {config.tls.key, config.tls.public_certificate_key, config.storage.key_file}) {
@@ -175,6 +180,7 @@ void report_good(const Config& config, const std::string& config_path) {
   }
   for (const auto& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   std::printf("%s: good\n", config_path.empty() ? "settings" : config_path.c_str());
+  return 0;
 }
 
 int report_ready(const std::string& url_file) {
@@ -309,10 +315,7 @@ int main(int argc, char** argv) {
     const int code = complain(fit.error());
     return check_only ? exit_usage : code;
   }
-  if (check_only) {
-    report_good(*config, config_path);
-    return 0;
-  }
+  if (check_only) return report_check(*config, config_path);
   if (recovery.is_given()) {
     if (const int code = recover(*config, config_path, recovery); code != 0) return code;
   }

@@ -28,12 +28,32 @@ std::optional<dev_t> device_of(const fs::path& folder) {
   return facts.st_dev;
 }
 
+bool is_same(const fs::path& one, const fs::path& other) {
+  std::error_code unknown;
+  return fs::equivalent(one, other, unknown);
+}
+
+/// Returns the folders of all shards that the drives have for this node.
+std::vector<fs::path> folders_on_drives(const Config& config, NodeId node) {
+  std::vector<fs::path> folders;
+  for (const std::string& drive : config.node.drives) {
+    std::error_code unknown;
+    for (fs::directory_iterator at(node_folder(drive, node), unknown), end; at != end;
+         at.increment(unknown)) {
+      const bool is_shard = at->path().filename().string().starts_with(shard_prefix);
+      if (is_shard && device_of(at->path())) folders.push_back(at->path());
+    }
+  }
+  return folders;
+}
+
 /// Returns where a shard is. The folder is empty if the shard was not found.
 ShardPlace find(const Config& config, NodeId node, std::uint16_t shard) {
   const std::string name = std::string(shard_prefix) + std::to_string(shard);
   ShardPlace place{.folder = {}, .link = fs::path(config.node.data_directory) / name};
   std::error_code unknown;
-  const fs::path target = fs::read_symlink(place.link, unknown);
+  fs::path target = fs::read_symlink(place.link, unknown);
+  if (!target.has_filename()) target = target.parent_path();
   // An operator's own link counts like a folder in the data directory.
   if (target.parent_path().filename() != node_folder("", node).filename()) {
     if (device_of(place.link)) place.folder = place.link;
@@ -45,6 +65,34 @@ ShardPlace find(const Config& config, NodeId node, std::uint16_t shard) {
     if (device_of(folder) && (place.folder.empty() || folder == target)) place.folder = folder;
   }
   return place;
+}
+
+/// Refuses a second folder with a shard's name. It would take the shard's place as soon as the
+/// first one's drive is not mounted, and bring old data back.
+Result<void> check_no_twin(const ShardPlace& place, const std::vector<fs::path>& folders) {
+  if (place.folder.empty() || place.folder == place.link) return {};
+  for (const fs::path& folder : folders) {
+    if (folder.filename() != place.folder.filename() || is_same(folder, place.folder)) continue;
+    return fail(ErrorCode::refused, "node.drives: a shard exists twice, as " +
+                                        place.folder.string() + " and as " + folder.string() +
+                                        ". Delete or rename the outdated one");
+  }
+  return {};
+}
+
+/// Refuses to make a shard anew if only its link is gone.
+Result<void> check_no_lost_link(const ShardPlace& place, const std::vector<fs::path>& folders) {
+  if (!place.folder.empty()) return {};
+  const std::string prefix = place.link.filename().string() + "-";
+  for (const fs::path& folder : folders) {
+    std::error_code unknown;
+    if (!(folder.filename().string() + "-").starts_with(prefix) || fs::is_empty(folder, unknown))
+      continue;
+    return fail(ErrorCode::refused,
+                "node.drives: the data directory has no link to a shard. Run: ln -s " +
+                    folder.string() + " " + place.link.string());
+  }
+  return {};
 }
 
 std::unexpected<Error> refuse_missing(const std::vector<fs::path>& links) {
@@ -59,16 +107,10 @@ std::unexpected<Error> refuse_missing(const std::vector<fs::path>& links) {
                                         "--refill-shards");
 }
 
-Result<void> check_drives(const Config& config, const Identity& identity, Log& log) {
+void warn_of_drives(const Config& config, const Identity& identity, Log& log) {
   std::set<dev_t> seen = {device_of("/").value_or(0)};
   for (const std::string& drive : config.node.drives) {
-    const auto device = device_of(drive);
-    if (!device) {
-      return fail(ErrorCode::not_found, "node.drives: " + drive +
-                                            " is no readable folder; mount the drive, or remove "
-                                            "it from the list");
-    }
-    if (seen.insert(*device).second) continue;
+    if (seen.insert(device_of(drive).value_or(0)).second) continue;
     log.warn("node", "node.drives: " + drive +
                          " lies on the root file system or on another drive; is it mounted?");
   }
@@ -76,7 +118,6 @@ Result<void> check_drives(const Config& config, const Identity& identity, Log& l
     log.warn("node", "node.drives: this node has only " + std::to_string(identity.shards) +
                          " shards, so some drives stay empty");
   }
-  return {};
 }
 
 /// Gives each shard without a folder to the drive with the fewest shards.
@@ -95,18 +136,33 @@ void choose_folders(const Config& config, NodeId node, std::vector<ShardPlace>& 
   }
 }
 
-void warn_of_leftovers(const Config& config, NodeId node, const std::vector<ShardPlace>& places,
+void warn_of_leftovers(const std::vector<fs::path>& folders, const std::vector<ShardPlace>& places,
                        Log& log) {
-  for (const std::string& drive : config.node.drives) {
-    std::error_code unknown;
-    for (fs::directory_iterator at(node_folder(drive, node), unknown), end; at != end;
-         at.increment(unknown)) {
-      const bool is_shard = at->path().filename().string().starts_with(shard_prefix);
-      if (!is_shard || std::ranges::count(places, at->path(), &ShardPlace::folder) != 0) continue;
-      log.warn("node", "node.drives: this node does not use " + at->path().string() +
-                           ", because the data directory has no link to it; you can delete it");
-    }
+  for (const fs::path& folder : folders) {
+    const auto uses_it = [&](const ShardPlace& place) { return is_same(place.folder, folder); };
+    if (std::ranges::any_of(places, uses_it)) continue;
+    log.warn("node", "node.drives: this node does not use " + folder.string() +
+                         ", because the data directory has no link to it; you can delete it");
   }
+}
+
+Result<std::vector<ShardPlace>> place_shards(const Config& config, const Identity& identity,
+                                             Log& log) {
+  const auto folders = folders_on_drives(config, identity.node);
+  // A node that has begun anew has given up the shards without a link.
+  std::error_code unknown;
+  const bool has_begun_anew =
+      fs::exists(fs::path(config.node.data_directory) / "recovery", unknown);
+  std::vector<ShardPlace> places;
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    const ShardPlace& place = places.emplace_back(find(config, identity.node, shard));
+    auto fit = check_no_twin(place, folders);
+    if (fit && !has_begun_anew) fit = check_no_lost_link(place, folders);
+    if (!fit) return std::unexpected(std::move(fit).error());
+  }
+  choose_folders(config, identity.node, places);
+  warn_of_leftovers(folders, places, log);
+  return places;
 }
 
 /// Returns a folder on the shard's disk. The shard's own folder may not exist yet.
@@ -135,15 +191,13 @@ Result<Drives> Drives::open(const Config& config, const Identity& identity, Log&
   if (const auto missing = links_of_missing_shards(config, identity); !missing.empty()) {
     return on_drives::refuse_missing(missing);
   }
-  if (auto fit = on_drives::check_drives(config, identity, log); !fit) {
-    return std::unexpected(std::move(fit).error());
-  }
+  if (auto fit = check_drives(config); !fit) return std::unexpected(std::move(fit).error());
+  on_drives::warn_of_drives(config, identity, log);
+  auto places = on_drives::place_shards(config, identity, log);
+  if (!places) return std::unexpected(std::move(places).error());
   Drives out;
-  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
-    out.places_.push_back(on_drives::find(config, identity.node, shard));
-  }
-  on_drives::choose_folders(config, identity.node, out.places_);
-  on_drives::warn_of_leftovers(config, identity.node, out.places_, log);
+  out.home_ = config.node.data_directory;
+  out.places_ = *std::move(places);
   std::set<std::filesystem::path> locked;
   for (const ShardPlace& place : out.places_) {
     const auto folder = place.folder.parent_path();
@@ -179,7 +233,23 @@ std::filesystem::space_info Drives::space() const {
     }
     if (!least || space.available < least->available) least = space;
   }
+  // The data directory's disk has only small files, so it matters only when it is nearly full.
+  constexpr std::uintmax_t nearly_full_bytes = 64U << 20;
+  std::error_code unknown;
+  const auto home = std::filesystem::space(home_, unknown);
+  if (!unknown && least && home.available < std::min(least->available, nearly_full_bytes))
+    return home;
   return least.value_or(std::filesystem::space_info{});
+}
+
+Result<void> check_drives(const Config& config) {
+  for (const std::string& drive : config.node.drives) {
+    if (on_drives::device_of(drive)) continue;
+    return fail(ErrorCode::not_found,
+                "node.drives: " + drive +
+                    " is no readable folder; mount the drive, or remove it from the list");
+  }
+  return {};
 }
 
 std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,

@@ -40,13 +40,18 @@ class Drives {
 
   [[nodiscard]] const ShardPlace& place(ShardIndex shard) const { return places_[shard.value]; }
   /// Returns the disk space of the fullest shard, times the number of shards. Keys are spread
-  /// evenly, so that shard is full first.
+  /// evenly, so that shard is full first. Returns the space of the data directory if that is nearly
+  /// full.
   [[nodiscard]] std::filesystem::space_info space() const;
 
  private:
+  std::filesystem::path home_;  // the data directory
   std::vector<ShardPlace> places_;
   std::vector<DirectoryLock> locks_;
 };
+
+/// Errors: not_found if one of `node.drives` is no folder.
+[[nodiscard]] Result<void> check_drives(const Config& config);
 
 /// Returns the links of the shards that are on none of the drives.
 [[nodiscard]] std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,

@@ -14,6 +14,7 @@
 
 #include "base/env/posix/posix_file.h"
 #include "node/common/identity.h"
+#include "node/control/epochs/epoch_log.h"
 #include "node/control/epochs/founding.h"
 #include "node/control/members/known_names.h"
 #include "node/control/recovery/recovery.h"
@@ -172,8 +173,15 @@ Result<void> discard_data(FileSystem& files, const std::filesystem::path& direct
   return {};
 }
 
-/// Lets the shards that are on none of the drives begin without data. The node keeps its votes and
-/// its other shards. It begins a new life, because the others remember the logs that it has lost.
+bool is_only_voter(NodeId node, FileSystem& files) {
+  EpochLog epochs(files);
+  return epochs.open() && epochs.newest() != nullptr && epochs.newest()->voters().size() == 1 &&
+         epochs.newest()->voters().front() == node;
+}
+
+/// Lets the shards that are on none of the drives begin without data. The node keeps its other
+/// shards. It begins a new life, because the others remember the logs that it has lost. Nobody
+/// compares its votes with those of the old life, so it abstains like a node that has lost them.
 Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   const auto identity = load_identity(files);
   if (!identity) return std::unexpected(identity.error());
@@ -190,8 +198,10 @@ Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   }
   const auto before = load_recovery(files);
   if (!before) return std::unexpected(before.error());
-  Recovery next =
-      before->value_or(Recovery{.life = 0, .votes = Recovery::Votes::over, .through = {}});
+  Recovery next{.life = *before ? (*before)->life : 0, .through = {}};
+  // No epoch could be decided without the only voter.
+  if (is_only_voter((*identity)->node, files))
+    next.votes = *before ? (*before)->votes : Recovery::Votes::over;
   // In a stored recovery, 0 means that the node has yet to ask the others for its life.
   if (!*before || next.life != 0) ++next.life;
   if (auto kept = keep_recovery(files, next); !kept) return kept;

@@ -37,6 +37,9 @@ class DriveCluster(Cluster):
 
     def start_with_data(self):
         self.start()
+        return self.import_lines()
+
+    def import_lines(self):
         lines = sorted(f"key{i}\tvalue{i}" for i in range(2000))
         pathlib.Path(self.path("in.tsv")).write_text("\n".join(lines) + "\n")
         self.coterie("import", "--w", "all", self.path("in.tsv"))
@@ -131,6 +134,68 @@ class Drives(unittest.TestCase):
             cluster.start_again(peer)
             self.assertEqual((shards_on(first), shards_on(second)), ([], ["shard-1"]))
             self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_a_single_node_can_change_its_ring_after_it_has_lost_a_drive(self):
+        with DriveCluster(peers=1) as cluster:
+            peer, = cluster.peers
+            cluster.start()
+            self.assertEqual(peer.terminate(), 0)
+            cluster.list_drives(peer, cluster.drives[peer.name][:1])
+            peer.start(arguments=["--refill-shards"])
+            create = [ADMIN, "bucket", "create", "more", "--node", peer.address("admin")]
+            wait_until(lambda: run(create)[0] == 0, "a new bucket")
+
+    def test_a_copied_shard_and_a_lost_link_are_refused(self):
+        with DriveCluster(peers=1) as cluster:
+            peer, = cluster.peers
+            first, second = cluster.drives[peer.name]
+            lines = cluster.start_with_data()
+            self.assertEqual(peer.terminate(), 0)
+            link = pathlib.Path(peer.data, "shard-0")
+            shard = link.readlink()
+            twin = shutil.copytree(shard, second / shard.relative_to(first))
+            self.assert_refuses(peer, "a shard exists twice")
+            shutil.rmtree(twin)
+            link.unlink()
+            self.assert_refuses(peer, f"ln -s {shard} {link}")
+            os.symlink(f"{shard}/", cluster.path("between"))
+            link.symlink_to(cluster.path("between"))
+            cluster.start_again(peer)
+            self.assertNotIn("does not use", peer.log_text())
+            self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_a_copy_of_the_data_directory_cannot_use_the_drives(self):
+        with DriveCluster(peers=1) as cluster:
+            peer, = cluster.peers
+            cluster.start()
+            copy = shutil.copytree(peer.data, cluster.path("copy"), symlinks=True)
+            code, _, errors = run([NODE, "-c", peer.config, "--set", f"node.data_directory={copy}"])
+            self.assertNotEqual(code, 0)
+            self.assertIn("node.drives: ", errors.splitlines()[-1])
+            cluster.list_drives(peer, [cluster.path("nowhere")])
+            code, _, errors = run([NODE, "-c", peer.config, "--check-config"])
+            self.assertEqual(code, 2)
+            self.assertIn("nowhere is no readable folder", errors)
+
+    def test_a_refill_notices_that_the_other_shards_are_old_copies(self):
+        with DriveCluster() as cluster:
+            cluster.start()
+            peer = cluster.peers[2]
+            first, second = cluster.drives[peer.name]
+            self.assertEqual(peer.terminate(), 0)
+            old = shutil.copytree(first, cluster.path("old"))
+            cluster.start_again(peer)
+            cluster.import_lines()
+            self.assertEqual(peer.terminate(), 0)
+            cluster.start_again(peer)
+            self.assertEqual(peer.terminate(), 0)
+            for drive in (first, second):
+                shutil.rmtree(drive)
+            os.rename(old, first)
+            second.mkdir()
+            peer.start(arguments=["--refill-shards"])
+            self.assertEqual(peer.process.wait(PATIENCE), 3)
+            self.assertIn("holds an old state of this node", peer.log_text())
 
     def test_a_node_that_begins_anew_does_not_use_the_shards_on_its_drives(self):
         with DriveCluster() as cluster:

@@ -94,18 +94,19 @@ wire::LifeMark read_mark(ByteReader& reader) {
 
 std::optional<std::string> what_is_missing(const wire::LifeMark& own, const wire::LifeMark& known) {
   if (is_planted("unnoticed restore")) return std::nullopt;
-  if (own.life != known.life) {
-    if (own.life > known.life) return std::nullopt;
+  if (own.life < known.life)
     return "the node was started with --recover-as or --refill-shards later";
-  }
-  if (own.run != known.run && own.incarnation <= known.incarnation) {
+  // A new life may lack anything of the old one. But the logs that it has kept must be whole.
+  const bool is_same_life = own.life == known.life;
+  if (is_same_life && own.run != known.run && own.incarnation <= known.incarnation) {
     return "the node was started again later";
   }
-  if (vote_of(own) < vote_of(known)) return "the node has voted later";
+  if (is_same_life && vote_of(own) < vote_of(known)) return "the node has voted later";
   const std::size_t logs = std::min(own.logs.size(), known.logs.size());
   for (std::size_t i = 0; i < logs; ++i) {
     if (own.logs[i].log_id == 0 || known.logs[i].log_id == 0) continue;
     if (own.logs[i].log_id != known.logs[i].log_id) {
+      if (!is_same_life) continue;
       return "shard " + std::to_string(i) + " had a different log";
     }
     if (own.logs[i].synced < known.logs[i].synced) {

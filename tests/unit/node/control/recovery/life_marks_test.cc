@@ -85,6 +85,15 @@ TEST_CASE("a later life lacks nothing of an earlier one, and an earlier one is o
   CHECK(lacks(fresh));
 }
 
+TEST_CASE("a later life that has kept a log must have all of it") {
+  auto refilled = next_run();
+  ++refilled.life;
+  refilled.logs[0] = {.log_id = 9, .synced = 0};
+  CHECK_FALSE(lacks(refilled));
+  --refilled.logs[1].synced;
+  CHECK(lacks(refilled));
+}
+
 TEST_CASE("the highest of what a node has shown is remembered, and kept") {
   LifeMarks marks;
   CHECK(marks.find(node_id(2)) == nullptr);
