@@ -57,8 +57,14 @@ void NoteLogs::set_epoch(std::shared_ptr<const Epoch> epoch) {
 /// Finds the logs of the last run. A log that may lack notes ends, and a new one takes its place.
 void NoteLogs::load(const Epoch& epoch) {
   const auto is_held = [&](PartitionId partition) { return epoch.holds(options_.self, partition); };
-  const bool has_lost_notes = store_.get(Space::meta, lost_hints_key).value_or(Bytes()).has_value();
-  bool is_damaged = has_lost_notes || std::ranges::any_of(store_.status().damaged, is_held);
+  std::vector<Write> erasures;
+  const auto take_loss = [&](BytesView key, BytesView /*value*/) {
+    erasures.push_back({.space = Space::meta, .key = Bytes(key)});
+    return true;
+  };
+  bool is_damaged =
+      !store_.scan(Space::meta, lost_hints_key, Bytes(lost_hints_key) + '\xff', take_loss) ||
+      !erasures.empty() || std::ranges::any_of(store_.status().damaged, is_held);
   bool has_stored_any = false;
   std::vector<Log> found;
   for (Bytes from = note_key({}); !from.empty();) {
@@ -94,8 +100,7 @@ void NoteLogs::load(const Epoch& epoch) {
       begin_log(bucket, has_stored_any ? Origin::broken : Origin::wiped);
     }
   }
-  Write noted{.space = Space::meta, .key = Bytes(lost_hints_key)};
-  if (has_lost_notes) (void)store_.append(std::span(&noted, 1));
+  if (!erasures.empty()) (void)store_.append(erasures);
 }
 
 /// Notes are numbered without holes, so a binary search finds the last one.

@@ -72,8 +72,11 @@ Result<std::string> TableLosses::store(Table& table, std::uint64_t run) const {
                        .key = made.emplace_back(DamagedPartitions::key(partition, run)),
                        .value = note});
   }
-  if (has_lost_hints_)
-    entries.push_back({.space = Space::meta, .key = lost_hints_key, .value = ""});
+  if (has_lost_hints_) {
+    // The log may have the erasure of an earlier mark, so each mark has a key of its own.
+    ByteWriter(made.emplace_back(lost_hints_key)).u64_sorted(run);
+    entries.push_back({.space = Space::meta, .key = made.back(), .value = ""});
+  }
   if (has_lost_hints_ || !lacking_.empty()) {
     // Lost entries may have referred to large values, so each value file is due for an inspection.
     auto accounts = value_ledger::read_accounts(table);

@@ -189,10 +189,11 @@ TEST_CASE_FIXTURE(NoteWorld, "a reader learns of each way in which notes get los
     start();
   }
   SUBCASE("a table that has lost notes") {
-    Write lost{.space = Space::meta, .key = Bytes(lost_hints_key), .value = Bytes()};
+    const Bytes key = Bytes(lost_hints_key) + "1";
+    Write lost{.space = Space::meta, .key = key, .value = Bytes()};
     REQUIRE(store->append(std::span(&lost, 1)));
     start();
-    CHECK_FALSE(*store->get(Space::meta, lost_hints_key));
+    CHECK_FALSE(*store->get(Space::meta, key));
   }
   SUBCASE("an old copy of the disk, on which the same number is given again") {
     overwrite(note_key({place.log, 2}), std::nullopt);

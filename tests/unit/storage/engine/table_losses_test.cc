@@ -11,23 +11,23 @@ namespace {
 
 constexpr std::uint64_t records = 200;
 
+/// Flips a bit of `text` in all files of the table that have it.
+void flip(Rig& rig, BytesView text) {
+  auto files = rig.disk.contents();
+  for (auto& [name, bytes] : files) {
+    const auto at = bytes.find(text);
+    if (name.starts_with("table/run-") && at != Bytes::npos) bytes[at + text.size() - 1] ^= 64;
+  }
+  REQUIRE((files != rig.disk.contents()));
+  rig.disk.set_contents(files);
+}
+
 struct DamagedRig : Rig {
   DamagedRig() {
     use_runs();
     open();
     for (std::uint64_t number = 0; number < records; ++number) put_synced(number, 1);
     close();
-  }
-
-  /// Flips a bit of `text` in all files of the table that have it.
-  void flip(BytesView text) {
-    auto files = disk.contents();
-    for (auto& [name, bytes] : files) {
-      const auto at = bytes.find(text);
-      if (name.starts_with("table/run-") && at != Bytes::npos) bytes[at + text.size() - 1] ^= 64;
-    }
-    REQUIRE((files != disk.contents()));
-    disk.set_contents(files);
   }
 
   /// Checks that each record is there, or lies in a partition that is marked as damaged.
@@ -48,7 +48,7 @@ struct DamagedRig : Rig {
 
 TEST_CASE("a store that loses records stops, and marks their partitions at its next start") {
   DamagedRig rig;
-  rig.flip(record_key(7));
+  flip(rig, record_key(7));
   rig.open();
   CHECK(rig.store->read(Space::records, record_key(7)).error().code == ErrorCode::corrupt);
   rig.settle();
@@ -79,11 +79,41 @@ TEST_CASE("a store starts although its log replaces a record in a damaged file")
   rig.open();
   rig.put_synced(7, 2, "newer");
   rig.kill();
-  rig.flip(record_key(7));
+  flip(rig, record_key(7));
   rig.open();
   CHECK(value_at(*rig.store, 7) == "newer");
   rig.put_synced(7, 3);
   rig.check_marks();
+}
+
+TEST_CASE("a loss of hints is marked, although the log has erased the mark of an earlier loss") {
+  Rig rig;
+  rig.use_runs();
+  const auto take_marks = [&rig] {
+    std::vector<Write> erasures;
+    for (const auto& [key, value] : everything(*rig.store, Space::meta)) {
+      if (key.starts_with(lost_hints_key)) erasures.push_back({.space = Space::meta, .key = key});
+    }
+    if (!erasures.empty()) REQUIRE(rig.store->append(erasures));
+    rig.settle();
+    return erasures.size();
+  };
+  for (const char* name : {"first hint", "second hint"}) {
+    rig.open();
+    Write hint{.space = Space::hints, .key = name, .value = Bytes()};
+    REQUIRE(rig.store->append(std::span(&hint, 1)));
+    rig.close();
+  }
+  for (const char* name : {"first hint", "second hint"}) {
+    flip(rig, name);
+    rig.open();
+    CHECK_FALSE(rig.store->read(Space::hints, name));
+    rig.settle();
+    rig.kill();
+    rig.open();
+    CHECK(take_marks() == 1);
+    rig.kill();
+  }
 }
 
 TEST_CASE("lost leaves of the trees are counted again, and cost no copy") {
@@ -92,7 +122,7 @@ TEST_CASE("lost leaves of the trees are counted again, and cost no copy") {
   const PartitionTree& tree = *rig.store->tree(PartitionId{3});
   const Bytes leaf = StoredLeaf{.partition = {}, .cell = tree.leaf(0)}.value();
   rig.close();
-  rig.flip(leaf);
+  flip(rig, leaf);
   for (int start = 0; start < 2; ++start) {
     rig.open();
     CHECK(rig.store->recovery_note().empty() == (start == 1));
