@@ -82,6 +82,14 @@ void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options)
   shard.coordinator.remembered_requests = plan.request_ids;
 }
 
+std::uint64_t filter_memory_bytes(const MemoryPlan& plan) {
+  const auto machine_bytes =
+      static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  // The filter of small records takes a hundredth of their size. So a tenth is enough for ten times
+  // more data than memory.
+  return (plan.node_bytes != 0 ? plan.node_bytes : machine_bytes) / 10;
+}
+
 void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log) {
   const MemoryPlan& plan = shard.memory;
   if (plan.node_bytes == 0) return;

@@ -17,6 +17,8 @@ namespace coterie {
 /// only a warning, because a node with little load runs well in it.
 [[nodiscard]] MemoryPlan choose_memory_plan(const Config& config, std::uint32_t shards, Log& log);
 void apply_memory_plan(const MemoryPlan& plan, ShardLifecycle::Options& options);
+/// Returns the memory that the filters of all tables may take.
+[[nodiscard]] std::uint64_t filter_memory_bytes(const MemoryPlan& plan);
 /// Gives the shard a MemoryBrake for this process, if its plan has a limit.
 void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log);
 

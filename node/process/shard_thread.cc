@@ -92,6 +92,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   out->sorted_files = std::make_unique<LmdbFiles>(place.folder);
   RunTable::Options of_table{.directory = "lmdb",
                              .merges = {.files = options_.table_files},
+                             .filter_bytes = options_.filter_bytes,
                              .disk_free = disk_free(*out->files, loop_.clock())};
   of_table.fit_to_disk(share);
   auto table = RunTable::open(*out->files, *out->sorted_files, std::move(of_table));

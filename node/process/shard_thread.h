@@ -24,6 +24,8 @@ class ShardThread {
     ShardPlace place;
     /// The table makes its files larger if it would otherwise need more of them.
     std::uint64_t table_files = 0;
+    /// The memory for the filters of the table.
+    std::uint64_t filter_bytes = 0;
     Ports ports = {};
     PrepareShard prepare = {};
     std::shared_ptr<Tls> tls = {};  ///< the node's TLS context; null without TLS

@@ -183,9 +183,7 @@ Result<Store::Stored> LogStore::read(Space space, BytesView key, Detail detail) 
 bool LogStore::is_at_hand(Space space, BytesView key) const {
   if (parts_.pages == nullptr || !parts_.pages->is_cold()) return true;
   if (data_.is_in_memory(space, key)) return true;
-  // Filters are small and much used, so they usually stay in memory. If the loop has waited for the
-  // disk, they may be cold too.
-  return !key.empty() && !parts_.pages->has_loop_waited() && !parts_.table.may_hold(space, key);
+  return !key.empty() && !parts_.table.may_hold(space, key);
 }
 
 bool LogStore::fetch(std::vector<Wanted> wanted, Instant until,

@@ -24,6 +24,8 @@ using runs::SortedCursor;
 /// read raises SIGBUS and cannot reach other memory. `data.mdb` also grows with its new format.
 constexpr std::uint64_t spare_map_bytes = 4U << 20;
 constexpr std::size_t smallest_page_bytes = 4096;
+/// The kernel may shorten a request for more pages in advance.
+constexpr std::size_t window_bytes = 128U << 10;
 
 void ask_for_pages(const char* begin, std::size_t bytes) {
   static const auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
@@ -112,8 +114,6 @@ class Database final : public runs::SortedFile {
   }
 
   void read_ahead(const SortedCursor::Item& item, std::uintptr_t& window) const override {
-    // The kernel may shorten a longer request.
-    constexpr std::size_t window_bytes = 128U << 10;
     constexpr std::size_t windows_ahead = 3;
     // The pages of `data.mdb` lie in no order. Those of a run ascend.
     const auto here = reinterpret_cast<std::uintptr_t>(item.key.data()) / window_bytes;
@@ -126,6 +126,10 @@ class Database final : public runs::SortedFile {
 
   [[nodiscard]] bool read_filter(std::size_t offset, std::span<char> out) const override {
     if (offset + out.size() > filter_.size()) return false;
+    for (std::size_t at = 0; out.size() > smallest_page_bytes && at < out.size();
+         at += window_bytes) {
+      ask_for_pages(filter_.data() + offset + at, std::min(window_bytes, out.size() - at));
+    }
     return guarded([&] {
              std::memcpy(out.data(), filter_.data() + offset, out.size());
              return 0;

@@ -2,7 +2,7 @@
 
 #include <bit>
 #include <cstring>
-#include <vector>
+#include <utility>
 
 #include "base/codec.h"
 #include "base/hash.h"
@@ -11,10 +11,7 @@
 namespace coterie::runs {
 namespace {
 
-/// A key sets one bit in each word but the last. The last word is the checksum.
-using FilterBlock = std::array<std::uint64_t, 8>;
 constexpr std::size_t filter_words = 7;
-constexpr std::size_t keys_a_block = 32;
 
 std::uint64_t block_of(std::uint64_t hash, std::uint64_t blocks) {
   return (hash >> 32) * blocks >> 32;
@@ -27,43 +24,79 @@ std::uint64_t bit_in_word(std::uint64_t bits, std::size_t word) {
 std::uint64_t block_checksum(const FilterBlock& block, std::uint64_t file, std::uint64_t index) {
   std::uint64_t sum = scrambled(file << 32 ^ index);
   for (std::size_t word = 0; word < filter_words; ++word) {
-    sum = (std::rotl(sum, 29) ^ block[word]) * 0x9e3779b97f4a7c15;
+    sum = (std::rotl(sum, 29) ^ block.words[word]) * 0x9e3779b97f4a7c15;
   }
   return sum;
 }
 
+bool read_blocks(const SortedFile& file, std::uint64_t first, std::span<FilterBlock> out) {
+  return file.read_filter(first * sizeof(FilterBlock),
+                          {reinterpret_cast<char*>(out.data()), out.size_bytes()});
+}
+
+bool has_bits(const FilterBlock& block, std::uint64_t hash) {
+  const std::uint64_t bits = scrambled(hash);
+  std::uint64_t missing = 0;
+  for (std::size_t word = 0; word < filter_words; ++word) {
+    missing |= ~block.words[word] & bit_in_word(bits, word);
+  }
+  return missing == 0;
+}
+
 }  // namespace
 
-std::uint64_t filter_blocks(std::size_t hashes) {
+std::uint64_t filter_blocks(std::uint64_t entries, std::size_t hashes, std::uint64_t older_keys) {
+  std::size_t keys_a_block = 32;
+  // With a quarter fewer keys in a block, wrong answers are at least four times rarer.
+  for (; entries < older_keys && keys_a_block > 1; entries *= 4)
+    keys_a_block = keys_a_block * 3 / 4;
   return hashes / keys_a_block + 1;
 }
 
-Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file) {
-  std::vector<FilterBlock> blocks(filter_blocks(hashes.size()));
+Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file,
+                  std::uint64_t size_blocks) {
+  std::vector<FilterBlock> blocks(size_blocks);
   for (const std::uint64_t hash : hashes) {
     FilterBlock& block = blocks[block_of(hash, blocks.size())];
     const std::uint64_t bits = scrambled(hash);
-    for (std::size_t word = 0; word < filter_words; ++word) block[word] |= bit_in_word(bits, word);
+    for (std::size_t word = 0; word < filter_words; ++word)
+      block.words[word] |= bit_in_word(bits, word);
   }
   for (std::size_t i = 0; i < blocks.size(); ++i) {
-    blocks[i].back() = block_checksum(blocks[i], file, i);
+    blocks[i].words.back() = block_checksum(blocks[i], file, i);
   }
   Bytes out(blocks.size() * sizeof(FilterBlock), '\0');
   std::memcpy(out.data(), blocks.data(), out.size());
   return out;
 }
 
-bool filter_may_hold(const FilterPlace& filter, std::uint64_t hash) {
-  const std::uint64_t index = block_of(hash, filter.blocks);
-  std::array<char, sizeof(FilterBlock)> bytes{};
-  if (!filter.file.read_filter(index * bytes.size(), bytes)) return true;
-  const auto block = std::bit_cast<FilterBlock>(bytes);
-  const std::uint64_t bits = scrambled(hash);
-  std::uint64_t missing = 0;
-  for (std::size_t word = 0; word < filter_words; ++word) {
-    missing |= ~block[word] & bit_in_word(bits, word);
+KeyFilter::KeyFilter(const Place& place, FilterMemory memory)
+    : place_(place), memory_(std::move(memory)) {
+  if (memory_ == nullptr || place.blocks > *memory_ / sizeof(FilterBlock)) return;
+  std::vector<FilterBlock> blocks(place.blocks);
+  if (!read_blocks(*place.file, 0, blocks)) return;
+  for (std::size_t i = 0; i < blocks.size(); ++i) {
+    const bool is_damaged = blocks[i].words.back() != block_checksum(blocks[i], place.number, i);
+    if (is_damaged) blocks[i].words.fill(UINT64_MAX);
   }
-  return missing == 0 || block.back() != block_checksum(block, filter.number, index);
+  copy_ = std::move(blocks);
+  *memory_ -= copy_.size() * sizeof(FilterBlock);
+}
+
+KeyFilter::~KeyFilter() {
+  if (is_in_memory()) *memory_ += copy_.size() * sizeof(FilterBlock);
+}
+
+void KeyFilter::prefetch(std::uint64_t hash) const {
+  if (is_in_memory()) __builtin_prefetch(&copy_[block_of(hash, place_.blocks)]);
+}
+
+bool KeyFilter::may_hold(std::uint64_t hash) const {
+  const std::uint64_t index = block_of(hash, place_.blocks);
+  if (is_in_memory()) return has_bits(copy_[index], hash);
+  FilterBlock block;
+  return !read_blocks(*place_.file, index, {&block, 1}) || has_bits(block, hash) ||
+         block.words.back() != block_checksum(block, place_.number, index);
 }
 
 std::optional<BytesView> partition_key_prefix(Space space, BytesView key) {

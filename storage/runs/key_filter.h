@@ -1,17 +1,20 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "base/bytes.h"
 #include "storage/runs/sorted_files.h"
 #include "storage/store.h"
 
 /// The Bloom filter of a file. It has blocks of 64 bytes, and all bits of a key lie in one block.
-/// So a question costs one cache miss. The filter takes two bytes for each key, and wrongly answers
+/// So a question costs one cache miss. With two bytes for each key, the filter wrongly answers
 /// "maybe" for about one key in 400.
 namespace coterie::runs {
 
@@ -22,17 +25,49 @@ namespace coterie::runs {
   return bits ^ bits >> 31;
 }
 
-[[nodiscard]] std::uint64_t filter_blocks(std::size_t hashes);
+/// Returns the size of a filter. `older_keys` is the number of keys that older runs have in the
+/// file's range. The more there are, the more exact the filter is. So a salvage wrongly erases at
+/// most about one of them for 400 lost entries.
+[[nodiscard]] std::uint64_t filter_blocks(std::uint64_t entries, std::size_t hashes,
+                                          std::uint64_t older_keys);
 /// `file` is the number of the file. It seeds the checksum of each block.
-[[nodiscard]] Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file);
+[[nodiscard]] Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file,
+                                std::uint64_t size_blocks);
 
-struct FilterPlace {
-  const SortedFile& file;
-  std::uint64_t number = 0;
-  std::uint64_t blocks = 0;
+/// A key sets one bit in each word but the last. The last word is the checksum.
+struct alignas(64) FilterBlock {
+  std::array<std::uint64_t, 8> words{};
 };
-/// Returns false only if the file has no key with this hash. A damaged block answers true.
-[[nodiscard]] bool filter_may_hold(const FilterPlace& filter, std::uint64_t hash);
+
+/// The bytes that the filters of one table may still take in memory.
+using FilterMemory = std::shared_ptr<std::atomic<std::uint64_t>>;
+
+/// The filter of an open file. It is copied into memory if there is room. Otherwise each question
+/// reads the file, and may wait for the disk.
+class KeyFilter {
+ public:
+  struct Place {
+    const SortedFile* file = nullptr;  ///< must outlive the filter
+    std::uint64_t number = 0;
+    std::uint64_t blocks = 0;
+  };
+  /// `memory` may be null. Only one thread at a time may make the filters of a table.
+  KeyFilter(const Place& place, FilterMemory memory);
+  ~KeyFilter();
+  KeyFilter(const KeyFilter&) = delete;
+  KeyFilter& operator=(const KeyFilter&) = delete;
+
+  [[nodiscard]] bool is_in_memory() const { return !copy_.empty(); }
+  /// Starts to load the block for this hash into the CPU's cache.
+  void prefetch(std::uint64_t hash) const;
+  /// Returns false only if the file has no key with this hash. A damaged block answers true.
+  [[nodiscard]] bool may_hold(std::uint64_t hash) const;
+
+ private:
+  const Place place_;
+  const FilterMemory memory_;
+  std::vector<FilterBlock> copy_;
+};
 
 /// Returns the part of a record's key that comes before the sort key. Filters also hold these
 /// prefixes, so that a scan of one partition key skips most files.

@@ -78,7 +78,7 @@ Result<void> Merge::publish(const Version& version, BytesView to) {
   }
   if (draft_.file != nullptr) {
     const Runs older = older_than(version.runs(order_.space), order_.oldest);
-    auto file = draft_.file->finish(draft_.dead.dead_bytes(older));
+    auto file = draft_.file->finish(older, draft_.dead.dead_bytes(older));
     if (!file) return std::unexpected(std::move(file).error());
     next.run(order_.space, order_.oldest).insert(Piece::whole(*std::move(file)));
   }

@@ -8,8 +8,9 @@
 namespace coterie::runs {
 namespace {
 
-/// Leaves out the large files of the oldest run that lie below all keys of the newer runs. So a
-/// merge that a restart has interrupted goes on where it was, and ascending keys are not rewritten.
+/// Returns an order to merge these runs. The oldest run may begin with large files in a range where
+/// the newer runs have no keys. The order skips those files. So ascending keys are not rewritten,
+/// and an interrupted merge goes on where it was.
 MergeOrder merge_of(Space space, Runs runs, const MergeRules& rules) {
   MergeOrder order{.space = space, .newest = runs.front().id, .oldest = runs.back().id};
   BytesView lowest;
@@ -37,8 +38,8 @@ bool has_much_dead(Runs runs, const MergeRules& rules) {
   return wasted_bytes(sizes) >= std::max(least, enough);
 }
 
-/// Returns the runs at the start of `runs` that are at most twice as large as the largest newer
-/// one.
+/// Returns the newest runs that have a similar size. It stops at a run that is more than twice as
+/// large as each run before it.
 Runs similar_runs(Runs runs, const MergeRules& rules) {
   std::uint64_t largest = std::min(rules.file_bytes, limits::small_run_bytes) / 2;
   std::size_t count = 0;

@@ -79,7 +79,8 @@ Result<void> NewRuns::write(RunFolder& folder, const Merges& merges, Version& ne
         if (auto done = file.add(run_entry(**at)); !done) return done;
       }
       left_bytes -= file.facts().entry_bytes;
-      auto finished = file.finish(part.dead_bytes * file.facts().entries / part.entries.size());
+      auto finished = file.finish(older_than(next.runs(space), run.id),
+                                  part.dead_bytes * file.facts().entries / part.entries.size());
       if (!finished) return std::unexpected(std::move(finished).error());
       run.insert(Piece::whole(*std::move(finished)));
     }

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/planted.h"
-#include "storage/runs/key_filter.h"
 
 namespace coterie::runs {
 namespace {
@@ -37,17 +36,16 @@ std::uint64_t head_of(const FileFacts& file, std::uint64_t key_hash, std::uint64
 
 }  // namespace
 
-RunFile::RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file)
-    : facts_(std::move(facts)), path_(std::move(path)), file_(std::move(file)) {}
+RunFile::RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
+                 FilterMemory memory)
+    : facts_(std::move(facts)),
+      path_(std::move(path)),
+      file_(std::move(file)),
+      filter_({.file = file_.get(), .number = facts_.number, .blocks = facts_.filter_blocks},
+              std::move(memory)) {}
 
 RunFile::~RunFile() {
   const std::unique_ptr<SortedCursor> idle(idle_cursor_.load());
-}
-
-bool RunFile::may_hold(std::uint64_t hash) const {
-  if (facts_.is_old) return true;
-  return filter_may_hold({.file = *file_, .number = facts_.number, .blocks = facts_.filter_blocks},
-                         hash);
 }
 
 Result<std::optional<RunEntry>> RunFile::find(BytesView key) const {
@@ -197,10 +195,11 @@ Result<void> FileWriter::add(const RunEntry& entry) {
   return {};
 }
 
-Result<void> FileWriter::finish() {
+Result<void> FileWriter::finish(std::uint64_t older_keys) {
   check(facts_.entries > 0, "a file has entries");
-  facts_.filter_blocks = filter_blocks(hashes_.size());
-  return std::exchange(writer_, nullptr)->finish(make_filter(hashes_, facts_.number));
+  facts_.filter_blocks = filter_blocks(facts_.entries, hashes_.size(), older_keys);
+  return std::exchange(writer_, nullptr)
+      ->finish(make_filter(hashes_, facts_.number, facts_.filter_blocks));
 }
 
 }  // namespace coterie::runs

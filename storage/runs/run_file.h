@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "storage/runs/key_filter.h"
 #include "storage/runs/sorted_files.h"
 #include "storage/store.h"
 
@@ -64,7 +65,8 @@ struct RunEntry {
 /// An open file. Any thread may call its methods.
 class RunFile {
  public:
-  RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file);
+  RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
+          FilterMemory memory = nullptr);
   ~RunFile();
   RunFile(const RunFile&) = delete;
   RunFile& operator=(const RunFile&) = delete;
@@ -72,7 +74,10 @@ class RunFile {
   [[nodiscard]] const FileFacts& facts() const { return facts_; }
   [[nodiscard]] const std::string& path() const { return path_; }
   /// Asks the filter. `hash` is the hash64() of a key or of a partition_key_prefix().
-  [[nodiscard]] bool may_hold(std::uint64_t hash) const;
+  [[nodiscard]] bool may_hold(std::uint64_t hash) const {
+    return facts_.is_old || filter_.may_hold(hash);
+  }
+  [[nodiscard]] const KeyFilter& filter() const { return filter_; }
   /// Returns nullopt if the file has no entry for the key. Errors: corrupt.
   [[nodiscard]] Result<std::optional<RunEntry>> find(BytesView key) const;
   /// True once a read has met damage.
@@ -90,6 +95,7 @@ class RunFile {
   const FileFacts facts_;
   const std::string path_;
   const std::shared_ptr<const SortedFile> file_;
+  const KeyFilter filter_;
   // Making a cursor costs as much as a search, so the file keeps one for the next reader.
   mutable std::atomic<SortedCursor*> idle_cursor_ = nullptr;
   mutable std::atomic<bool> is_damaged_ = false;
@@ -137,8 +143,8 @@ class FileWriter {
   /// Keys must ascend. Errors: those of SortedWriter.
   [[nodiscard]] Result<void> add(const RunEntry& entry);
   [[nodiscard]] const FileFacts& facts() const { return facts_; }
-  /// Syncs and closes the file. Requires at least one entry.
-  [[nodiscard]] Result<void> finish();
+  /// Syncs and closes the file. Requires at least one entry. For `older_keys`, see filter_blocks().
+  [[nodiscard]] Result<void> finish(std::uint64_t older_keys);
 
  private:
   FileFacts facts_;

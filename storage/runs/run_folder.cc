@@ -24,6 +24,21 @@ std::uint64_t run_file_number(std::string_view name) {
   return number_in_name(run_prefix, name.substr(0, name.size() - run_suffix.size()));
 }
 
+/// Returns at least the number of records that the older runs have in a file's range.
+std::uint64_t records_below(const FileFacts& facts, Runs older) {
+  if (facts.space != Space::records) return 0;
+  std::uint64_t entries = 0;
+  for (const Run& run : older) {
+    const RunFile* counted = nullptr;
+    for (const Piece& piece : run.pieces_from(facts.first)) {
+      if (piece.from > facts.last) break;
+      if (std::exchange(counted, piece.file.get()) != piece.file.get())
+        entries += counted->facts().entries;
+    }
+  }
+  return entries;
+}
+
 std::unexpected<Error> damaged_folder(const std::string& what) {
   return fail(ErrorCode::corrupt,
               what + ". No data was changed; see docs/guides/operations.md, \"A damaged table\"");
@@ -43,8 +58,10 @@ RunFolder::NewFile::~NewFile() {
   folder_.reserve_.refill();
 }
 
-Result<std::shared_ptr<const RunFile>> RunFolder::NewFile::finish(std::uint64_t dead_bytes) {
-  if (auto done = writer_->finish(); !done) return std::unexpected(std::move(done).error());
+Result<std::shared_ptr<const RunFile>> RunFolder::NewFile::finish(Runs older,
+                                                                  std::uint64_t dead_bytes) {
+  if (auto done = writer_->finish(records_below(writer_->facts(), older)); !done)
+    return std::unexpected(std::move(done).error());
   FileFacts facts = writer_->facts();
   const auto size = folder_.size_of(folder_.path_of(facts));
   if (!size) return std::unexpected(size.error());
@@ -53,10 +70,12 @@ Result<std::shared_ptr<const RunFile>> RunFolder::NewFile::finish(std::uint64_t 
   return folder_.open_file(facts, {});
 }
 
-RunFolder::RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory)
+RunFolder::RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
+                     std::uint64_t filter_bytes)
     : files_(files),
       sorted_(sorted),
       directory_(std::move(directory)),
+      filter_memory_(std::make_shared<std::atomic<std::uint64_t>>(filter_bytes)),
       reserve_(files, path_of("reserve")) {}
 
 std::string RunFolder::path_of(std::string_view name) const {
@@ -163,7 +182,7 @@ Result<std::shared_ptr<const RunFile>> RunFolder::open_file(const FileFacts& fac
   auto file = sorted_.open(path);
   if (!file && file.error().code == ErrorCode::corrupt) return damaged_folder(file.error().message);
   if (!file) return std::unexpected(std::move(file).error());
-  return std::make_shared<const RunFile>(facts, path, *std::move(file));
+  return std::make_shared<const RunFile>(facts, path, *std::move(file), filter_memory_);
 }
 
 void RunFolder::remove_leftovers(const std::vector<std::string>& names) {

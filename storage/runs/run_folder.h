@@ -30,15 +30,18 @@ class RunFolder {
 
     [[nodiscard]] Result<void> add(const RunEntry& entry) { return writer_->add(entry); }
     [[nodiscard]] const FileFacts& facts() const { return writer_->facts(); }
-    /// Syncs the file, and opens it for reading. Errors: read_only, io.
-    [[nodiscard]] Result<std::shared_ptr<const RunFile>> finish(std::uint64_t dead_bytes);
+    /// Syncs the file, and opens it for reading. `older` are the runs below the file's run.
+    /// Errors: read_only, io.
+    [[nodiscard]] Result<std::shared_ptr<const RunFile>> finish(Runs older,
+                                                                std::uint64_t dead_bytes);
 
    private:
     RunFolder& folder_;
     std::optional<FileWriter> writer_;
   };
 
-  RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory);
+  RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
+            std::uint64_t filter_bytes);
 
   /// Reads the manifest and opens its files. Then removes the files that a crash has left. Errors:
   /// corrupt, unsupported_version, io.
@@ -86,6 +89,7 @@ class RunFolder {
   FileSystem& files_;
   SortedFiles& sorted_;
   const std::string directory_;
+  const FilterMemory filter_memory_;
   DiskReserve reserve_;
   mutable std::mutex mutex_;  // guards current_
   std::shared_ptr<const Version> current_;

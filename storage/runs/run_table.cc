@@ -17,7 +17,7 @@ void RunTable::Options::fit_to_disk(std::uint64_t disk_bytes) {
 RunTable::RunTable(FileSystem& files, runs::SortedFiles& sorted, Options options)
     : files_(files),
       options_(std::move(options)),
-      folder_(files, sorted, options_.directory),
+      folder_(files, sorted, options_.directory, options_.filter_bytes),
       merges_(folder_, options_.merges) {}
 
 Result<std::unique_ptr<RunTable>> RunTable::open(FileSystem& files, runs::SortedFiles& sorted,
@@ -30,12 +30,14 @@ Result<std::unique_ptr<RunTable>> RunTable::open(FileSystem& files, runs::Sorted
 }
 
 Result<void> RunTable::commit(std::span<const Entry> entries, std::optional<LogPosition> position) {
-  // A checkpoint that is repeated on a full disk must need no room for what it has written.
+  // On a full disk, a checkpoint is repeated from its first part. The parts that it has written
+  // already must not take room again, so unchanged entries are then left out.
   runs::NewRuns added(*folder_.current(), entries, is_repeating_);
   merges_.pay_for(added.file_bytes());
   if (!merges_.lasting()) return merges_.lasting();
   measure();
-  // Merges must always find room, because only they free any. Deletes may use a third of it.
+  // Only merges free disk space, so a commit must leave them their room. A commit that mostly
+  // deletes may use a third of that room.
   const std::uint64_t kept =
       keeps_merge_room_ ? merge_room_bytes_ / 3 * (added.frees_room() ? 2 : 3) : 0;
   Result<void> done;
@@ -240,7 +242,7 @@ Result<std::optional<BytesView>> RunTable::get(Space space, BytesView key) const
 bool RunTable::may_hold(Space space, BytesView key) const {
   // This must not call follow(), which could close the file of a value that get() has returned.
   const bool is_current = read_number_ == folder_.version_number();
-  return !is_current || runs::may_hold(read_->runs(space), key);
+  return !is_current || runs::may_read_disk(read_->runs(space), key);
 }
 
 Result<void> RunTable::scan(Space space, BytesView from, BytesView to,

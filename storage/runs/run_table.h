@@ -22,6 +22,8 @@ class RunTable final : public Table {
     /// The table's folder, relative to the root of the file system. It is created if it is missing.
     std::string directory;
     runs::Merges::Options merges = {};
+    /// The memory for filters. The filters of further files are read from the disk as needed.
+    std::uint64_t filter_bytes = 64U << 20;
     /// Returns the free bytes of the disk. The event loop calls it often, so it may cache them. If
     /// it is not set, the table asks the file system.
     std::function<std::uint64_t()> disk_free = nullptr;

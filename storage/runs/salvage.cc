@@ -93,7 +93,8 @@ class Salvage {
   /// Puts the copy into the ranges that the damaged file had. Other files may lie between them.
   [[nodiscard]] Result<void> finish_copy() {
     if (copy_ == nullptr) return {};
-    auto file = std::exchange(copy_, nullptr)->finish(std::exchange(dead_, {}).dead_bytes(older_));
+    auto file =
+        std::exchange(copy_, nullptr)->finish(older_, std::exchange(dead_, {}).dead_bytes(older_));
     if (!file) return std::unexpected(std::move(file).error());
     const Piece whole = Piece::whole(*std::move(file));
     for (const Piece& old : held_.pieces) {

@@ -10,12 +10,26 @@
 namespace coterie::runs {
 namespace {
 
-/// Returns the file that would have the key, or null if the run's ranges or filters rule it out.
-const RunFile* file_for(const Run& run, BytesView key, std::uint64_t hash) {
-  const auto pieces = run.pieces_from(key);
-  if (pieces.empty() || key < pieces.front().from) return nullptr;
-  const RunFile& file = *pieces.front().file;
-  return file.may_hold(hash) ? &file : nullptr;
+/// Calls `ask` for each file whose range has the key, from the newest on, until it returns true.
+/// `ask` gets the file and the key's hash.
+template <class Ask>
+bool any_file_for(Runs runs, BytesView key, const Ask& ask) {
+  const std::uint64_t hash = hash64(key);
+  std::array<const RunFile*, 16> files{};
+  while (!runs.empty()) {
+    // Each filter costs a cache miss. Prefetching lets the misses overlap.
+    std::size_t count = 0;
+    for (; !runs.empty() && count < files.size(); runs = runs.subspan(1)) {
+      const auto pieces = runs.front().pieces_from(key);
+      if (pieces.empty() || key < pieces.front().from) continue;
+      pieces.front().file->filter().prefetch(hash);
+      files[count++] = pieces.front().file.get();
+    }
+    for (const RunFile* file : std::span(files).first(count)) {
+      if (ask(*file, hash)) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -100,19 +114,23 @@ Runs older_than(Runs runs, std::uint64_t id) {
 }
 
 Result<std::optional<RunEntry>> find_newest(Runs runs, BytesView key) {
-  const std::uint64_t hash = hash64(key);
-  for (const Run& run : runs) {
-    const RunFile* file = file_for(run, key, hash);
-    if (file == nullptr) continue;
-    if (auto entry = file->find(key); !entry || *entry) return entry;
-  }
-  return std::nullopt;
+  Result<std::optional<RunEntry>> entry;
+  any_file_for(runs, key, [&](const RunFile& file, std::uint64_t hash) {
+    if (file.may_hold(hash)) entry = file.find(key);
+    return !entry || *entry;
+  });
+  return entry;
 }
 
 bool may_hold(Runs runs, BytesView key) {
-  const std::uint64_t hash = hash64(key);
-  return std::ranges::any_of(runs,
-                             [&](const Run& run) { return file_for(run, key, hash) != nullptr; });
+  return any_file_for(runs, key,
+                      [](const RunFile& file, std::uint64_t hash) { return file.may_hold(hash); });
+}
+
+bool may_read_disk(Runs runs, BytesView key) {
+  return any_file_for(runs, key, [](const RunFile& file, std::uint64_t hash) {
+    return !file.filter().is_in_memory() || file.may_hold(hash);
+  });
 }
 
 Run& Version::run(Space space, std::uint64_t id) {

@@ -64,6 +64,8 @@ using Runs = std::span<const Run>;
 [[nodiscard]] Result<std::optional<RunEntry>> find_newest(Runs runs, BytesView key);
 /// Returns false only if no run has an entry for the key. Reads only filters.
 [[nodiscard]] bool may_hold(Runs runs, BytesView key);
+/// Returns false only if the filters in memory show that no run has an entry for the key.
+[[nodiscard]] bool may_read_disk(Runs runs, BytesView key);
 
 /// The whole table at one time. A version does not change once readers can see it.
 struct Version {

@@ -15,7 +15,6 @@ void PrefetchPool::look() {
   const auto faults = parts_.faults();
   if (faults != known_faults_) {
     known_faults_ = faults;
-    if (is_cold_) loop_waited_until_ = now + limits::cold_time;
     note_faults();
   }
   // If no read has waited for the disk for a while, assume that the data is in memory again. If a

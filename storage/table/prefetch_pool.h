@@ -40,8 +40,6 @@ class PrefetchPool {
 
   /// True if the loop or a worker thread recently had to wait for a page to be read from disk.
   [[nodiscard]] bool is_cold() const { return is_cold_; }
-  /// True if the loop itself recently had to wait for a page.
-  [[nodiscard]] bool has_loop_waited() const { return look_at_ < loop_waited_until_; }
   /// Checks whether the loop's thread has had to wait for the disk (major page faults). The result
   /// decides whether pages must be prefetched; see is_cold(). Call this after reading on the loop.
   /// It is cheap, because the check runs at most once per limits::cold_look.
@@ -96,7 +94,6 @@ class PrefetchPool {
   Instant cold_until_;
   std::size_t reads_in_memory_ = 0;  // number of consecutive reads that needed no disk access
   Instant look_at_;
-  Instant loop_waited_until_ = Instant::min();
   std::uint64_t fetches_ = 0;
   Queue singles_;
   Queue ranges_;

@@ -339,6 +339,8 @@ TEST_CASE("deletes get into a table of runs on a full disk, although they need n
     if (number % 500 == 0) wait();
   }
   for (int seconds = 0; seconds < 3; ++seconds) wait();
+  // Once the store has room again, its last deletes wait for the next regular checkpoint.
+  if (rig.state() == StoreState::healthy) rig.rest();
   CHECK(rig.disk.used_bytes("table/run-") < full_bytes / 5);
   rig.disk.set_capacity(limits::small_files_bytes + 800'000);
   wait();

@@ -221,7 +221,13 @@ TEST_CASE("the only page of a small run costs its own keys, although it spans al
     REQUIRE(file->write_at(at / page_bytes * page_bytes, Bytes(page_bytes, '\0')));
     CHECK(check_damaged(world, keys) < 25);
   }
+  SUBCASE("or if the filter is in memory") {
+    REQUIRE(file->truncate(2 * page_bytes));
+    CHECK(check_damaged(world, keys) < 25);
+  }
   SUBCASE("and without its filter, the table erases nothing") {
+    world.options.filter_bytes = 0;
+    world.open();
     REQUIRE(file->truncate(2 * page_bytes));
     CHECK(!contents_of(*world.table));
     CHECK(world.table->step().error().message.contains("so is its filter"));

@@ -27,6 +27,7 @@ TEST_CASE("damage to any byte of a run, at any step of a merge, uncovers no olde
         auto damaged = stage;
         damaged[name][at] = static_cast<char>(bytes[at] ^ 1 << world.random.below(8));
         disk.set_contents(damaged);
+        world.options.filter_bytes = world.random.chance(0.5) ? 0 : UINT32_MAX;
         world.open();
         if (check_damaged(world, keys) > 0) ++trials_with_losses;
       }

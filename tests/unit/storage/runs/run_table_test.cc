@@ -281,6 +281,41 @@ TEST_CASE("a filter knows its keys, and few others") {
   CHECK(wrong < 40'000 / 300);
 }
 
+TEST_CASE("the filter of a small run is so exact that a salvage spares the older keys") {
+  World world;
+  world.options.merges = {};
+  world.open();
+  world.commit(World::records(0, 50'000));
+  world.commit(World::records(50'000, 50'031));
+  const auto version = world.table->version();
+  const Runs newest = version->runs(Space::records).first(1);
+  REQUIRE(newest.front().files().front()->facts().entries == 31);
+  int wrong = 0;
+  for (std::uint64_t number = 0; number < 50'000; ++number) {
+    if (may_hold(newest, spread_key(number))) ++wrong;
+  }
+  CHECK(wrong == 0);
+}
+
+TEST_CASE("filters stay in memory up to a limit, and a merged file gives its part back") {
+  World world;
+  world.options.merges = {};
+  world.options.filter_bytes = 5000;
+  world.open();
+  const auto needs_disk = [&] {
+    world.table->end_read();
+    return world.table->may_hold(Space::records, spread_key(1'000'000));
+  };
+  world.commit(World::records(0, 1000));
+  for (int round = 0; round < 3; ++round) {
+    world.compact();
+    CHECK_FALSE(needs_disk());
+  }
+  world.commit(World::records(1000, 3000));
+  CHECK(needs_disk());
+  world.check_keys(3100);
+}
+
 TEST_CASE("the bytes of a manifest, and of a file's entries and filter, do not change") {
   const auto hex = [](BytesView bytes) {
     std::string out;

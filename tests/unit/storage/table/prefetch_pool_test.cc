@@ -141,7 +141,7 @@ TEST_CASE("a store sends reads of what is in its overlay nowhere") {
   rig.settle();
 }
 
-TEST_CASE("with cold data, a new key is at hand unless the loop itself has waited for the disk") {
+TEST_CASE("with cold data, a new key is at hand, because the filters are in memory") {
   Rig rig;
   rig.use_runs();
   rig.open();
@@ -152,12 +152,6 @@ TEST_CASE("with cold data, a new key is at hand unless the loop itself has waite
   rig.open();
   ++cold.faults;
   cold.pass(limits::cold_look);
-  CHECK(rig.store->is_at_hand(Space::records, record_key(2)));
-  ++cold.faults;
-  cold.pass(limits::cold_look);
-  CHECK_FALSE(rig.store->is_at_hand(Space::records, record_key(2)));
-  cold.pass(Duration{limits::cold_time} * 2);
-  cold.wait_on_fetch_thread();
   REQUIRE(cold.pool.is_cold());
   CHECK(rig.store->is_at_hand(Space::records, record_key(2)));
   CHECK_FALSE(rig.store->is_at_hand(Space::records, record_key(1)));
