@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "base/transaction_limits.h"
 #include "base/wire/codec.h"
 #include "node/service/local_client_limits.h"
 
@@ -18,6 +19,11 @@ constexpr std::size_t request_slots = std::size_t{1} << coordinator::Slab<int>::
 std::uint32_t whole_ms(Duration duration) {
   return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
+
+static_assert(limits::local_retry_time / 2 + limits::local_transaction_time +
+                      limits::transaction_keys * limits::local_key_time <=
+                  limits::request_deadline_most,
+              "the service must not shorten the longest attempt");
 
 Duration extra_time_of(const LocalClient::Call& call) {
   if (call.transaction_keys == 0) return {};
