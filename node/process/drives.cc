@@ -89,7 +89,8 @@ Result<void> check_no_lost_link(const ShardPlace& place, const std::vector<fs::p
     if (!(folder.filename().string() + "-").starts_with(prefix) || fs::is_empty(folder, unknown))
       continue;
     return fail(ErrorCode::refused,
-                "node.drives: the data directory has no link to a shard. Run: ln -s " +
+                "node.drives: the data directory has no link to a shard. If this is its newest "
+                "folder, run: ln -s " +
                     folder.string() + " " + place.link.string());
   }
   return {};
@@ -149,15 +150,11 @@ void warn_of_leftovers(const std::vector<fs::path>& folders, const std::vector<S
 Result<std::vector<ShardPlace>> place_shards(const Config& config, const Identity& identity,
                                              Log& log) {
   const auto folders = folders_on_drives(config, identity.node);
-  // A node that has begun anew has given up the shards without a link.
-  std::error_code unknown;
-  const bool has_begun_anew =
-      fs::exists(fs::path(config.node.data_directory) / "recovery", unknown);
   std::vector<ShardPlace> places;
   for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
     const ShardPlace& place = places.emplace_back(find(config, identity.node, shard));
     auto fit = check_no_twin(place, folders);
-    if (fit && !has_begun_anew) fit = check_no_lost_link(place, folders);
+    if (fit) fit = check_no_lost_link(place, folders);
     if (!fit) return std::unexpected(std::move(fit).error());
   }
   choose_folders(config, identity.node, places);
@@ -240,6 +237,21 @@ std::filesystem::space_info Drives::space() const {
   if (!unknown && least && home.available < std::min(least->available, nearly_full_bytes))
     return home;
   return least.value_or(std::filesystem::space_info{});
+}
+
+Result<void> make_new_shards(const Config& config, const Identity& identity) {
+  if (config.node.drives.empty()) return {};
+  std::vector<ShardPlace> places;
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    places.push_back(on_drives::find(config, identity.node, shard));
+  }
+  on_drives::choose_folders(config, identity.node, places);
+  for (const ShardPlace& place : places) {
+    std::error_code unknown;
+    if (std::filesystem::is_symlink(place.link, unknown)) continue;
+    if (auto made = place.make(); !made) return made;
+  }
+  return {};
 }
 
 Result<void> check_drives(const Config& config) {

@@ -210,7 +210,8 @@ Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
                          " starts without data, and will copy its data from the other nodes");
     if (auto erased = erase(link); !erased) return erased;
   }
-  return files.sync_directory("");
+  if (auto synced = files.sync_directory(""); !synced) return synced;
+  return make_new_shards(config, **identity);
 }
 
 }  // namespace
@@ -222,6 +223,7 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   if (!files) return std::unexpected(files.error());
   const auto lock = recovering::lock(directory);
   if (!lock) return std::unexpected(lock.error());
+  if (auto fit = check_drives(config); !fit) return fit;
   give_up_ballast(**files);
   if (order.refills_shards) return recovering::refill_shards(config, **files, log);
   const auto id = recovering::id_of(order.node, config, **files, log);
@@ -233,6 +235,9 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   const NodeId node{.high = high, .low = low};
   const auto begun = begin_anew(**files, {.node = node, .shards = shards_wanted(config, true)});
   if (!begun) return std::unexpected(begun.error());
+  if (const auto identity = load_identity(**files).value_or(std::nullopt)) {
+    if (auto made = make_new_shards(config, *identity); !made) return made;
+  }
   log.warn("node", *begun ? "this node starts without data as node " + *id +
                                 " and will copy its data from the others"
                           : "this node continues as node " + *id +

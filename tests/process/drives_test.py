@@ -102,6 +102,10 @@ class Drives(unittest.TestCase):
             peer = cluster.peers[0]
             first, _ = cluster.drives[peer.name]
             peer.kill()
+            cluster.list_drives(peer, [first, cluster.path("mistyped")])
+            code, _, errors = run([NODE, "-c", peer.config, "--refill-shards", "--prepare-only"])
+            self.assertNotEqual(code, 0)
+            self.assertIn("mistyped is no readable folder", errors)
             cluster.list_drives(peer, [first])
             self.assert_refuses(peer, "--refill-shards")
             code, _, errors = run([NODE, "-c", peer.config, "--refill-shards", "--prepare-only"])
@@ -207,6 +211,12 @@ class Drives(unittest.TestCase):
             shutil.rmtree(peer.data)
             cluster.start_again(peer, "--recover-as", node)
             self.assertEqual(peer.log_text().count("does not use"), 4)
+            self.assertEqual(peer.terminate(), 0)
+            link = pathlib.Path(peer.data, "shard-0")
+            away = link.rename(cluster.path("link"))
+            self.assert_refuses(peer, "has no link to a shard")
+            away.rename(link)
+            cluster.start_again(peer)
             self.assertEqual(cluster.lines_of(peer), lines)
 
 
