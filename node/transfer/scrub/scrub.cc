@@ -250,7 +250,11 @@ void Scrub::walk(Turn& turn) {
     if (!read) {
       ++leaf_->found.unreadable;
       last_trouble_ = "partition " + std::to_string(partition.value) + ": " + read.error().message;
+      // A stopped store fails all reads, so it would seem that all later partitions are damaged.
+      const bool is_stopped = env_.store.status().state == StoreState::stopped;
+      leaf_->is_last = leaf_->is_last || is_stopped;
       end_leaf(partition);
+      if (is_stopped) return end_walk();
     } else if (*read && compare_leaf(partition)) {
       end_leaf(partition);
     }
