@@ -180,8 +180,7 @@ bool is_only_voter(NodeId node, FileSystem& files) {
 }
 
 /// Lets the shards that are on none of the drives begin without data. The node keeps its other
-/// shards. It begins a new life, because the others remember the logs that it has lost. Nobody
-/// compares its votes with those of the old life, so it abstains like a node that has lost them.
+/// shards. It begins a new life, because the others remember the logs that it has lost.
 Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   const auto identity = load_identity(files);
   if (!identity) return std::unexpected(identity.error());
@@ -198,10 +197,13 @@ Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   }
   const auto before = load_recovery(files);
   if (!before) return std::unexpected(before.error());
-  Recovery next{.life = *before ? (*before)->life : 0, .through = {}};
-  // No epoch could be decided without the only voter.
-  if (is_only_voter((*identity)->node, files))
-    next.votes = *before ? (*before)->votes : Recovery::Votes::over;
+  Recovery next =
+      before->value_or(Recovery{.life = 0, .votes = Recovery::Votes::over, .through = {}});
+  // Without a kept log, the others cannot notice that the stored votes are an old copy. So the node
+  // abstains, unless no epoch could be decided without it.
+  if (missing.size() == (*identity)->shards && !is_only_voter((*identity)->node, files)) {
+    next.votes = Recovery::Votes::unknown;
+  }
   // In a stored recovery, 0 means that the node has yet to ask the others for its life.
   if (!*before || next.life != 0) ++next.life;
   if (auto kept = keep_recovery(files, next); !kept) return kept;

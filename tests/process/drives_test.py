@@ -139,15 +139,26 @@ class Drives(unittest.TestCase):
             self.assertEqual((shards_on(first), shards_on(second)), ([], ["shard-1"]))
             self.assertEqual(cluster.lines_of(peer), lines)
 
-    def test_a_single_node_can_change_its_ring_after_it_has_lost_a_drive(self):
+    def test_a_single_node_can_change_its_ring_after_it_has_lost_all_drives(self):
         with DriveCluster(peers=1) as cluster:
             peer, = cluster.peers
             cluster.start()
             self.assertEqual(peer.terminate(), 0)
-            cluster.list_drives(peer, cluster.drives[peer.name][:1])
+            cluster.list_drives(peer, [])
             peer.start(arguments=["--refill-shards"])
             create = [ADMIN, "bucket", "create", "more", "--node", peer.address("admin")]
             wait_until(lambda: run(create)[0] == 0, "a new bucket")
+
+    def test_the_ring_can_change_after_most_voters_have_lost_a_drive(self):
+        with DriveCluster() as cluster:
+            cluster.start()
+            for peer in cluster.peers:
+                self.assertEqual(peer.terminate(), 0)
+                cluster.list_drives(peer, cluster.drives[peer.name][:1])
+                cluster.start_again(peer, "--refill-shards")
+            create = [ADMIN, "bucket", "create", "more", "--node", peer.address("admin")]
+            code, _, errors = run(create)
+            self.assertEqual(code, 0, errors)
 
     def test_a_copied_shard_and_a_lost_link_are_refused(self):
         with DriveCluster(peers=1) as cluster:

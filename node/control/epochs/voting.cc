@@ -56,11 +56,12 @@ Result<void> Voting::may_vote() const {
                 "this node does not belong to a cluster yet; try again later");
   }
   if (abstains_) {
-    return fail(ErrorCode::refused,
-                "this node was started with --recover-as and has lost its earlier votes. It votes "
-                "again after the other voters have decided the next epoch. If there are too few "
-                "other voters for that, stop this node, run `cluster-admin force-lineage` at "
-                "another node and name this one as lost, then start this node again");
+    return fail(
+        ErrorCode::refused,
+        "this node was started with --recover-as or --refill-shards, and has lost its earlier "
+        "votes. It votes again after the other voters have decided the next epoch. If there are "
+        "too few other voters for that, stop this node, run `cluster-admin force-lineage` at "
+        "another node and name this one as lost, then start this node again");
   }
   // A node votes only on the epoch after its newest one. So a stored vote on a later epoch means
   // that epoch files are missing on this disk.

@@ -32,6 +32,15 @@ void raise(wire::LifeMark& known, const wire::LifeMark& told) {
   }
 }
 
+/// Returns true if a new life began with --refill-shards, and not from nothing. It may then have
+/// new logs, but must lack nothing else.
+bool has_kept_a_log(const wire::LifeMark& own, const wire::LifeMark& known) {
+  for (std::size_t i = 0; i < std::min(own.logs.size(), known.logs.size()); ++i) {
+    if (own.logs[i].log_id != 0 && own.logs[i].log_id == known.logs[i].log_id) return true;
+  }
+  return false;
+}
+
 bool differs_in_length_only(const wire::LifeMark& one, wire::LifeMark other) {
   if (one.logs.size() != other.logs.size()) return false;
   for (std::size_t i = 0; i < one.logs.size(); ++i) other.logs[i].synced = one.logs[i].synced;
@@ -96,12 +105,12 @@ std::optional<std::string> what_is_missing(const wire::LifeMark& own, const wire
   if (is_planted("unnoticed restore")) return std::nullopt;
   if (own.life < known.life)
     return "the node was started with --recover-as or --refill-shards later";
-  // A new life may lack anything of the old one. But the logs that it has kept must be whole.
   const bool is_same_life = own.life == known.life;
-  if (is_same_life && own.run != known.run && own.incarnation <= known.incarnation) {
+  if (!is_same_life && !has_kept_a_log(own, known)) return std::nullopt;
+  if (own.run != known.run && own.incarnation <= known.incarnation) {
     return "the node was started again later";
   }
-  if (is_same_life && vote_of(own) < vote_of(known)) return "the node has voted later";
+  if (vote_of(own) < vote_of(known)) return "the node has voted later";
   const std::size_t logs = std::min(own.logs.size(), known.logs.size());
   for (std::size_t i = 0; i < logs; ++i) {
     if (own.logs[i].log_id == 0 || known.logs[i].log_id == 0) continue;

@@ -90,6 +90,9 @@ TEST_CASE("a later life that has kept a log must have all of it") {
   ++refilled.life;
   refilled.logs[0] = {.log_id = 9, .synced = 0};
   CHECK_FALSE(lacks(refilled));
+  auto with_old_votes = refilled;
+  --with_old_votes.vote_slot.number;
+  CHECK(lacks(with_old_votes));
   --refilled.logs[1].synced;
   CHECK(lacks(refilled));
 }
