@@ -122,7 +122,10 @@ class FullDisks(unittest.TestCase):
                 return peer.get("/v1/status") and "is full" in peer.log_text()
 
             self.assert_names_disk(write_until_refused(plain)[1], others)
-            wait_until(lambda: refusal(eventual, "new") and all(map(is_full, others)), "all full")
+            # An overwritten value frees its space, so only new keys keep the disks full.
+            keys = (f"new{number}" for number in range(100_000))
+            wait_until(lambda: all([refusal(eventual, next(keys)) for _ in range(20)])
+                       and all(map(is_full, others)), "all full")
             code, _, errors = run([COTERIE, *cluster.seeds(), "put", "key", VALUE.decode()])
             self.assertNotEqual(code, 0)
             self.assert_names_disk(errors, others)
