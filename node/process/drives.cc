@@ -67,8 +67,8 @@ ShardPlace find(const Config& config, NodeId node, std::uint16_t shard) {
   return place;
 }
 
-/// Refuses a second folder with a shard's name. It would take the shard's place as soon as the
-/// first one's drive is not mounted, and bring old data back.
+/// Fails if two drives have a folder with this shard's name. If the current drive were then not
+/// mounted, the node would use the outdated folder.
 Result<void> check_no_twin(const ShardPlace& place, const std::vector<fs::path>& folders) {
   if (place.folder.empty() || place.folder == place.link) return {};
   for (const fs::path& folder : folders) {

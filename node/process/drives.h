@@ -50,8 +50,8 @@ class Drives {
   std::vector<DirectoryLock> locks_;
 };
 
-/// Makes an empty folder on a drive for each shard that has no link. A recovery calls this, because
-/// Drives::open() would take an outdated folder on a drive for a shard that has lost its link.
+/// Makes an empty folder and a link for each shard that has no link. A recovery must call this.
+/// Otherwise Drives::open() could find an outdated folder without a link, and refuse to start.
 [[nodiscard]] Result<void> make_new_shards(const Config& config, const Identity& identity);
 
 /// Errors: not_found if one of `node.drives` is no folder.

@@ -73,7 +73,7 @@ Result<std::string> TableLosses::store(Table& table, std::uint64_t run) const {
                        .value = note});
   }
   if (has_lost_hints_) {
-    // The log may have the erasure of an earlier mark, so each mark has a key of its own.
+    // Each mark gets a new key. A replayed erasure of an earlier mark would hide the same key.
     ByteWriter(made.emplace_back(lost_hints_key)).u64_sorted(run);
     entries.push_back({.space = Space::meta, .key = made.back(), .value = ""});
   }

@@ -25,9 +25,9 @@ namespace coterie::runs {
   return bits ^ bits >> 31;
 }
 
-/// Returns the size of a filter. `older_keys` is the number of keys that older runs have in the
-/// file's range. The more there are, the more exact the filter is. So a salvage wrongly erases at
-/// most about one of them for 400 lost entries.
+/// Returns the number of blocks in a filter. `older_keys` counts the keys that older runs have in
+/// the file's range. A salvage erases each older key for which the filter answers "maybe". So a
+/// file above many older keys gets a larger filter, which is wrong less often.
 [[nodiscard]] std::uint64_t filter_blocks(std::uint64_t entries, std::size_t hashes,
                                           std::uint64_t older_keys);
 /// `file` is the number of the file. It seeds the checksum of each block.

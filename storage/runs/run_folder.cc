@@ -24,7 +24,7 @@ std::uint64_t run_file_number(std::string_view name) {
   return number_in_name(run_prefix, name.substr(0, name.size() - run_suffix.size()));
 }
 
-/// Returns at least the number of records that the older runs have in a file's range.
+/// Returns an upper bound for the number of records that older runs have in a file's range.
 std::uint64_t records_below(const FileFacts& facts, Runs older) {
   if (facts.space != Space::records) return 0;
   std::uint64_t entries = 0;
