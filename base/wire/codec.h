@@ -10,6 +10,7 @@
 #include "base/wire/messages_redis.h"
 #include "base/wire/messages_registers.h"
 #include "base/wire/messages_sites.h"
+#include "base/wire/messages_snapshots.h"
 
 namespace coterie::wire {
 

@@ -61,6 +61,9 @@ constexpr auto known_values(NodeStanding) {
 constexpr auto known_values(EpochVerdict) {
   return std::pair(EpochVerdict::granted, EpochVerdict::behind);
 }
+constexpr auto known_values(SnapshotAction) {
+  return std::pair(SnapshotAction::greet, SnapshotAction::drop);
+}
 constexpr auto known_values(Broadcast::Topic) {
   return std::pair(Broadcast::Topic{}, Broadcast::Topic{255});
 }

@@ -91,6 +91,13 @@ enum class Kind : std::uint16_t {
   notes = 90,
   notes_reply = 91,
 
+  snapshot_step = 100,
+  snapshot_step_reply = 101,
+  snapshot_read = 102,
+  snapshot_read_reply = 103,
+  snapshot_scan = 104,
+  snapshot_scan_reply = 105,
+
   log_in = 110,
   log_in_reply = 111,
 };

@@ -208,6 +208,7 @@ struct RingMember {
   BytesView peer_address;
   BytesView redis_address = {};  // empty if the member does not serve Redis clients
   bool is_slow = false;          // true if clients should prefer other owners
+  std::uint64_t features = 0;    // see feature_bits.h; 0 if the answering node does not say
 };
 
 struct RedisDatabase {

@@ -138,7 +138,8 @@ struct Call {
     const auto* frame = std::get_if<FrameCall>(&request);
     if (frame == nullptr) return std::holds_alternative<ScanCall>(request);
     const wire::Kind kind = wire::decode_header(frame->frame)->kind;
-    return kind == wire::Kind::scan || kind == wire::Kind::notes;
+    return kind == wire::Kind::scan || kind == wire::Kind::notes ||
+           kind == wire::Kind::snapshot_step || kind == wire::Kind::snapshot_read;
   }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.

@@ -38,7 +38,8 @@ Result<Ring> read_ring(const wire::RingReply& reply, const Ring& before) {
                           .liveness = member.liveness,
                           .shards = member.shards,
                           .address = address ? std::optional(std::move(*address)) : std::nullopt,
-                          .is_slow = member.is_slow});
+                          .is_slow = member.is_slow,
+                          .features = member.features});
     if (auto redis = Address::parse(member.redis_address)) {
       ring.nodes.back().redis_address = *std::move(redis);
     }

@@ -35,6 +35,7 @@ struct Ring {
     std::optional<Address> redis_address = {};
     /// True if the node answers other nodes late, so that other owners are quicker.
     bool is_slow = false;
+    std::uint64_t features = 0;  ///< see wire::RingMember
 
     /// Returns the connection target for `partition`: the shard of this node that holds it. Returns
     /// nullopt if the client cannot connect to the node yet.

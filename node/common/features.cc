@@ -52,6 +52,7 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::sites_feature, "sites, witnesses or the quorums `local` and `each`", uses_sites},
     {wire::write_windows_feature, "write windows"},
     {wire::slow_nodes_feature, "slow nodes"},
+    {wire::snapshots_feature, "snapshots"},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

@@ -172,7 +172,8 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
                              .client_address = texts[texts.size() - 3],
                              .peer_address = texts[texts.size() - 2],
                              .redis_address = texts.back(),
-                             .is_slow = has_node(slow, peer.node)});
+                             .is_slow = has_node(slow, peer.node),
+                             .features = peer.meta.features});
   }
   for (const Bucket& bucket : epoch.buckets()) {
     if (!bucket.redis_database || bucket.is_staging()) continue;

@@ -201,6 +201,23 @@ void add_feeds(std::vector<SampleFrame>& out) {
   out.push_back({"scan_for_feed", encode(Scan{.bucket = BucketId{3}, .for_feed = true}, envelope)});
 }
 
+void add_snapshots(std::vector<SampleFrame>& out) {
+  const PartitionId partition{5};
+  Bytes copies;
+  append_copy(copies, {.node = {1, 2}, .partition = partition});
+  const BytesView key = "a stored key of a register";
+  const SnapshotStep step{7, SnapshotAction::pause, {1, 2}, 80, {{BucketId{3}}}, copies};
+  out.push_back({"snapshot_step", encode(step, envelope)});
+  out.push_back({"snapshot_step_reply", encode(SnapshotStepReply{{1, 2}, copies, true}, envelope)});
+  out.push_back({"snapshot_read",
+                 encode(SnapshotRead{7, partition, key, "arguments", 8, "writes"}, envelope)});
+  out.push_back({"snapshot_read_reply",
+                 encode(SnapshotReadReply{"result", 6, key, 8, "one lock"}, envelope)});
+  out.push_back({"snapshot_scan", encode(SnapshotScan{7, partition, "a", "b", true, 9}, envelope)});
+  const SnapshotScanReply page{{{key, "record"}}, true, Generation{4}, Generation{3}, true};
+  out.push_back({"snapshot_scan_reply", encode(page, envelope)});
+}
+
 void add_broadcasts(std::vector<SampleFrame>& out) {
   out.push_back({"broadcast", encode(Broadcast{.words = {"news", "hello"}}, envelope)});
   out.push_back({"broadcast_reply",
@@ -480,6 +497,7 @@ std::vector<SampleFrame> sample_frames() {
   add_replica(out);
   add_log_ins(out);
   add_feeds(out);
+  add_snapshots(out);
   add_broadcasts(out);
   add_trees(out);
   add_purge(out);
