@@ -76,6 +76,9 @@ inline bool needs_room(const Write& write) {
 /// record (see outline_of()), which saves reading them. With `key`, the value may be empty.
 enum class Detail : std::uint8_t { whole, outline, key };
 
+class PinnedTable;
+class StoreSnapshot;
+
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
 /// the start of [key, to). An empty `to` means no upper bound.
 struct Wanted {
@@ -87,6 +90,7 @@ struct Wanted {
   /// limit is included.
   std::size_t bytes = limits::range_scan_bytes;
   Detail detail = Detail::whole;
+  std::shared_ptr<const PinnedTable> pinned = {};  ///< if set, this state of the table is read
 };
 
 /// Whether a store accepts writes.
@@ -260,6 +264,12 @@ class Store {
   [[nodiscard]] virtual Result<void> skim(Detail /*detail*/, Space space, BytesView from,
                                           BytesView to, const Visitor& visit) const {
     return scan(space, from, to, visit);
+  }
+
+  /// Keeps the records as they are after the last append (storage/store_snapshot.h). Does not wait
+  /// for the disk. Errors: closed.
+  [[nodiscard]] virtual Result<std::shared_ptr<StoreSnapshot>> snapshot() {
+    return fail(ErrorCode::closed, "this store keeps no snapshots");
   }
 
   /// Applies to later writes.

@@ -76,6 +76,7 @@ class TimedTable final : public Table {
     longest = std::max(longest, took);
     return done;
   }
+  Result<std::shared_ptr<const PinnedTable>> pin() const override { return table_.pin(); }
   Result<LogPosition> position() const override { return table_.position(); }
   Result<std::optional<BytesView>> get(Space space, BytesView key) const override {
     return table_.get(space, key);

@@ -14,7 +14,9 @@ std::unexpected<Error> compaction_cancelled() {
 }  // namespace
 
 Compactor::Compactor(Parts parts)
-    : parts_(std::move(parts)), timer_(parts_.timers, [this] { try_to_begin(); }) {}
+    : parts_(std::move(parts)), timer_(parts_.timers, [this] {
+        status_.state == Compaction::State::running ? submit_step() : try_to_begin();
+      }) {}
 
 Compactor::~Compactor() {
   if (status_.state == Compaction::State::running) *turn_ = false;
@@ -53,7 +55,9 @@ void Compactor::submit_step() {
         // The table can close its old files only when the loop no longer reads them.
         parts_.table.end_read();
         if (!*result || **result >= 1) return end(*result);
-        status_.progress = **result;
+        const bool stands_still = std::exchange(status_.progress, **result) == **result;
+        // The last step waits until no snapshot has the old files.
+        if (stands_still && parts_.has_snapshots()) return timer_.start(limits::merge_look_again);
         submit_step();
       }));
 }

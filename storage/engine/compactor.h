@@ -22,6 +22,7 @@ class Compactor {
     Timers& timers;
     /// Returns true once the table has the writes from before the compaction, or cannot take them.
     std::function<bool()> is_table_current;
+    std::function<bool()> has_snapshots;
     std::function<void()> on_end;
   };
   explicit Compactor(Parts parts);

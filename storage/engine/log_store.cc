@@ -47,11 +47,13 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
           },
           parts.pages, parts.clock, parts.timers),
       health_(parts, data_, *value_upkeep_.files(), options_),
+      snapshots_(snapshots_parts()),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
       compactor_({.table = parts.table,
                   .checkpoint = parts.checkpoint,
                   .timers = parts.timers,
                   .is_table_current = [this]() { return prepare_compaction(); },
+                  .has_snapshots = [this] { return !snapshots_.is_empty(); },
                   .on_end =
                       [this]() {
                         room_.renew();
@@ -131,9 +133,23 @@ ValueUpkeep::Hooks LogStore::upkeep_hooks() {
               }};
 }
 
+StoreSnapshots::Parts LogStore::snapshots_parts() {
+  return {.table = parts_.table,
+          .data = data_,
+          .checkpointer = checkpointer_,
+          .health = health_,
+          .values = value_upkeep_,
+          .timers = parts_.timers,
+          .memory_bytes = options_.overlay_bytes,
+          .want_checkpoint = [this] {
+            schedule_.make_due();
+            freeze();
+          }};
+}
+
 void LogStore::begin(RecoveredLog log) {
-  recovery_note_ = std::move(log.note);
-  had_table_losses_ = log.has_table_losses;
+  recovery_.note = std::move(log.note);
+  recovery_.had_table_losses = log.has_table_losses;
   const auto last = log.writer->written();
   committer_ = std::make_unique<Committer>(
       std::move(log.writer), parts_.commit, parts_.clock, parts_.timers,
@@ -202,6 +218,11 @@ Result<void> LogStore::skim(Detail detail, Space space, BytesView from, BytesVie
   return data_.scan(space, from, to, visit, detail);
 }
 
+Result<std::shared_ptr<StoreSnapshot>> LogStore::snapshot() {
+  if (auto checked = check_writes({}); !checked) return std::unexpected(checked.error());
+  return snapshots_.take();
+}
+
 void LogStore::set_packing(const PackingRules& rules) {
   values_.set_compression(rules.compression_of);
   if (rules.allows_value_files) value_upkeep_.files()->allow();
@@ -225,7 +246,10 @@ Result<LogPosition> LogStore::append(std::span<Write> writes) {
 LogPosition LogStore::take(std::span<Write> writes) {
   const auto stored = values_.pack(writes);
   const auto position = committer_->add(stored, stored.data() != writes.data());
-  for (auto& write : stored) data_.apply(position, write);
+  for (auto& write : stored) {
+    snapshots_.on_write(write);
+    data_.apply(position, write);
+  }
   arm_turn_end();
   schedule_.on_write();
   deepening_.on_change();
@@ -328,6 +352,7 @@ void LogStore::freeze() {
   if (checkpointer_.frozen() != nullptr && !checkpointer_.can_join()) return;
   if (data_.active().is_empty()) return;
   schedule_.on_freeze();
+  snapshots_.on_freeze();
   checkpointer_.freeze(data_.freeze(last()));
   continue_checkpoint();
   request_sync();
@@ -342,6 +367,7 @@ void LogStore::continue_checkpoint() {
 }
 
 void LogStore::on_progress() {
+  snapshots_.on_progress();
   continue_checkpoint();
   recycle_log();
   merger_.look();
@@ -413,6 +439,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   compactor_.cancel();
   merger_.stop();
   value_upkeep_.stop();
+  snapshots_.give_up_all("it is stopping");
   close_done_ = std::move(done);
   close_timer_.start(Duration::zero());
 }

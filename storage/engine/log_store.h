@@ -14,6 +14,7 @@
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
 #include "storage/engine/shard_data.h"
+#include "storage/engine/snapshots.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/store_recovery.h"
 #include "storage/engine/table_room.h"
@@ -61,6 +62,7 @@ class LogStore final : public Store {
                                   const Visitor& visit) const override;
   [[nodiscard]] Result<void> skim(Detail detail, Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  [[nodiscard]] Result<std::shared_ptr<StoreSnapshot>> snapshot() override;
   void set_packing(const PackingRules& rules) override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
@@ -90,11 +92,11 @@ class LogStore final : public Store {
   }
 
   /// Returns true if open() has dealt with entries that the table had lost.
-  [[nodiscard]] bool had_table_losses() const { return had_table_losses_; }
+  [[nodiscard]] bool had_table_losses() const { return recovery_.had_table_losses; }
 
   /// Returns a log message that describes the problems open() found, or an empty string if there
   /// were none.
-  [[nodiscard]] const std::string& recovery_note() const { return recovery_note_; }
+  [[nodiscard]] const std::string& recovery_note() const { return recovery_.note; }
 
  private:
   LogStore(const LogStoreParts& parts, const LogStoreOptions& options, const DataKeys& keys);
@@ -115,8 +117,14 @@ class LogStore final : public Store {
   void update_health();
   [[nodiscard]] bool prepare_compaction();
   [[nodiscard]] ValueUpkeep::Hooks upkeep_hooks();
+  [[nodiscard]] StoreSnapshots::Parts snapshots_parts();
   void continue_close();
 
+  /// What open() has found.
+  struct Recovery {
+    std::string note;
+    bool had_table_losses = false;
+  };
   /// The log positions and the health of the store. The store calls the progress handler whenever
   /// one of these fields changes.
   struct News {
@@ -141,19 +149,19 @@ class LogStore final : public Store {
   TreeDeepening deepening_;
   DamagedPartitions damaged_;
   StoreHealth health_;
+  StoreSnapshots snapshots_;
   TableRoom room_;
   Compactor compactor_;
   Merger merger_;
   LogPosition compact_from_;  // a compaction begins when the table has the log up to here
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
-  std::string recovery_note_;
+  Recovery recovery_;
   std::function<void()> handler_;
   News told_;             // the store's state when the progress handler was last called
   LogPosition recycled_;  // log segments were freed up to this position
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;
   SingleTimer close_timer_;
-  bool had_table_losses_ = false;
   bool is_closing_ = false;
   std::move_only_function<void()> close_done_;
 };

@@ -42,8 +42,8 @@ Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail)
   return out;
 }
 
-Result<void> ShardData::scan(Space space, BytesView from, BytesView to, const Store::Visitor& visit,
-                             Detail detail) const {
+Result<void> ShardData::scan(const Layers& layers, Space space, BytesView from, BytesView to,
+                             const Store::Visitor& visit, Detail detail) const {
   ShardValues::Buffers buffers;
   Result<void> read;
   const auto load = [&](BytesView key, BytesView stored) {
@@ -55,8 +55,18 @@ Result<void> ShardData::scan(Space space, BytesView from, BytesView to, const St
     return false;
   };
   auto scanned =
-      scan_merged(active_.get(), checkpointer_.frozen(), table_, space, from, to, std::cref(load));
+      scan_merged(layers.newer, layers.older, layers.table, space, from, to, std::cref(load));
   return scanned ? read : scanned;
+}
+
+Result<void> ShardData::copy_record(BytesView key, Overlay& out) const {
+  const auto* entry = find(Space::records, key);
+  out.apply({}, Space::records, key, entry != nullptr ? entry->value() : std::nullopt);
+  if (entry != nullptr) return {};
+  const Table::Entry wanted{.key = key, .value = {}};
+  return table_.look_up_apart({&wanted, 1}, [&](const Table::Entry& /*entry*/, BytesView stored) {
+    out.apply({}, Space::records, key, stored);
+  });
 }
 
 std::uint64_t ShardData::leaf_hash_of(const Write& write) const {

@@ -28,7 +28,20 @@ class ShardData {
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key,
                                            Detail detail = Detail::whole) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit, Detail detail = Detail::whole) const;
+                                  const Store::Visitor& visit,
+                                  Detail detail = Detail::whole) const {
+    return scan({active_.get(), checkpointer_.frozen(), table_}, space, from, to, visit, detail);
+  }
+  /// See scan_merged().
+  struct Layers {
+    const Overlay* newer = nullptr;
+    const Overlay* older = nullptr;
+    const TableView& table;
+  };
+  [[nodiscard]] Result<void> scan(const Layers& layers, Space space, BytesView from, BytesView to,
+                                  const Store::Visitor& visit, Detail detail) const;
+  /// Copies the stored form of a record to `out`, or an erasure if there is no such record.
+  [[nodiscard]] Result<void> copy_record(BytesView key, Overlay& out) const;
   /// Returns true if one of the overlays has an entry for the key, so that read() does not need the
   /// table.
   [[nodiscard]] bool is_in_memory(Space space, BytesView key) const {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 
 namespace coterie {
 
@@ -53,6 +54,11 @@ void ValueUpkeep::wake() {
   timer_.start(Duration::zero());
 }
 
+void ValueUpkeep::set_paused(bool is_paused) {
+  if (is_planted("snapshot without values")) return;
+  if (std::exchange(is_paused_, is_paused) && !is_paused) wake();
+}
+
 /// Runs `work` on the checkpoint thread, and `then` on the loop if the work has succeeded.
 template <class T>
 void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<void(T)> then) {
@@ -78,7 +84,7 @@ void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<v
 }
 
 void ValueUpkeep::step() {
-  if (hooks_.state() == StoreState::stopped) return;
+  if (is_paused_ || hooks_.state() == StoreState::stopped) return;
   if (!may_have_dead_ && !looks_again_) return reseal();
   may_have_dead_ = looks_again_ = false;
   collect();
@@ -91,6 +97,8 @@ void ValueUpkeep::collect() {
       [this](ValueCollector::Inspection inspection) {
         looks_again_ = inspection.waits_for_log || inspection.has_skipped;
         has_skipped_ = inspection.has_skipped;
+        // A snapshot may refer to the former places of values that the inspection has moved.
+        if (is_paused_) return;
         if (!inspection.finding) return reseal();
         hooks_.close_file(inspection.finding->file);
         submit<bool>(

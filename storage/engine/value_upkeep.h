@@ -44,6 +44,8 @@ class ValueUpkeep {
                                   LogPosition earlier_writes);
   /// Call this when values may have died.
   void wake();
+  /// While the upkeep is paused, no value leaves its file.
+  void set_paused(bool is_paused);
   void stop();
 
   [[nodiscard]] std::uint64_t live_bytes() const { return shared_->files.live_bytes(); }
@@ -85,6 +87,7 @@ class ValueUpkeep {
   bool may_have_dead_ = false;
   bool looks_again_ = false;  // a file with dead space could not be inspected
   bool has_skipped_ = false;  // such a file may still hold values with an old key
+  bool is_paused_ = false;
   bool is_busy_ = false;
   std::uint64_t failed_reads_ = 0;
   std::string trouble_;

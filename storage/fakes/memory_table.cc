@@ -62,6 +62,22 @@ Result<std::optional<BytesView>> MemoryTable::get(Space space, BytesView key) co
   return BytesView(lent_);
 }
 
+Result<std::shared_ptr<const PinnedTable>> MemoryTable::pin() const {
+  struct Copy final : PinnedTable {
+    Result<void> scan(Space space, BytesView from, BytesView to,
+                      const Store::Visitor& visit) const override {
+      return table.scan(space, from, to, visit);
+    }
+    std::uint64_t kept_bytes() const override { return 0; }
+
+    MemoryTable table;
+  };
+  auto copy = std::make_shared<Copy>();
+  const std::scoped_lock lock(mutex_);
+  copy->table.maps_ = maps_;
+  return copy;
+}
+
 Result<void> MemoryTable::scan(Space space, BytesView from, BytesView to,
                                const Store::Visitor& visit) const {
   const std::scoped_lock lock(mutex_);

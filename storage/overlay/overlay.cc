@@ -128,7 +128,7 @@ const EntryTree& Overlay::entries(Space space) const {
   return trees_[index_of(space)];
 }
 
-Result<void> scan_merged(const Overlay* newer, const Overlay* older, const Table& table,
+Result<void> scan_merged(const Overlay* newer, const Overlay* older, const TableView& table,
                          Space space, BytesView from, BytesView to, const Store::Visitor& visit) {
   OverlayCursor cursor(newer, older, space, from, to);
   bool goes_on = true;

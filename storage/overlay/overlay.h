@@ -14,7 +14,7 @@
 
 namespace coterie {
 
-class Table;
+class TableView;
 
 /// The writes that are in the log but not yet in the table, sorted by key within each `Space`. The
 /// overlay owns the memory of all its entries. Do not use a moved-from overlay.
@@ -62,7 +62,7 @@ class Overlay {
 /// replace those of the table. Either overlay may be null. Stops when the visitor returns false.
 /// Errors: those of the table.
 [[nodiscard]] Result<void> scan_merged(const Overlay* newer, const Overlay* older,
-                                       const Table& table, Space space, BytesView from,
+                                       const TableView& table, Space space, BytesView from,
                                        BytesView to, const Store::Visitor& visit);
 
 }  // namespace coterie

@@ -1,6 +1,7 @@
 #include "storage/runs/run_table.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/limits.h"
@@ -8,6 +9,37 @@
 #include "storage/runs/new_runs.h"
 
 namespace coterie {
+
+class RunTable::Pinned final : public PinnedTable {
+ public:
+  Pinned(const RunTable& table, runs::Runs records) : table_(table) {
+    version_.by_space[index_of(Space::records)].assign(records.begin(), records.end());
+  }
+
+  [[nodiscard]] const runs::Version& version() const { return version_; }
+  Result<void> scan(Space space, BytesView from, BytesView to,
+                    const Store::Visitor& visit) const override {
+    return table_.scan_version(version_, space, from, to, visit);
+  }
+  std::uint64_t kept_bytes() const override {
+    const auto current = table_.folder_.current();
+    std::set<const runs::RunFile*> counted;
+    std::uint64_t bytes = 0;
+    for (const runs::Version* version : {current.get(), &version_}) {
+      for (const runs::Run& run : version->runs(Space::records)) {
+        for (const runs::RunFile* file : run.files()) {
+          if (counted.insert(file).second && version == &version_)
+            bytes += file->facts().file_bytes;
+        }
+      }
+    }
+    return bytes;
+  }
+
+ private:
+  const RunTable& table_;
+  runs::Version version_;
+};
 
 void RunTable::Options::fit_to_disk(std::uint64_t disk_bytes) {
   merges.file_bytes_most =
@@ -239,6 +271,13 @@ Result<std::optional<BytesView>> RunTable::get(Space space, BytesView key) const
   return *entry ? (*entry)->value : std::nullopt;
 }
 
+Result<std::shared_ptr<const PinnedTable>> RunTable::pin() const {
+  follow();
+  if (auto checked = check_no_loss(Space::records); !checked)
+    return std::unexpected(checked.error());
+  return std::make_shared<const Pinned>(*this, read_->runs(Space::records));
+}
+
 bool RunTable::may_hold(Space space, BytesView key) const {
   // This must not call follow(), which could close the file of a value that get() has returned.
   const bool is_current = read_number_ == folder_.version_number();
@@ -308,7 +347,9 @@ Result<void> RunTable::look_up_apart(std::span<const Entry> entries, const OnFou
 }
 
 bool RunTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
-  const auto version = folder_.current();
+  const auto current = folder_.current();
+  const runs::Version* version =
+      wanted.pinned ? &static_cast<const Pinned&>(*wanted.pinned).version() : current.get();
   // Reading an entry brings all its pages into memory.
   const auto take = [&](BytesView key, BytesView value) {
     const std::size_t bytes = value.size() + (on_touched ? on_touched(wanted, key, value) : 0);

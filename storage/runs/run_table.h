@@ -43,6 +43,7 @@ class RunTable final : public Table {
                                     std::optional<LogPosition> position) override;
   [[nodiscard]] Result<LogPosition> position() const override;
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
+  [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override;
   [[nodiscard]] bool may_hold(Space space, BytesView key) const override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const override;
@@ -71,6 +72,7 @@ class RunTable final : public Table {
   [[nodiscard]] std::shared_ptr<const runs::Version> version() const { return folder_.current(); }
 
  private:
+  class Pinned;
   struct DeadRange {
     Space space = Space::records;
     Bytes from;

@@ -13,12 +13,25 @@
 
 namespace coterie {
 
+/// The entries of a table in key order.
+class TableView {
+ public:
+  virtual ~TableView() = default;
+  [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
+                                          const Store::Visitor& visit) const = 0;
+};
+
+/// The records of a table at one time. The table must outlive the calls of its methods.
+class PinnedTable : public TableView {
+ public:
+  /// Returns the size of this state's files that the table itself no longer needs.
+  [[nodiscard]] virtual std::uint64_t kept_bytes() const = 0;
+};
+
 /// The place where checkpoints put their data: sorted runs in production (storage/runs), or
 /// memory in tests.
-class Table {
+class Table : public TableView {
  public:
-  virtual ~Table() = default;
-
   struct Entry {
     Space space = Space::records;
     BytesView key;
@@ -38,8 +51,8 @@ class Table {
   /// while another commit is running. The value that get() returns is valid until the next call to
   /// any method of this table.
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
-  [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
-                                          const Store::Visitor& visit) const = 0;
+  /// Keeps the state after the last commit. Call this on the loop. Errors: corrupt.
+  [[nodiscard]] virtual Result<std::shared_ptr<const PinnedTable>> pin() const = 0;
   /// Returns false only if get() would find nothing. Reads only filters. Call this on the loop.
   [[nodiscard]] virtual bool may_hold(Space /*space*/, BytesView /*key*/) const { return true; }
   /// Like scan(), but any thread may call it at any time. The visitor must not call the table.

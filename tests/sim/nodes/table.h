@@ -27,6 +27,9 @@ class SimTable final : public Table {
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override {
     return inner_->get(space, key);
   }
+  [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override {
+    return inner_->pin();
+  }
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const override {
     return inner_->scan(space, from, to, visit);
