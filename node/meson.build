@@ -34,6 +34,8 @@ node_lib = static_library('coterie_node',
   'shard/upkeep/bucket_sweep.cc', 'shard/upkeep/handoff_performer.cc',
   'shard/upkeep/purge_performer.cc', 'shard/upkeep/shard_repair.cc',
   'shard/upkeep/shard_streams.cc', 'shard/upkeep/upkeep.cc',
+  'shard/snapshots/kept.cc', 'shard/snapshots/quorum.cc', 'shard/snapshots/reads.cc', 'shard/snapshots/register_read.cc',
+  'shard/snapshots/requests.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [node_dependencies, nlohmann_json, threads, packing])
 # No request of a client passes through this library.

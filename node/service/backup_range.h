@@ -9,6 +9,14 @@
 
 namespace coterie::service {
 
+/// Returns the part of `range` that the scan asks for.
+[[nodiscard]] inline KeyRange within(KeyRange range, const wire::BackupScan& scan) {
+  range.from = std::max(range.from, Bytes(scan.from));
+  if (!scan.to.empty() && (range.to.empty() || scan.to < range.to)) range.to = scan.to;
+  if (!range.to.empty()) range.from = std::min(range.from, range.to);
+  return range;
+}
+
 /// Returns the key range that a backup scan covers. Errors: corrupt, unknown_bucket.
 [[nodiscard]] inline Result<KeyRange> backup_range(const wire::Scan& scan, const Epoch& epoch) {
   const auto asked = wire::decode_backup_scan(scan.backup);
@@ -22,11 +30,7 @@ namespace coterie::service {
     if (bucket != nullptr && !bucket->is_system()) continue;
     return fail(ErrorCode::unknown_bucket, "a bucket was deleted during the backup");
   }
-  KeyRange range = range_of(scan.partition, epoch.partitions());
-  range.from = std::max(range.from, Bytes(asked->from));
-  if (!asked->to.empty() && (range.to.empty() || asked->to < range.to)) range.to = asked->to;
-  if (!range.to.empty()) range.from = std::min(range.from, range.to);
-  return range;
+  return within(range_of(scan.partition, epoch.partitions()), *asked);
 }
 
 /// Returns the bucket with the highest read quorum for this partition. A backup scan covers all

@@ -11,7 +11,6 @@
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
 #include "node/common/memory_brake.h"
-#include "node/coordinator/reads/backup_page.h"
 
 namespace coterie {
 namespace {
@@ -336,14 +335,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& messag
                                                  const Envelope& envelope) {
   const auto page = parts_.replicas.scan(message);
   if (!page) return std::unexpected(page.error());
-  wire::ReplicaScanReply reply{.truncated = page->is_truncated,
-                               .generation = page->rests.generation,
-                               .purged = page->rests.purged};
-  reply.is_known =
-      message.known_hash != 0 && message.known_hash == coordinator::page_hash(page->entries);
-  if (!reply.is_known) {
-    for (const auto& entry : page->entries) reply.entries.push_back({entry.key, entry.record});
-  }
+  const auto reply = scan_reply<wire::ReplicaScanReply>(*page, message.known_hash);
   return Answer{.rests = page->rests, .frame = wire::encode(reply, envelope)};
 }
 

@@ -65,13 +65,14 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       feeds_(note_requests_parts(),
              {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt},
              options_.note_bytes),
+      snapshots_(snapshots_parts()),
       drain_({.clock = env_.clock,
               .timers = env_.timers,
               .is_idle =
                   [this] {
                     return !connections_.has_clients() && service_.in_progress() == 0 &&
                            gate_.waiting() == 0 && parked_.size() == 0 &&
-                           std::ranges::all_of(servers_, &PortServer::is_drained);
+                           std::ranges::all_of(ports_.servers, &PortServer::is_drained);
                   }}),
       wakeup_(env_.clock, env_.timers, [this] {
         if (links_.next_look() <= env_.clock.now()) look_at_links();
@@ -210,6 +211,16 @@ NoteRequests::Parts Shard::note_requests_parts() {
           .connections = connections_};
 }
 
+snapshots::Requests::Parts Shard::snapshots_parts() {
+  return {.self = options_.node,
+          .clock = clock_,
+          .timers = env_.timers,
+          .held = replicas_.held(),
+          .gate = gate_,
+          .connections = connections_,
+          .reads = {env_.store, parked_, calls_, [this] { settle(); }}};
+}
+
 void Shard::attach(Transport& transport) {
   transport_.attach(transport);
   connections_.attach(transport_);
@@ -240,6 +251,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
     feeds_.set_epoch(view_->epoch);
+    snapshots_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
   }
   upkeep_.set_view(view_);
@@ -311,9 +323,11 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     if (!serve_relay(parts, connection, header, body)) ++frames_undecodable_;
   } else if (header.kind == wire::Kind::notes) {
     feeds_.requests().on_frame(connection, header, body);
-  } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
+  } else if (snapshots::Requests::takes(header.kind)) {
+    snapshots_.on_frame(connection, header, body);
+  } else if (header.kind == wire::Kind::broadcast && ports_.on_broadcast &&
              connections_.peer(connection) != nullptr) {
-    on_broadcast_(header.request_id, body, [this, connection](Bytes frame) {
+    ports_.on_broadcast(header.request_id, body, [this, connection](Bytes frame) {
       connections_.send(connection, std::move(frame));
     });
   } else if (header.kind == wire::Kind::go_away) {
@@ -468,7 +482,7 @@ coordinator::Now Shard::now() const {
 
 void Shard::drain(std::move_only_function<void()> done) {
   connections_.say_goodbye();
-  for (const auto& server : servers_) server->drain();
+  for (const auto& server : ports_.servers) server->drain();
   drain_.start(std::move(done));
 }
 
@@ -520,6 +534,7 @@ ShardStatus Shard::status() const {
   out.forwarded = service_.forwarded();
   out.hints_left = port_.hints_left();
   out.parked = parked_.size();
+  out.snapshots = snapshots_.size();
   out.parked_refused = parked_.refused();
   out.frames_undecodable = frames_undecodable_ + port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();

@@ -39,6 +39,7 @@
 #include "node/shard/peer_requests.h"
 #include "node/shard/shard_feeds.h"
 #include "node/shard/shard_status.h"
+#include "node/shard/snapshots/requests.h"
 #include "node/shard/store_news.h"
 #include "node/shard/upkeep/upkeep.h"
 #include "storage/store.h"
@@ -130,8 +131,8 @@ class Shard final : public TransportHandler {
 
   /// Adds a server for an additional client protocol, such as Redis. Such a server uses the shard
   /// through make_local_client(), connections() and the other accessors that follow.
-  void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
-  [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
+  void add(std::unique_ptr<PortServer> server) { ports_.servers.push_back(std::move(server)); }
+  [[nodiscard]] PortServer& server(std::size_t index) { return *ports_.servers[index]; }
   /// Returns a new client for code that runs on this shard. `name` is a string literal that labels
   /// its requests in metrics, and `seed` a random number. All shards of a node must make the same
   /// clients in the same order before they serve requests, and keep them until they stop.
@@ -148,7 +149,7 @@ class Shard final : public TransportHandler {
   /// (wire::Broadcast), and passes the reply frame to `answer`.
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
                                               std::move_only_function<void(Bytes)> answer)>;
-  void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }
+  void set_broadcast_handler(BroadcastHandler handler) { ports_.on_broadcast = std::move(handler); }
   /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
   /// wake-up. Call this after handling each event.
   void settle();
@@ -173,6 +174,12 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
+  /// What further client protocols have added to the shard.
+  struct Ports {
+    BroadcastHandler on_broadcast;
+    std::vector<std::unique_ptr<PortServer>> servers;
+  };
+
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
@@ -198,6 +205,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
+  [[nodiscard]] snapshots::Requests::Parts snapshots_parts();
   [[nodiscard]] coordinator::Options coordinator_options() const;
 
   ClampedClock clock_;
@@ -221,12 +229,12 @@ class Shard final : public TransportHandler {
   Upkeep upkeep_;
   PeerRequests peer_requests_;
   ShardFeeds feeds_;
+  snapshots::Requests snapshots_;
   Drain drain_;
   Alarm wakeup_;
   StoreNews store_news_;
   std::uint64_t frames_undecodable_ = 0;
-  BroadcastHandler on_broadcast_;
-  std::vector<std::unique_ptr<PortServer>> servers_;
+  Ports ports_;
 };
 
 }  // namespace coterie

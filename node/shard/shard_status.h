@@ -49,6 +49,7 @@ struct ShardStatus {
   std::size_t parked = 0;
   // The number of requests refused because too many others were waiting for the disk.
   std::uint64_t parked_refused = 0;
+  std::size_t snapshots = 0;
   std::uint64_t frames_undecodable = 0;
   std::uint64_t compression_saved_bytes = 0;  ///< in messages to other nodes
   // Clients that were disconnected because they did not read their answers.

@@ -111,7 +111,10 @@ ARROWS = {
     "node/shard": (*SHARD, "storage/engine", "storage/table", "node/feed", "node/native",
                    "node/replica", "node/service/*", "node/shard/*", "node/transfer/*"),
     "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
-                          "node/feed", "node/transfer/hinted_handoff", "node/transfer/purge"),
+                          "node/coordinator/reads", "node/feed", "node/transfer/hinted_handoff",
+                          "node/transfer/purge"),
+    "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",
+                             "node/shard/copies"),
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
                           "node/transfer/*"),
     "node/transfer": SEAMS,
@@ -165,6 +168,7 @@ ONLY_HEADERS = {
        for folder in ("node/registers", "node/registers/transactions", "node/redis/commands",
                       "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
+    ("node/shard/copies", "node/coordinator/reads"): ("backup_page.h",),
     ("node/common", "storage/values"): ("cipher.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
@@ -177,7 +181,8 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
-PURE_FILES = ("node/transfer/purge/purge_round",)
+PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
+              "node/shard/snapshots/register_read")
 
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800

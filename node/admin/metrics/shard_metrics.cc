@@ -282,6 +282,8 @@ void write_store(Page& page, const NodeStatus& status) {
     line("read_only", StoreState::read_only);
     line("stopped", StoreState::stopped);
   }
+  gauges(page, status, "snapshots", "Snapshots that the shard keeps for backups and exports.",
+         [](const S& s) { return s.snapshots; });
   gauges(page, status, "store_records", "Number of records that the shard holds.",
          [](const S& s) { return s.store.records; });
   gauges(page, status, "store_log_bytes", "Size of the log files on disk, in bytes.",

@@ -31,14 +31,13 @@ ItemValue siblings_item(BytesView key, std::span<const BytesView> records, Resol
   return wire::encode_siblings(siblings);
 }
 
+/// `owners` says how many copies must agree.
 ItemValue register_item(BytesView key, std::span<const BytesView> records, std::size_t owners) {
-  if (records.size() < owners) return Bytes();
-  const auto contents = decode_register(key, records.front());
-  if (!contents) return std::unexpected(contents.error());
-  for (const BytesView other : records.subspan(1)) {
-    if (peek_digest(key, other) != digest_of_encoded(records.front())) return Bytes();
-  }
-  if (contents->marks.lock) return Bytes();  // a transaction's writes may be on their way
+  const auto newest = newest_register(key, records);
+  if (!newest) return std::unexpected(newest.error());
+  const Register* contents = &newest->contents;
+  // A register in a transaction needs a read of its own, because writes may be on their way.
+  if (newest->copies < owners || contents->marks.are_pending()) return Bytes();
   if (records_in(*contents) == 0) return std::nullopt;
   if (contents->height > 0) {
     return wire::encode(wire::RegisterHead{.revision = contents->revision,
@@ -91,8 +90,21 @@ std::uint64_t page_hash(std::span<const LocalScan::Entry> entries) {
   return std::max<std::uint64_t>(hash, 1);
 }
 
-Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages,
-                          WallTime now) {
+Result<NewestRegister> newest_register(BytesView key, std::span<const BytesView> records) {
+  NewestRegister out;
+  for (const BytesView record : records) {
+    auto contents = decode_register(key, record);
+    if (!contents) return std::unexpected(contents.error());
+    if (contents->accepted < out.contents.accepted) continue;
+    if (contents->accepted > out.contents.accepted)
+      out = {*std::move(contents), digest_of_encoded(record)};
+    ++out.copies;
+  }
+  return out;
+}
+
+Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages, WallTime now,
+                          Copies copies) {
   std::map<std::uint64_t, std::size_t> known;
   for (std::size_t i = 0; i < scan.known.size(); ++i) known.emplace(scan.known[i], i);
   const auto has_unsent_keys = [](const OwnerPage& page) {
@@ -107,7 +119,8 @@ Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> p
     const BytesView key = take_lowest(pages, records);
     if (key.empty()) break;
     bytes_read += key.size() + records.front().size();
-    const ItemValue value = item_of(scan, key, records, pages.size(), now);
+    const ItemValue value =
+        item_of(scan, key, records, copies == Copies::live ? pages.size() : 1, now);
     if (!value) return std::unexpected(value.error());
     const auto same = *value ? known.find(wire::item_hash(key, **value)) : known.end();
     if (same != known.end()) {

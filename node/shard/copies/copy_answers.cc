@@ -4,8 +4,53 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "node/replica/read.h"
+#include "node/shard/copies/key_bucket.h"
+#include "storage/records/key.h"
 
 namespace coterie {
+
+Result<CopyPage> read_page(const PageRead& read) {
+  const std::size_t most = page_records(read.limit_records);
+  CopyPage out;
+  std::size_t bytes = 0;
+  std::optional<Error> bad;
+  Bytes bad_key;
+  std::optional<Bytes> next = Bytes(read.from);
+  const auto visit = [&](BytesView key, BytesView value) {
+    // Skip the B-tree pages of a register: there may be millions, and no scan needs them.
+    if (const Bucket* bucket = bucket_of(read.epoch, key);
+        !read.has_pages && bucket != nullptr && bucket->is_linearizable()) {
+      if (const auto parts = decode_key(key); parts && !parts->sort_key.empty()) {
+        next = range_of(parts->token, parts->bucket, parts->partition_key).to;
+        return false;
+      }
+    }
+    const bool is_full =
+        out.entries.size() >= most ||
+        (!out.entries.empty() && bytes + key.size() + value.size() > limits::scan_page_bytes);
+    if (is_full) {
+      out.is_truncated = true;
+      return false;
+    }
+    if (auto digest = replica::read_digest(key, value); !digest) {
+      bad = digest.error();
+      bad_key = key;
+      return false;
+    }
+    bytes += key.size() + value.size();
+    out.entries.push_back({.key = Bytes(key), .record = Bytes(value)});
+    return true;
+  };
+  while (next) {
+    const Bytes begin = *std::exchange(next, std::nullopt);
+    if (auto scanned = read.scan(begin, read.to, visit); !scanned) {
+      return std::unexpected(scanned.error());
+    }
+  }
+  if (bad) return read.on_damage(bad_key, *bad);
+  return out;
+}
 
 Result<coordinator::LocalRead> to_coordinator(Result<CopyRead> answer,
                                               std::optional<Durability> durability,

@@ -1,14 +1,17 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/coordinator/common/local_replica.h"
+#include "node/coordinator/reads/backup_page.h"
 #include "node/replica/mint.h"
 #include "node/shard/copies/durable_gate.h"
+#include "ring/epoch.h"
 #include "storage/store.h"
 
 // Types and helper functions for the answers that this node's copies give to coordinators. Shared
@@ -38,6 +41,31 @@ struct CopyPage {
   bool is_truncated = false;
   RestsOn rests;
 };
+
+struct PageRead {
+  std::function<Result<void>(BytesView from, BytesView to, const Store::Visitor&)> scan;
+  /// Returns the error of a read that meets a damaged record.
+  std::function<std::unexpected<Error>(BytesView key, const Error&)> on_damage;
+  const Epoch& epoch;
+  BytesView from;
+  BytesView to;
+  std::uint32_t limit_records = 0;
+  bool has_pages = false;  ///< if false, the B-tree pages of registers are left out
+};
+/// Reads the first records of a range. The caller sets `rests`.
+[[nodiscard]] Result<CopyPage> read_page(const PageRead& read);
+
+/// Returns the reply to another node's scan. It points into `page`, unless that has `known_hash`.
+template <class Reply>
+[[nodiscard]] Reply scan_reply(const CopyPage& page, std::uint64_t known_hash) {
+  Reply reply{.truncated = page.is_truncated,
+              .generation = page.rests.generation,
+              .purged = page.rests.purged,
+              .is_known = known_hash != 0 && known_hash == coordinator::page_hash(page.entries)};
+  if (reply.is_known) return reply;
+  for (const auto& entry : page.entries) reply.entries.push_back({entry.key, entry.record});
+  return reply;
+}
 
 /// These functions convert a local copy's answer to the type that the local coordinator expects. If
 /// the data in the answer is not durable yet, `gate` notifies the coordinator once it is.

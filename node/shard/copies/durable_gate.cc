@@ -9,6 +9,7 @@
 namespace coterie {
 
 bool DurableGate::is_durable(LogPosition position, Durability durability) const {
+  if (is_paused_) return false;
   if (is_planted("early answer") && position <= store_.last()) return true;
   return position <= (durability == Durability::commit ? store_.synced() : store_.written());
 }

@@ -41,6 +41,13 @@ class DurableGate {
   /// Releases every answer, vote and callback whose log position has become durable. Call this
   /// whenever the store has written or synced more of the log.
   void release();
+  /// Until resume(), nothing counts as durable. So the shard acknowledges nothing, as if it had
+  /// lost power.
+  void pause() { is_paused_ = true; }
+  void resume() {
+    is_paused_ = false;
+    release();
+  }
   /// Drops all pending answers, votes and callbacks. Call this when the store has stopped, since
   /// nothing more will become durable. Peers and the coordinator give up at their deadlines.
   void drop_all();
@@ -76,6 +83,7 @@ class DurableGate {
   Queue written_;
   // The synced log position as last seen. Used to assert that this position never decreases.
   LogPosition synced_before_;
+  bool is_paused_ = false;
 };
 
 }  // namespace coterie

@@ -208,48 +208,17 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 
 Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from, BytesView to,
                                    std::uint32_t limit_records) {
-  const std::size_t most = page_records(limit_records);
+  auto out = read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
+                        .on_damage = std::bind_front(&HeldCopies::damaged, &held_, std::ref(copy)),
+                        .epoch = held_.epoch(),
+                        .from = from,
+                        .to = to,
+                        .limit_records = limit_records});
+  if (!out) return out;
   // The scan may return a record that has just been written, so the reply must wait until
   // everything now in the log is durable.
-  CopyPage out{.rests = {.position = store_.last(),
-                         .generation = copy.generation(),
-                         .purged = copy.purged()}};
-  std::size_t bytes = 0;
-  std::optional<Error> bad;
-  Bytes bad_key;
-  std::optional<Bytes> next = Bytes(from);
-  const auto visit = [&](BytesView key, BytesView value) {
-    // Skip the B-tree pages of a register: there may be millions, and no scan needs them.
-    if (const Bucket* bucket = bucket_of(held_.epoch(), key);
-        bucket != nullptr && bucket->is_linearizable()) {
-      if (const auto parts = decode_key(key); parts && !parts->sort_key.empty()) {
-        next = range_of(parts->token, parts->bucket, parts->partition_key).to;
-        return false;
-      }
-    }
-    const bool is_full =
-        out.entries.size() >= most ||
-        (!out.entries.empty() && bytes + key.size() + value.size() > limits::scan_page_bytes);
-    if (is_full) {
-      out.is_truncated = true;
-      return false;
-    }
-    if (auto digest = replica::read_digest(key, value); !digest) {
-      bad = digest.error();
-      bad_key = key;
-      return false;
-    }
-    bytes += key.size() + value.size();
-    out.entries.push_back({.key = Bytes(key), .record = Bytes(value)});
-    return true;
-  };
-  while (next) {
-    const Bytes begin = *std::exchange(next, std::nullopt);
-    if (auto scanned = store_.scan(Space::records, begin, to, visit); !scanned) {
-      return std::unexpected(scanned.error());
-    }
-  }
-  if (bad) return held_.damaged(copy, bad_key, *bad);
+  out->rests = {
+      .position = store_.last(), .generation = copy.generation(), .purged = copy.purged()};
   return out;
 }
 

@@ -1,0 +1,88 @@
+#include "node/shard/snapshots/register_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/planted.h"
+#include "base/wire/backup.h"
+#include "node/coordinator/reads/backup_page.h"
+#include "node/registers/backup.h"
+#include "storage/records/key.h"
+
+namespace coterie::snapshots {
+namespace {
+
+/// Returns a number that a lock and the decision on it share. A late duplicate of the lock has
+/// another revision, and must not get the writes again.
+std::uint64_t lock_name(BytesView partition_key, std::uint64_t holder, std::uint64_t revision) {
+  Bytes name(partition_key);
+  ByteWriter writer(name);
+  writer.u64(holder);
+  if (!is_planted("snapshot of unnamed locks")) writer.u64(revision);
+  return std::max<std::uint64_t>(hash64(name), 1);
+}
+
+/// Returns true if all later states of the register build on this one.
+bool is_chosen(const coordinator::NewestRegister& newest, const transition::Configuration& at) {
+  if (at.is_changing()) return false;
+  const bool is_current = newest.contents.accepted.configuration == at.number;
+  return newest.copies >= (is_current ? at.old_owners.size() / 2 + 1 : at.old_owners.size());
+}
+
+/// The cluster may yet give the same page versions to other contents. Without a version, the next
+/// backup reads all pages.
+Bytes without_page_version(BytesView changes) {
+  wire::ChangesReply reply = *wire::decode_changes_reply(changes);
+  if (!is_planted("snapshot trusts page versions")) reply.head.page_version = 0;
+  return wire::encode(reply);
+}
+
+}  // namespace
+
+Result<RegisterAnswer> read_register(const RegisterRead& read) {
+  const wire::SnapshotRead& request = read.request;
+  const KeyParts key = *decode_key(request.key);
+  const auto newest = coordinator::newest_register(request.key, read.copies);
+  if (!newest) return std::unexpected(newest.error());
+  const TransactionMarks& marks = newest->contents.marks;
+  wire::SnapshotReadReply reply{.digest = newest->digest};
+  const auto answer = [&] { return RegisterAnswer{.frame = wire::encode(reply, {})}; };
+
+  const bool asks_home = request.arguments.empty();
+  Bytes decisions;
+  for (const RegisterDecision& decision : marks.decisions) {
+    const auto name = lock_name(decision.partition_key, decision.holder, decision.revision);
+    if (asks_home && name != request.lock) continue;
+    ByteWriter(decisions).u64(name);
+    if (asks_home) reply.result = decision.writes;
+  }
+  reply.decisions = decisions;
+  if (asks_home) return answer();
+
+  const auto& lock = marks.lock;
+  if (lock) reply.lock = lock_name(key.partition_key, lock->holder, lock->revision);
+  if (lock && reply.lock != request.lock) {
+    const auto home =
+        encode_key({read.epoch.token(key.bucket, lock->home), key.bucket, lock->home, {}});
+    if (!home) return std::unexpected(home.error());
+    reply.home = *home;
+    return answer();
+  }
+
+  // At the time 0 nothing expires, so the pages keep the contents that their versions name.
+  registers::Draft draft(newest->contents, {.now = {}, .key = request.key, .source = read.pages});
+  if (lock && !is_planted("snapshot without decisions"))
+    draft.replay(request.writes, lock->revision);
+  auto changes = registers::run_backup(draft, request.arguments);
+  if (!changes) return std::unexpected(changes.error());
+  if (draft.pages().error()) return std::unexpected(*draft.pages().error());
+  if (draft.is_stuck()) return RegisterAnswer{.missing = draft.pages().missing()};
+  if (draft.is_changed() || !is_chosen(*newest, read.epoch.at(request.partition))) {
+    changes = without_page_version(*changes);
+  }
+  reply.result = *changes;
+  return answer();
+}
+
+}  // namespace coterie::snapshots

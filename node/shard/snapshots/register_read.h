@@ -1,0 +1,28 @@
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "base/wire/codec.h"
+#include "node/registers/pages.h"
+#include "ring/epoch.h"
+
+namespace coterie::snapshots {
+
+struct RegisterRead {
+  const Epoch& epoch;
+  wire::SnapshotRead request;         ///< its key must be valid
+  std::span<const BytesView> copies;  ///< the records that a quorum has for the key
+  registers::PageSource pages = {};
+};
+
+struct RegisterAnswer {
+  Bytes frame = {};  ///< a wire::SnapshotReadReply; empty if pages are missing
+  std::vector<PageName> missing = {};
+};
+
+/// Answers from the copy with the highest ballot, as a coordinator would after a power loss.
+/// Errors: corrupt, unsupported_version, too_large.
+[[nodiscard]] Result<RegisterAnswer> read_register(const RegisterRead& read);
+
+}  // namespace coterie::snapshots
