@@ -5,19 +5,14 @@
 
 #include "client/backup/directory.h"
 #include "client/backup/pace.h"
-#include "client/client.h"
 #include "ring/bucket.h"
 
 namespace coterie::backup {
 
 struct ClusterCopy {
-  client::Client& client;
-  std::vector<Bucket> buckets;  ///< the buckets to back up, sorted by id
-  Items& known;                 ///< the items of the previous backup; nodes do not send these again
-  std::vector<Blocks> known_patches;  ///< the patches that `known` comes from
-  Blocks scratch;
-  Pace pace;
-  Progress progress;
+  Items& known;  ///< the items of the previous backup; nodes do not send these again
+  Pace pace{0};
+  Progress progress = [](double /*share*/) {};
 };
 
 struct Copied {
@@ -25,8 +20,30 @@ struct Copied {
   std::uint64_t moved_bytes = 0;  ///< the size of all requests and answers
 };
 
-/// Reads the buckets from read quorums, one page at a time, and passes their items to `sink`. It
-/// reads the indexes of the file store before all else, so that each object comes with its blocks.
-[[nodiscard]] Result<Copied> copy_cluster(ClusterCopy copy, const ItemSink& sink);
+/// Where a copy reads: in a snapshot, or in the live data. The functions that get `known` pass
+/// items to the copy's sink, and may advance `known` up to these items.
+class CopySource {
+ public:
+  virtual ~CopySource() = default;
+
+  [[nodiscard]] virtual std::uint32_t partitions() const = 0;
+  /// Returns the buckets to scan, sorted by id.
+  [[nodiscard]] virtual const std::vector<Bucket>& buckets() const = 0;
+  /// Returns an encoded wire::BackupPage.
+  [[nodiscard]] virtual Result<Bytes> scan(PartitionId partition, const wire::BackupScan& scan) = 0;
+  /// Copies a register whose records a scan has left out.
+  [[nodiscard]] virtual Result<void> add_register(BytesView key, Items& known) = 0;
+  /// Copies what no scan finds, as far as it sorts before `end` and has a token of at most `last`.
+  /// An empty `end` is no bound.
+  [[nodiscard]] virtual Result<void> add_before(BytesView /*end*/, Token /*last*/,
+                                                Items& /*known*/) {
+    return {};
+  }
+};
+
+/// Reads the source one page at a time, and passes its items to `sink` in key order. Returns
+/// Copied::generation.
+[[nodiscard]] Result<std::uint64_t> copy_pages(CopySource& source, ClusterCopy& copy,
+                                               const ItemSink& sink);
 
 }  // namespace coterie::backup

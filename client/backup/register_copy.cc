@@ -66,13 +66,18 @@ Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
   return pass_on(copy.key, *snapshot, copy.known, sink);
 }
 
-Result<RegisterSnapshot> read_register(const RegisterCopy& copy) {
+wire::ChangesRead first_read(BytesView key, Items& known) {
   wire::ChangesRead read{.bytes = limits::backup_answer_bytes};
-  if (const auto old = copy.known.seek(copy.key); old && old->key == copy.key) {
+  if (const auto old = known.seek(key); old && old->key == key) {
     if (const auto head = wire::decode_register_head(old->value)) {
       read.page_version = head->page_version;
     }
   }
+  return read;
+}
+
+Result<RegisterSnapshot> read_register(const RegisterCopy& copy) {
+  wire::ChangesRead read = first_read(copy.key, copy.known);
   std::vector<Blocks> patches;
   for (Blocks patch = copy.scratch; patches.size() < limits::backup_passes;
        patch.begin = patch.end) {

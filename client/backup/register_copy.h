@@ -8,6 +8,9 @@
 
 namespace coterie::backup {
 
+/// Returns the request for the first of a register's pages that the previous backup lacks.
+[[nodiscard]] wire::ChangesRead first_read(BytesView key, Items& known);
+
 struct RegisterCopy {
   BytesView key;  ///< the key of the register's head
   /// Asks the cluster to run the function `backup` on the register. Returns the encoded

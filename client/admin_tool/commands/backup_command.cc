@@ -12,10 +12,12 @@
 
 #include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
+#include "base/wire/snapshot_limits.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/views/table.h"
-#include "client/backup/cluster_copy.h"
+#include "client/backup/live_copy.h"
+#include "client/backup/snapshot_copy.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -27,6 +29,7 @@ struct BackupOptions {
   std::string key_file;
   bool is_full = false;
   int rate = 32;
+  int max_pause_ms = 0;
 };
 
 /// Lists the live members that may still hold an undelivered write which they accepted as a
@@ -190,6 +193,7 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
                          {"number", made.number},
                          {"full", made.builds_on == 0},
                          {"encrypted", made.key.has_value()},
+                         {"snapshot", description.at("snapshot")},
                          {"buckets", description.at("buckets").size()},
                          {"accounts", description.at("accounts").size()},
                          {"records", made.tally.records},
@@ -209,6 +213,72 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
   return document.at("warnings").empty() ? exit_well : exit_degraded;
 }
 
+/// Writes one backup, from a snapshot if it can get one.
+struct BackupWriter {
+  const Options& options;
+  const BackupOptions& own;
+  client::Client& client;
+  backup::Pace pace;
+  Json description;
+  backup::ClientShards shards{client};
+  std::unique_ptr<backup::Snapshot> snapshot = {};
+  std::uint64_t moved_bytes = 0;
+
+  /// A backup of several moments is better than none, so most failures end as a warning.
+  Result<void> take_snapshot() {
+    backup::Snapshot::Options wanted{.buckets = {}};
+    for (const Bucket& bucket : buckets_to_copy(description)) wanted.buckets.push_back(bucket.id);
+    if (wanted.buckets.empty()) return {};
+    if (own.max_pause_ms != 0) wanted.pause = std::chrono::milliseconds(own.max_pause_ms);
+    auto taken = backup::Snapshot::take(shards, wanted);
+    if (!taken && taken.error().code == ErrorCode::forbidden) return std::unexpected(taken.error());
+    if (taken) snapshot = *std::move(taken);
+    if (!taken) do_without_snapshot(taken.error());
+    return check_buckets_remain(options, description);
+  }
+
+  void do_without_snapshot(const Error& why) {
+    const std::string text =
+        "the backup is not of one moment, and may have only a part of a transaction: " +
+        why.message;
+    // During an upgrade, a backup ends with the exit code that the older release gives it.
+    if (why.code != ErrorCode::unsupported_version) return description["warnings"].push_back(text);
+    complain(options, exit_well, text);
+  }
+
+  Result<backup::Summary> write(backup::Directory& directory, const backup::Chain& base) {
+    const auto source = [&](backup::Items& known, const backup::Blocks& scratch,
+                            const backup::ItemSink& sink) -> Result<std::string> {
+      const backup::ClusterCopy copy{known, pace, progress_of("backing up")};
+      const backup::LiveCluster live{client, buckets_to_copy(description), base.patches, scratch};
+      const auto copied =
+          snapshot ? copy_snapshot(*snapshot, copy, sink) : copy_live(live, copy, sink);
+      if (!copied) return std::unexpected(copied.error());
+      const auto fine = snapshot ? Result<void>() : check_buckets_remain(options, description);
+      if (!fine) return std::unexpected(fine.error());
+      moved_bytes = copied->moved_bytes;
+      description["generation"] = copied->generation;
+      description["snapshot"] = snapshot != nullptr;
+      return description.dump();
+    };
+    return directory.write(base, source);
+  }
+
+  /// Begins anew if a snapshot is lost.
+  Result<backup::Summary> run(backup::Directory& directory, const backup::Chain& base) {
+    Result<backup::Summary> made;
+    for (int tries = 0; tries < limits::snapshots_a_backup; ++tries) {
+      if (auto taken = take_snapshot(); !taken) return std::unexpected(taken.error());
+      made = write(directory, base);
+      const bool had_snapshot = std::exchange(snapshot, nullptr) != nullptr;
+      if (made || !had_snapshot || !backup::is_lost_snapshot(made.error())) return made;
+      complain(options, exit_well, made.error().message + ". The backup begins anew");
+    }
+    do_without_snapshot(made.error());
+    return write(directory, base);
+  }
+};
+
 int run_backup(const Options& options, const BackupOptions& own) {
   if (own.directory == "-") {
     return usage_error(options,
@@ -217,6 +287,10 @@ int run_backup(const Options& options, const BackupOptions& own) {
   }
   if (auto fit = check_directory_path(own.directory); !fit)
     return backup_error(options, fit.error());
+  if (const auto most = limits::snapshot_pause_most.count();
+      own.max_pause_ms < 0 || own.max_pause_ms > most) {
+    return usage_error(options, "--max-pause must be between 1 and " + std::to_string(most));
+  }
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
   const auto keys = keys_of(options, own.key_file);
@@ -247,27 +321,9 @@ int run_backup(const Options& options, const BackupOptions& own) {
                             : "To make a backup that needs no earlier one, add --full.");
   }
 
-  std::uint64_t moved_bytes = 0;
-  const auto source = [&](backup::Items& known, const backup::Blocks& scratch,
-                          const backup::ItemSink& sink) -> Result<std::string> {
-    const auto copied = backup::copy_cluster({.client = *cluster,
-                                              .buckets = buckets_to_copy(*description),
-                                              .known = known,
-                                              .known_patches = base->patches,
-                                              .scratch = scratch,
-                                              .pace = *pace,
-                                              .progress = progress_of("backing up")},
-                                             sink);
-    if (!copied) return std::unexpected(copied.error());
-    if (auto fine = check_buckets_remain(options, *description); !fine) {
-      return std::unexpected(fine.error());
-    }
-    moved_bytes = copied->moved_bytes;
-    (*description)["generation"] = copied->generation;
-    return description->dump();
-  };
-  const auto made = directory.write(*base, source);
-  if (made) return show_backup(options, *made, moved_bytes);
+  BackupWriter writer{options, own, *cluster, *pace, *std::move(description)};
+  const auto made = writer.run(directory, *base);
+  if (made) return show_backup(options, *made, writer.moved_bytes);
   return backup_error(options, made.error(), "No backup was made. Earlier ones are unchanged.");
 }
 
@@ -278,7 +334,7 @@ Command backup_command() {
       {.name = "backup",
        .summary = "Copy all buckets and accounts into a directory, while writes go on",
        .details =
-           "The backup has every change that was acknowledged before it began. Later backups "
+           "The backup shows the whole cluster at one moment, just after it began. Later backups "
            "into the same directory move and store only what has changed.",
        .examples = R"(
   cluster-admin backup /var/backups/coterie   incremental after the first time)"},
@@ -288,6 +344,11 @@ Command backup_command() {
         list.add_flag("--full", own.is_full, "make a backup that needs no earlier one");
         add_key_option(list, own.key_file);
         add_rate_option(list, own.rate);
+        list.add("--max-pause", own.max_pause_ms,
+                 "how many milliseconds clients may wait for the snapshot; the default is " +
+                     std::to_string(limits::snapshot_pause.count()) + ", or " +
+                     std::to_string(limits::snapshot_pause_with_sites.count()) +
+                     " with several sites");
       },
       run_backup);
 }

@@ -65,10 +65,12 @@ int run_verify_backup(const Options& options, const VerifyOptions& own) {
                   {"error", nullptr},
                   {"full", summary.builds_on == 0},
                   {"encrypted", summary.key.has_value()},
+                  {"snapshot", entry.value("snapshot", false)},
                   {"records", summary.tally.records},
                   {"stored_bytes", summary.file_bytes}});
     std::string state = "ok";
     if (!own.key_file.empty()) state += summary.key ? "; encrypted" : "; not encrypted";
+    if (entry.at("snapshot") == false) state += "; no snapshot";
     for (const auto& warning : entry.at("warnings")) state += "; " + warning.get<std::string>();
     table.add({{std::to_string(each)},
                {utc_text(entry.at("began_ms"))},
