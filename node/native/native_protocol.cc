@@ -1,6 +1,7 @@
 #include "node/native/native_protocol.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
+#include "ring/file_restore.h"
 #include "ring/file_store.h"
 
 namespace coterie {
@@ -64,6 +66,26 @@ bool meddles_with_files(const Request& /*request*/) {
   return std::is_same_v<Request, wire::Put>;
 }
 
+/// If a request is part of the restore of one S3 bucket, returns it as the file store takes it.
+/// NativeGuard lets only administrators use the buckets of the file store.
+std::optional<wire::Apply> as_file_restore(wire::Apply apply) {
+  if (apply.function != "restore" || apply.key.partition_key == catalog_key ||
+      !apply.arguments.starts_with(file_restore::request_mark)) {
+    return std::nullopt;
+  }
+  apply.function = "s3";
+  return apply;
+}
+std::optional<wire::Put> as_file_restore(wire::Put put) {
+  if (put.context != file_restore::block_mark || put.is_delete) return std::nullopt;
+  put.context = {};
+  return put;
+}
+template <class Request>
+std::optional<Request> as_file_restore(const Request& /*request*/) {
+  return std::nullopt;
+}
+
 }  // namespace
 
 NativeProtocol::NativeProtocol(const Parts& parts)
@@ -106,6 +128,7 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
     const Bucket* bucket = view_->epoch->bucket(bucket_asked(*request));
     if (bucket != nullptr && bucket->holds_files() &&
         parts_.connections.peer(connection) == nullptr && meddles_with_files(*request)) {
+      if (const auto step = as_file_restore(*request)) return parts_.service.serve(call, *step);
       return parts_.service.refuse(
           call, {.code = ErrorCode::refused,
                  .message = "this bucket holds files; change them through the S3 port"});

@@ -23,7 +23,7 @@ s3_formats_lib = static_library('coterie_s3_formats',
 
 s3_store_lib = static_library('coterie_s3_store',
   'index/buckets.cc', 'index/function.cc', 'index/index.cc', 'index/lifecycle.cc',
-  'index/multiparts.cc', 'index/objects.cc', 'index/uploads.cc',
+  'index/multiparts.cc', 'index/objects.cc', 'index/restore.cc', 'index/uploads.cc',
   'store/bucket_client.cc', 'store/collector.cc', 'store/download.cc', 'store/erasure.cc',
   'store/sweep.cc', 'store/upload.cc',
   cpp_args: fuzz_args, link_with: s3_formats_lib, override_options: unhurried,

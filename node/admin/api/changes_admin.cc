@@ -267,6 +267,7 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (action == "delete_bucket") return deletion_order(order);
   if (action == "stage_bucket") return staging_order(order, status.view->epoch->replicas());
   if (action == "finish_restore") return restore_order(order);
+  if (action == "create_file_store") return topology::CreateFileStore{};
   if (action == "fence_buckets") return topology::FenceBuckets{};
   if (action == "force_lineage") return lineage_order(order);
   if (action == "unstage") {
@@ -278,7 +279,8 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   if (!is_pause && action != "resume" && action != "abort") {
     return wrong_order(
         "\"action\" should be stage, unstage, clear, commit, abort, pause, resume, create_bucket, "
-        "set_bucket, delete_bucket, stage_bucket, finish_restore, fence_buckets or force_lineage");
+        "set_bucket, delete_bucket, stage_bucket, finish_restore, create_file_store, fence_buckets "
+        "or force_lineage");
   }
   const auto change = number_in(order, "change");
   if (!change) return std::unexpected(change.error());

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/wire/feature_bits.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
@@ -299,6 +300,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
                 {"admin", address_of(peer.meta.admin)}}},
               {"shards", is_heard ? Json(peer.meta.shards) : Json()},
               {"build", is_heard ? Json(peer.meta.build) : Json()},
+              {"features", is_heard ? Json(peer.meta.features) : Json()},
               {"clock_ahead_ms", is_self ? Json(0) : Json()},
               {"clock_error_ms", is_self ? Json(0) : Json()}};
   if (member != nullptr) add_site(out, *member);
@@ -332,6 +334,7 @@ Json lone_node(const NodeStatus& status) {
             {"admin", address_of(doors.admin)}}},
           {"shards", status.shards_total},
           {"build", status.build},
+          {"features", wire::own_features},
           {"clock_ahead_ms", 0},
           {"clock_error_ms", 0}};
 }

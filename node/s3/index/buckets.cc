@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/s3_limits.h"
+#include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
 
 namespace coterie::s3 {
@@ -58,11 +59,16 @@ Outcome<bool> serve(Index& index, const DeleteBucket& call) {
   // An upload in progress must not commit into a later bucket with this name.
   for (std::size_t i = index.seek(Kind::open); const auto row = index.at(Kind::open, i); ++i) {
     if (index.is_full()) return false;
+    if (decoded<RestoredUpload>(row->value)) {
+      i = std::max(i + 1, behind_restored_uploads(index, row->name)) - 1;
+      continue;
+    }
     const auto open = index.decode<OpenUpload>(row->value);
     if (!open.is_given_up)
       index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, true});
   }
   index.draft().remove_range(sort_key(Kind::rules, {}), sort_key(Kind::contents, {}));
+  forget_restore(index);
   index.head() = {.sizes = index.head().sizes};
   return serve(index, Publish{call.bucket}).has_value();
 }

@@ -2,7 +2,9 @@
 
 #include <array>
 
+#include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
+#include "ring/file_restore.h"
 
 namespace coterie::s3 {
 namespace {
@@ -31,6 +33,8 @@ constexpr auto rows_of(CallList<Call...> /*calls*/) {
 
 const CallRow* row_for(BytesView arguments) {
   static constexpr auto rows = rows_of(Calls());
+  static constexpr CallRow restore{serve_restore, Use::changes};
+  if (arguments.starts_with(file_restore::request_mark)) return &restore;
   const std::size_t number = ByteReader(arguments).u8();
   return arguments.empty() || number >= rows.size() ? nullptr : &rows[number];
 }

@@ -26,7 +26,9 @@ enum class Kind : char {
   multipart = 'm',           ///< name, zero byte, upload -> Multipart
   object = 'o',              ///< name -> Object
   part = 'p',                ///< multipart upload, number -> Part
-  witness = 'w',             ///< in the catalog; it stays when the last bucket goes
+  restoration = 'r',         ///< the latest restore of this bucket
+  staged = 's',  ///< sort key in a backup -> its value; `kept`, old upload -> number of the new one
+  witness = 'w',  ///< in the catalog; it stays when the last bucket goes
 };
 
 [[nodiscard]] inline Bytes sort_key(Kind kind, BytesView name) {

@@ -103,6 +103,37 @@ struct OpenUpload {
   static auto fields(auto& self) { return std::tie(self.time_ms, self.bytes, self.is_given_up); }
 };
 
+/// An open upload that a restore has opened. It is alive as long as that restore runs.
+struct RestoredUpload {
+  OpenUpload open = {};
+  std::uint64_t run = 0;
+
+  static auto fields(auto& self) { return std::tie(self.open, self.run); }
+};
+
+/// The state of a restore of one bucket. It stays afterwards, so that late steps change nothing.
+struct Restoration {
+  enum class Phase : std::uint8_t { staging, opening, copying, installing, installed };
+  std::uint64_t run = 0;
+  bool is_running = false;
+  Phase phase = Phase::staging;
+  std::uint64_t time_ms = 0;   ///< of its latest step
+  std::uint64_t revision = 0;  ///< of its first step
+  std::uint64_t ids = 0;       ///< how many ids it has given
+  Bytes next_name = {};        ///< the phase goes on with the first object from this name on
+  std::uint32_t next_part = 0;
+  std::uint64_t objects = 0;
+  std::uint64_t block_bytes = 0;
+  /// The hash of a backup that has begun to fill the empty bucket. A later restore may complete it.
+  std::optional<std::uint64_t> half_installed = {};
+
+  static auto fields(auto& self) {
+    return std::tie(self.run, self.is_running, self.phase, self.time_ms, self.revision, self.ids,
+                    self.next_name, self.next_part, self.objects, self.block_bytes,
+                    self.half_installed);
+  }
+};
+
 /// A range of the bytes of one upload.
 struct Extent {
   UploadId upload = {};

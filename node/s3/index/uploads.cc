@@ -3,6 +3,7 @@
 
 #include "base/planted.h"
 #include "base/s3_limits.h"
+#include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
 
 namespace coterie::s3 {
@@ -88,11 +89,20 @@ Outcome<Tended> serve(Index& index, const Tend& call) {
   Tended out{.head = index.stored_head()};
   std::uint64_t given_up_bytes = 0;
   std::size_t uploads = 0;
-  const std::size_t first = index.seek(Kind::open);
-  for (std::size_t i = first; i < first + limits::s3_page && !index.is_full(); ++i) {
-    const auto row = index.at(Kind::open, i);
+  const auto running_restore = tend_restore(index, call.silence_ms);
+  std::size_t next = index.seek(Kind::open);
+  for (std::size_t seen = 0; seen < limits::s3_page && !index.is_full(); ++seen) {
+    const auto row = index.at(Kind::open, next++);
     if (!row) break;
-    const auto open = index.decode<OpenUpload>(row->value);
+    auto open = index.decode<OpenUpload>(row->value);
+    if (const auto restored = decoded<RestoredUpload>(row->value)) {
+      if (restored->run == running_restore) {
+        next = behind_restored_uploads(index, row->name);
+        continue;
+      }
+      // Its restore has ended. No client has seen these blocks, so they need not wait.
+      open = {.bytes = open.bytes, .is_given_up = true};
+    }
     if (open.is_given_up) given_up_bytes += open.bytes;
     if (open.time_ms > latest_ms) {
       index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, open.is_given_up});

@@ -66,11 +66,27 @@ TEST_CASE("status: its fields are those of format 1") {
   CHECK(status["may_fail"] == Json::parse(R"({"nodes":1,"zones":1})"));
   REQUIRE(status["nodes"].size() == 3);
   const auto& self = status["nodes"][0];
-  CHECK(fields(self) == Fields{"id",     "name",         "node_name",      "self",
-                               "member", "voter",        "state",          "zone",
-                               "weight", "partitions",   "epoch",          "addresses",
-                               "shards", "build",        "clock_ahead_ms", "clock_error_ms",
-                               "report", "report_error", "clock_skew_ms",  "seen_by"});
+  CHECK(fields(self) == Fields{"id",
+                               "name",
+                               "node_name",
+                               "self",
+                               "member",
+                               "voter",
+                               "state",
+                               "zone",
+                               "weight",
+                               "partitions",
+                               "epoch",
+                               "addresses",
+                               "shards",
+                               "build",
+                               "features",
+                               "clock_ahead_ms",
+                               "clock_error_ms",
+                               "report",
+                               "report_error",
+                               "clock_skew_ms",
+                               "seen_by"});
   CHECK(self["addresses"] == Json::parse(R"({"client":"127.0.0.1:7010",
       "peer":"127.0.0.1:7011","gossip":"127.0.0.1:7012","admin":"127.0.0.1:7013"})"));
   CHECK(self["self"] == true);

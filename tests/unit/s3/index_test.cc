@@ -8,6 +8,7 @@
 #include "base/s3_limits.h"
 #include "node/s3/index/calls.h"
 #include "node/s3/index/function.h"
+#include "ring/file_restore.h"
 #include "tests/unit/registers/stored.h"
 
 namespace coterie::s3 {
@@ -348,6 +349,136 @@ TEST_CASE("an index of a newer format is refused") {
     REQUIRE(!result);
     CHECK(result.error().code == ErrorCode::unsupported_version);
   });
+}
+
+using file_restore::Step;
+
+/// One run of a restore from the index `backup` into `bucket`.
+struct PaperRestore {
+  Result<Bytes> operator()(Step step, BytesView data = {}) {
+    Result<Bytes> reply;
+    bucket.stored.round([&](Draft& draft) {
+      reply = index_function().run(draft, file_restore::encode({step, run, 7, replaces, data}));
+      if (!reply) return draft.undo();
+      REQUIRE(draft.check_change(reply->size()).has_value());
+      draft.finish();
+    });
+    return reply;
+  }
+  void repeat(Step step) {
+    for (Bytes reply; reply.empty();) reply = (*this)(step).value();
+  }
+
+  /// Takes the steps that come before the blocks.
+  void prepare() {
+    Bytes records;
+    backup.stored.round([&](Draft& draft) {
+      for (std::size_t i = 0; i < draft.size(); ++i) {
+        const RegisterEntry entry = draft.at(i);
+        if (!file_restore::needed_kinds.contains(entry.sort_key.front())) continue;
+        ByteWriter(records).sized(entry.sort_key);
+        ByteWriter(records).sized(entry.value);
+      }
+    });
+    REQUIRE((*this)(Step::begin).has_value());
+    REQUIRE((*this)(Step::stage, records).has_value());
+    repeat(Step::open);
+  }
+  UploadId new_id(const UploadId& old) {
+    return decoded<Bytes>((*this)(Step::translate, encoded(old)).value()).value();
+  }
+
+  PaperBucket& backup;
+  PaperBucket& bucket;
+  std::uint64_t run = 1;
+  bool replaces = true;
+};
+
+Extents extents_in(PaperBucket& bucket, const std::string& name) {
+  return bucket(Read{.name = name, .want = Read::Want::bytes}).value().extents;
+}
+
+TEST_CASE("restored parts get new uploads, which the collector and the sweep spare") {
+  constexpr std::uint64_t part_bytes = limits::s3_part_bytes_least;
+  PaperBucket bucket;
+  REQUIRE(bucket(bucket.upload_parts("parts", 300, part_bytes)).has_value());
+  const UploadId old = extents_in(bucket, "parts").back().upload;
+  PaperRestore restore{bucket, bucket};
+  restore.prepare();
+  const UploadId id = restore.new_id(old);
+  CHECK(id != old);
+  REQUIRE(bucket(Abandon{bucket.open(5), 5}).has_value());
+  CHECK(bucket.collect() == 5);
+  for (int i = 0; i < 3; ++i) {
+    bucket.stored.now += std::chrono::hours(20);
+    CHECK(bucket.collect() == 0);
+    CHECK(restore.new_id("unknown").empty());
+  }
+  CHECK(bucket(FindOrphans{.uploads = {id}}).value().empty());
+  restore.repeat(Step::install);
+  CHECK(extents_in(bucket, "parts").back().upload == id);
+  CHECK(bucket.collect() == 300 * part_bytes);
+  CHECK(bucket(FindOrphans{.uploads = {old, id}}).value() == std::vector{old});
+
+  // Late duplicates of all steps change nothing.
+  bucket.put("parts", 1);
+  restore.prepare();
+  restore.repeat(Step::install);
+  CHECK(bucket.sizes().bytes == 1);
+}
+
+TEST_CASE("a silent restore is given up, also on full disks") {
+  PaperBucket backup;
+  PaperBucket bucket;
+  backup.put("old", 100);
+  PaperRestore restore{backup, bucket};
+  restore.prepare();
+  bucket.stored.now += days(1);
+  REQUIRE(bucket.on_full_disks(Tend{.silence_ms = ms_a_day}));
+  CHECK(!restore(Step::begin));
+  CHECK(!restore(Step::install));
+  CHECK(bucket.collect() == 100);
+  bucket.stored.round([](Draft& draft) { CHECK(draft.size() == 2); });
+}
+
+TEST_CASE("a restore that may not replace objects erases none") {
+  PaperBucket backup;
+  PaperBucket bucket;
+  for (int i = 100; i < 300; ++i) backup.put(std::to_string(i), 10);
+  PaperRestore first{backup, bucket, 1, false};
+  first.prepare();
+  SUBCASE("it is refused if a client has written before the first object") {
+    bucket.put("299", 1);
+    CHECK(!first(Step::install));
+    CHECK(bucket.names() == "299 ");
+  }
+  SUBCASE("a second run completes it") {
+    REQUIRE(first(Step::install).value().empty());
+    bucket.put("299", 1);
+    PaperRestore second{backup, bucket, 2, false};
+    second.prepare();
+    CHECK(!first(Step::install));
+    CHECK(first(Step::end).has_value());
+    second.repeat(Step::install);
+    bucket.stored.now += days(1);
+    CHECK(bucket.collect() == 201 * 10);
+    CHECK(bucket.sizes() == Sizes{.objects = 200, .bytes = 199 * 10 + 1});
+  }
+}
+
+TEST_CASE("a half restored bucket is public only if both of its states are") {
+  for (const bool was_public : {false, true}) {
+    PaperBucket backup;
+    PaperBucket bucket;
+    for (int i = 0; i < 100; ++i) backup.put(std::to_string(i), 10);
+    REQUIRE((was_public ? backup : bucket)(SetPublic{true}).has_value());
+    PaperRestore restore{backup, bucket};
+    restore.prepare();
+    REQUIRE(restore(Step::install).value().empty());
+    CHECK(!bucket(ReadBucket{}).value().first.is_public);
+    restore.repeat(Step::install);
+    CHECK(bucket(ReadBucket{}).value().first.is_public == was_public);
+  }
 }
 
 }  // namespace

@@ -1,0 +1,297 @@
+#include "node/s3/index/restore.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/s3_limits.h"
+#include "node/s3/index/serve.h"
+#include "ring/file_restore.h"
+
+namespace coterie::s3 {
+namespace {
+
+using file_restore::Step;
+using Phase = Restoration::Phase;
+
+static_assert(file_restore::head_key.front() == std::to_underlying(Kind::head));
+
+void drop_staged(Index& index) {
+  index.draft().remove_range(sort_key(Kind::staged, {}), sort_key(Kind::staged, "\xff"));
+}
+
+/// Runs one step of a restore. After an error, the register undoes the writes of the step.
+class RestoreStep {
+ public:
+  RestoreStep(Index& index, const file_restore::Request& request)
+      : index_(index),
+        request_(request),
+        state_(index.get<Restoration>(Kind::restoration, {}).value_or(Restoration())) {}
+
+  Result<Bytes> run() {
+    const bool is_new = request_.step == Step::begin && state_.run != request_.run;
+    if (!is_new && !(state_.run == request_.run && state_.is_running && is_open())) {
+      if (request_.step == Step::end) return Bytes();
+      return fail(ErrorCode::refused,
+                  "the restore was given up, because it stood still for too long, another restore "
+                  "of the S3 bucket began, or the bucket was deleted");
+    }
+    auto reply = is_new ? begin() : go_on();
+    state_.time_ms = index_.now_ms();
+    if (reply) index_.put(Kind::restoration, {}, state_);
+    return reply;
+  }
+
+ private:
+  bool is_open() { return index_.stored_head() && index_.head().is_open; }
+
+  Result<Bytes> go_on() {
+    switch (request_.step) {
+      case Step::stage:
+        return stage();
+      case Step::open:
+        return open();
+      case Step::translate:
+        return translate();
+      case Step::install:
+        return install();
+      case Step::end:
+        return end();
+      case Step::begin:
+        break;
+    }
+    return Bytes();
+  }
+
+  Result<Bytes> begin() {
+    state_ = {.run = request_.run,
+              .is_running = true,
+              .revision = index_.draft().next_revision(),
+              .half_installed = state_.half_installed};
+    if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
+    drop_staged(index_);
+    if (is_open()) return Bytes();
+    const auto made = serve(index_, CreateBucket{.bucket = Bytes(request_.data)});
+    if (!made) return fail(ErrorCode::refused, Bytes(message_of(made.error())));
+    return Bytes();
+  }
+
+  Result<void> check_empty() {
+    const bool resumes = state_.half_installed == request_.backup;
+    if (request_.replaces || resumes || !index_.has_any(Kind::object)) return {};
+    return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
+  }
+
+  Result<Bytes> stage() {
+    if (state_.phase != Phase::staging) return Bytes();
+    for (ByteReader reader(request_.data); reader.left() > 0;) {
+      const BytesView key = reader.sized();
+      const BytesView value = reader.sized();
+      if (!reader.ok() || key.empty() || !file_restore::needed_kinds.contains(key.front())) {
+        return fail(ErrorCode::invalid_argument, "a record to restore is malformed");
+      }
+      index_.draft().put(sort_key(Kind::staged, key), value, 0);
+    }
+    return Bytes();
+  }
+
+  Result<Bytes> open() {
+    if (staged<Head>(Kind::head, {}).format != index_format) {
+      return fail(ErrorCode::unsupported_version, "a newer version has written the backup's index");
+    }
+    if (state_.phase == Phase::staging) state_.phase = Phase::opening;
+    for (std::size_t seen = 0; state_.phase == Phase::opening; ++seen) {
+      if (must_pause(seen)) return Bytes();
+      if (const auto row = next_staged_object()) {
+        open_uploads(*row);
+      } else {
+        state_.phase = Phase::copying;
+        state_.next_name.clear();
+      }
+    }
+    return encoded(std::pair(state_.objects, state_.block_bytes));
+  }
+
+  /// Opens as many uploads of an object as fit into this change. Their numbers are consecutive, so
+  /// one change can commit them all.
+  void open_uploads(const Index::Row& row) {
+    const auto parts = staged_parts(index_.decode<Object>(row.value));
+    for (; state_.next_part < parts.size(); ++state_.next_part) {
+      if (index_.is_full()) return;
+      const Part& part = parts[state_.next_part];
+      index_.put(Kind::staged, sort_key(Kind::kept, part.upload), state_.ids);
+      index_.put(Kind::open, id_of(state_.ids++),
+                 RestoredUpload{{index_.now_ms(), part.stamp.bytes}, state_.run});
+      state_.block_bytes += part.stamp.bytes;
+    }
+    state_.next_name = Bytes(row.name) + '\0';
+    state_.next_part = 0;
+    ++state_.objects;
+  }
+
+  Result<Bytes> translate() {
+    Bytes reply;
+    for (ByteReader reader(request_.data); reader.left() > 0;) {
+      const Bytes key = sort_key(Kind::kept, reader.sized());
+      if (!reader.ok()) return fail(ErrorCode::invalid_argument, "an upload's id is malformed");
+      const auto number = index_.get<std::uint64_t>(Kind::staged, key);
+      ByteWriter(reply).sized(number ? id_of(*number) : UploadId());
+    }
+    return reply;
+  }
+
+  Result<Bytes> install() {
+    if (state_.phase < Phase::copying) {
+      return fail(ErrorCode::invalid_argument, "the uploads of the restore are not open yet");
+    }
+    if (state_.phase == Phase::copying) {
+      if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
+      state_.phase = Phase::installing;
+      state_.half_installed = request_.replaces ? std::nullopt : std::optional(request_.backup);
+      install_settings();
+    }
+    for (std::size_t seen = 0; state_.phase == Phase::installing; ++seen) {
+      if (must_pause(seen)) return Bytes();
+      if (auto fine = install_next_name(); !fine) return std::unexpected(fine.error());
+    }
+    return encoded(true);
+  }
+
+  /// The settings come before the objects, because the present rules might delete those.
+  void install_settings() {
+    for (const Setting setting : {Setting::cors, Setting::lifecycle, Setting::tags}) {
+      const auto document =
+          index_.get<Bytes>(Kind::staged, sort_key(Kind::setting, encoded(setting)));
+      const auto rules = index_.get<std::vector<Rule>>(Kind::staged, sort_key(Kind::rules, {}));
+      (void)serve(index_, WriteSetting{setting, document.value_or(""),
+                                       rules.value_or(std::vector<Rule>())});
+    }
+    // While the bucket has objects of both states, it is public only if both states were public.
+    if (!staged<Head>(Kind::head, {}).is_public) index_.head().is_public = false;
+  }
+
+  /// Takes the next name that the backup or the bucket has, and gives it the state of the backup.
+  Result<void> install_next_name() {
+    const auto wanted = next_staged_object();
+    const auto present = index_.at(Kind::object, index_.seek(Kind::object, state_.next_name));
+    if (!wanted && !present) {
+      const auto head = staged<Head>(Kind::head, {});
+      index_.head().is_public = head.is_public;
+      index_.head().created_ms = head.created_ms;
+      state_.phase = Phase::installed;
+      return {};
+    }
+    const bool is_present = present && (!wanted || present->name <= wanted->name);
+    const BytesView name = is_present ? present->name : wanted->name;
+    state_.next_name = Bytes(name) + '\0';
+    if (is_present && !request_.replaces) return {};
+    if (is_present) remove_object(index_, name, index_.decode<Object>(present->value));
+    if (!wanted || wanted->name != name) return {};
+    return install_object(name, index_.decode<Object>(wanted->value));
+  }
+
+  Result<void> install_object(BytesView name, Object object) {
+    auto parts = staged_parts(object);
+    std::uint64_t number = parts.empty() ? 0 : staged<std::uint64_t>(Kind::kept, parts[0].upload);
+    for (Part& part : parts) {
+      part.upload = id_of(number++);
+      const auto kept = keep_upload(index_, part.upload, part.stamp.bytes);
+      if (!kept) return fail(ErrorCode::refused, kept.error().message);
+    }
+    if (object.is_inline || object.stamp.parts != 0) {
+      const UploadId old = std::exchange(object.upload, id_of(state_.ids++));
+      object.is_inline
+          ? index_.put(Kind::contents, object.upload, staged<Bytes>(Kind::contents, old))
+          : index_.put(Kind::contents, object.upload, parts);
+      index_.remove(Kind::staged, sort_key(Kind::contents, old));
+    } else {
+      object.upload = parts[0].upload;
+    }
+    index_.put(Kind::object, name, object);
+    index_.head().sizes.objects += 1;
+    index_.head().sizes.bytes += object.stamp.bytes;
+    return {};
+  }
+
+  Bytes end() {
+    state_.is_running = false;
+    drop_staged(index_);
+    if (state_.phase != Phase::installed) return {};
+    state_.half_installed.reset();
+    (void)serve(index_, Publish{Bytes(request_.data)});
+    return {};
+  }
+
+  /// Reads a staged record that must exist. If it is missing, the step fails in the end.
+  template <class T>
+  T staged(Kind kind, BytesView name) {
+    const auto entry = index_.draft().get(sort_key(Kind::staged, sort_key(kind, name)));
+    return index_.decode<T>(entry ? entry->value : BytesView());
+  }
+
+  std::optional<Index::Row> next_staged_object() {
+    // Objects are the last kind of staged records.
+    const Bytes from = sort_key(Kind::object, state_.next_name);
+    auto row = index_.at(Kind::staged, index_.seek(Kind::staged, from));
+    if (row) row->name.remove_prefix(1);
+    return row;
+  }
+
+  /// Returns the uploads that have the blocks of a staged object.
+  std::vector<Part> staged_parts(const Object& object) {
+    if (object.is_inline) return {};
+    if (object.stamp.parts == 0) return {{.stamp = object.stamp, .upload = object.upload}};
+    return staged<std::vector<Part>>(Kind::contents, object.upload);
+  }
+
+  /// The ids of a restore begin with its revision. Their second halves count up from a random
+  /// number, and never begin with the byte 0xff.
+  [[nodiscard]] UploadId id_of(std::uint64_t number) const {
+    UploadId id;
+    ByteWriter writer(id);
+    writer.u64_sorted(state_.revision);
+    writer.u64_sorted(state_.run / 2 + number);
+    return id;
+  }
+
+  bool must_pause(std::size_t names) {
+    return names >= limits::s3_page || index_.is_full() || index_.draft().is_stuck();
+  }
+
+  Index& index_;
+  const file_restore::Request& request_;
+  Restoration state_;
+};
+
+}  // namespace
+
+Result<Bytes> serve_restore(Index& index, BytesView arguments) {
+  const auto request = file_restore::decode_request(arguments);
+  if (!request) return fail(ErrorCode::invalid_argument, "a step of a restore is malformed");
+  return RestoreStep(index, *request).run();
+}
+
+// Nothing grows here, so this works when a restore has filled the disks.
+std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms) {
+  auto state = index.get<Restoration>(Kind::restoration, {});
+  if (!state || !state->is_running) return std::nullopt;
+  // A time in the future counts as silence, too. It must not keep the blocks until it has come.
+  const std::uint64_t now_ms = index.now_ms();
+  if (std::max(now_ms, state->time_ms) - std::min(now_ms, state->time_ms) < silence_ms) {
+    return state->run;
+  }
+  state->is_running = false;
+  index.put(Kind::restoration, {}, *state);
+  drop_staged(index);
+  return std::nullopt;
+}
+
+void forget_restore(Index& index) {
+  if (index.draft().remove(sort_key(Kind::restoration, {}))) drop_staged(index);
+}
+
+std::size_t behind_restored_uploads(Index& index, BytesView upload) {
+  return index.seek(Kind::open, Bytes(upload.substr(0, sizeof(Restoration::revision))) + '\xff');
+}
+
+}  // namespace coterie::s3

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/codec.h"
+
+/// What `cluster-admin` and the nodes say to each other while one S3 bucket is restored
+/// (docs/internals/files.md).
+namespace coterie::file_restore {
+
+/// The first byte of the arguments of a Request. No other call of an index begins with it.
+inline constexpr char request_mark = '\x7f';
+/// The put of a restored block has this text in place of a context.
+inline constexpr std::string_view block_mark = "restored block";
+/// The first bytes of the sort keys that a restore needs: rules, settings, contents, head, objects.
+inline constexpr std::string_view needed_kinds = "acdeo";
+inline constexpr std::string_view head_key = "e";
+
+/// The steps of a restore, in their order. Each one is safe to repeat, also after later steps.
+enum class Step : std::uint8_t {
+  /// Ends any other restore of the bucket, and creates the bucket if it does not exist. The data is
+  /// the bucket's name.
+  begin,
+  /// Stores records of the backup's index, hidden from clients. The data is a series of sized sort
+  /// keys and values.
+  stage,
+  /// Opens new uploads for some of the staged objects. The reply is empty if more are left.
+  /// Otherwise it has two varints: the number of objects, and the bytes of their blocks.
+  open,
+  /// The data is a series of sized upload ids of the backup. The reply has the new id of each, or
+  /// an empty one if no object needs the upload.
+  translate,
+  /// Makes some objects visible. All blocks must be stored. The reply is empty if more are left.
+  install,
+  /// Removes the staged records, and leaves unused uploads to the collector. The data is the
+  /// bucket's name.
+  end,
+};
+
+/// The arguments of the function `restore` on the index of an S3 bucket.
+struct Request {
+  Step step = Step::begin;
+  std::uint64_t run = 0;     ///< a random number that names this attempt
+  std::uint64_t backup = 0;  ///< the hash of the backup's items
+  bool replaces = false;     ///< if false, the restore erases no object
+  BytesView data = {};
+};
+
+[[nodiscard]] inline Bytes encode(const Request& request) {
+  Bytes out(1, request_mark);
+  ByteWriter writer(out);
+  writer.u8(static_cast<std::uint8_t>(request.step));
+  writer.u64(request.run);
+  writer.u64(request.backup);
+  writer.u8(request.replaces ? 1 : 0);
+  writer.sized(request.data);
+  return out;
+}
+
+/// Takes the bytes behind the request_mark.
+[[nodiscard]] inline std::optional<Request> decode_request(BytesView bytes) {
+  ByteReader reader(bytes);
+  const Request out{.step = Step{reader.u8()},
+                    .run = reader.u64(),
+                    .backup = reader.u64(),
+                    .replaces = reader.u8() != 0,
+                    .data = reader.sized()};
+  return reader.finished() && out.step <= Step::end ? std::optional(out) : std::nullopt;
+}
+
+}  // namespace coterie::file_restore
