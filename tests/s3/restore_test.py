@@ -1,4 +1,4 @@
-"""Backups of files while they change, and their restore into another cluster."""
+"""Backups of files while they change, and the restore of all S3 buckets or of one."""
 
 import concurrent.futures
 import contextlib
@@ -13,7 +13,7 @@ from digests import etag
 from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 import namespaces
-from cluster import ADMIN, PATIENCE, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, wait_until
 from small_disks import OwnDisks, fill_disk
 
 
@@ -48,7 +48,7 @@ def etags_of_contents(client):
             for each in client.list_objects_v2(Bucket="files")["Contents"]}
 
 
-class Restores(unittest.TestCase):
+class WithClusters(unittest.TestCase):
     def start(self, *clusters):
         """Starts the clusters side by side. Returns a client for each."""
         for cluster in clusters:
@@ -57,6 +57,8 @@ class Restores(unittest.TestCase):
             list(pool.map(S3Cluster.start, clusters))
         return [self.enterContext(contextlib.closing(each.client())) for each in clusters]
 
+
+class Restores(WithClusters):
     def back_up_beside_changes(self, cluster, files, directory):
         """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
@@ -101,7 +103,7 @@ class Restores(unittest.TestCase):
         for name in (INDEX, BLOCKS, "files"):
             code, _, errors = new.try_admin("restore", directory, "--bucket", name)
             self.assertEqual(code, 2)
-            self.assertRegex(errors, "only (all )?together")
+            self.assertIn("--s3-bucket files" if name == "files" else "only together", errors)
         for words, etags in zip(("--number=1", "--replace"), expected):
             new.admin("restore", directory, words)
             self.assertEqual(etags_of_contents(restored), etags)
@@ -153,6 +155,123 @@ class Restores(unittest.TestCase):
         new.wait_for_outcome(key, 200)
         with contextlib.closing(new.client(key=key)) as restored:
             self.assertEqual(etags_of_contents(restored), files.etags)
+
+
+def state_of(client, bucket="files"):
+    """Returns all that a client can see of the objects."""
+    out = {}
+    for each in client.list_objects_v2(Bucket=bucket).get("Contents", []):
+        answer = client.get_object(Bucket=bucket, Key=each["Key"])
+        del answer["ResponseMetadata"]
+        out[each["Key"]] = (each, answer | {"Body": etag(answer["Body"].read())})
+    return out
+
+
+def blocks_in(cluster):
+    command = [COTERIE, "export", "--bucket", BLOCKS, *cluster.seeds()]
+    done = subprocess.run(command, capture_output=True, timeout=PATIENCE, check=False)
+    return done.stdout.count(b"\n") if done.returncode == 0 else None
+
+
+class OneBucket(WithClusters):
+    def assert_fails(self, result, code, words):
+        self.assertEqual(result[0], code, result)
+        self.assertIn(words, result[2])
+
+    def test_one_bucket_goes_back_and_the_other_stays(self):
+        cluster = S3Cluster()
+        client, = self.start(cluster)
+        files, key = Files(client), pathlib.Path(cluster.path("backup.key"))
+        key.touch(0o600)
+        key.write_text("5a" * 32)
+        backups = [cluster.path("backups"), f"--key-file={key}"]
+        restore = ["restore", *backups, "--s3-bucket=files"]
+        client.create_bucket(Bucket="files2")
+        client.put_object(Bucket="files2", Key="name", Body=noise(20_000))
+        files.fill(20_000)
+        files.put("empty", 0)
+        upload = {"Bucket": "files", "Key": "parts"}
+        upload["UploadId"] = client.create_multipart_upload(
+            Metadata={"by": "me"}, ContentType="image/png", Tagging="a=b", **upload)["UploadId"]
+        parts = [{"PartNumber": number,
+                  "ETag": client.upload_part(PartNumber=number, Body=noise(size), **upload)["ETag"]}
+                 for number, size in ((1, 5 * MIB), (3, 7))]
+        client.complete_multipart_upload(MultipartUpload={"Parts": parts}, **upload)
+        tags = [{"Key": "team", "Value": "blue"}]
+        client.put_bucket_tagging(Bucket="files", Tagging={"TagSet": tags})
+        cluster.admin("backup", *backups)
+        first = state_of(client)
+
+        files.delete("file1")
+        files.put("file2", 30_000)
+        files.put("later", 20_000)
+        client.put_bucket_acl(Bucket="files", ACL="public-read")
+        client.delete_bucket_tagging(Bucket="files")
+        self.assertFalse(cluster.admin("backup", *backups)["full"])
+        client.put_object(Bucket="files2", Key="name", Body=noise(30_000))
+        second, other = state_of(client), state_of(client, "files2")
+
+        self.assert_fails(cluster.try_admin(*restore, "--number=1"), 1, "add --replace")
+        self.assert_fails(cluster.try_admin(*restore, "--bucket=default"), 2, "separate commands")
+        self.assert_fails(cluster.try_admin("restore", *backups, "--s3-bucket=file"), 2,
+                          "it has: files files2")
+        self.assertEqual(state_of(client), second)
+        self.assertEqual(cluster.admin(*restore, "--number=1", "--replace")["objects"], len(first))
+        wait_until(lambda: blocks_in(cluster) == 9 + 6 + 1, "only the blocks of the objects")
+        self.assertEqual(state_of(client), first)
+        self.assertEqual(client.get_bucket_tagging(Bucket="files")["TagSet"], tags)
+        self.assertEqual(cluster.request("GET", "/files/file0").outcome, "AccessDenied")
+
+        for name in first:
+            client.delete_object(Bucket="files", Key=name)
+        client.delete_bucket(Bucket="files")
+        cluster.admin(*restore)
+        self.assertEqual((state_of(client), state_of(client, "files2")), (second, other))
+        self.assertEqual(cluster.request("GET", "/files/file0").outcome, 200)
+        self.assertEqual(len(client.list_buckets()["Buckets"]), 2)
+
+    def test_a_killed_restore_changes_nothing_and_leaves_nothing(self):
+        cluster = S3Cluster(peers=1)
+        client, = self.start(cluster)
+        files, directory = Files(client), cluster.path("backups")
+        files.put("large", 24 * MIB)
+        cluster.admin("backup", directory)
+        backed_up = dict(files.etags)
+        files.put("large", 1)
+        wait_until(lambda: blocks_in(cluster) == 0, "tombstones for the blocks of the backup")
+        words = ["restore", directory, "--s3-bucket=files", "--replace"]
+        command = [ADMIN, *words, "--rate=1", "--node", cluster.peers[0].address("admin")]
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as restore:
+            try:
+                wait_until(lambda: blocks_in(cluster), "the first restored blocks")
+            finally:
+                restore.kill()
+        # On an overloaded machine, the restore may have ended before it was killed.
+        self.assertIn(etags_of_contents(client), (files.etags, backed_up))
+        client.create_bucket(Bucket="other")
+        client.put_object(Bucket="other", Key="name", Body=noise(20_000))
+        cluster.admin(*words)
+        wait_until(lambda: cluster.total("collected_blocks_total") >= 2 * 24,
+                   "the collector erases the upload of the killed restore")
+        self.assertEqual(etags_of_contents(client), backed_up)
+
+    def test_only_an_administrator_restores_and_needs_no_file_store(self):
+        old, new = S3Cluster(peers=1), S3Cluster(peers=1, accounts=True, tls=True)
+        client, restored = self.start(old, new)
+        Files(client).put("name", 20_000)
+        old.admin("backup", old.path("backups"))
+        words = ["restore", old.path("backups"), "--s3-bucket=files", "--replace"]
+        new.admin(*words)
+        self.assertEqual(state_of(restored), state_of(client))
+
+        restored.delete_object(Bucket="files", Key="name")
+        new.make_user("shop", "write", "--all-buckets")
+        new.admin("user", "grant", "shop", "monitor")
+        new.admin("certificates", "issue-user", "shop")
+        shop = new.path("certificates/user-shop")
+        new.environment.update(COTERIE_TLS_CERTIFICATE=shop + ".crt", COTERIE_TLS_KEY=shop + ".key")
+        self.assert_fails(new.try_admin(*words), 1, "No object was changed")
+        self.assertEqual(state_of(restored), {})
 
 
 if __name__ == "__main__":

@@ -7,12 +7,14 @@
 #include <nlohmann/json.hpp>
 
 #include "base/env/posix/system.h"
+#include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/commands/bucket_command.h"
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
+#include "client/backup/s3_restore.h"
 #include "ring/file_store.h"
 #include "ring/transition/resize.h"
 
@@ -26,6 +28,7 @@ struct RestoreOptions {
   std::string key_file;
   int number = 0;
   std::vector<std::string> buckets;
+  std::string s3_bucket;
   bool replaces = false;
   bool skips_accounts = false;
   int rate = 32;
@@ -111,6 +114,16 @@ std::expected<std::set<std::string>, int> present_users(const Options& options) 
   return out;
 }
 
+int verify_before_restore(const Options& options, const backup::Chain& chain) {
+  const Json description = Json::parse(chain.summary.description);
+  for (const auto& warning : description.at("warnings")) {
+    complain(options, exit_well, warning.get<std::string>());
+  }
+  auto fine = verify_files(chain);
+  if (fine) fine = backup::verify_items(chain, progress_of("verifying"));
+  return fine ? exit_well : backup_error(options, fine.error(), "Nothing was changed.");
+}
+
 /// The steps of one restore. Each returns an exit code, and prints the reason if it fails.
 class RestoreSteps {
  public:
@@ -171,7 +184,7 @@ class RestoreSteps {
     }
     for (const std::string& name : own_.buckets) {
       if (std::ranges::count(names_, name) != 0) continue;
-      if (all.contains(file_index_name)) all += ". S3 buckets can be restored only all together";
+      if (all.contains(file_index_name)) all += ". For an S3 bucket, use --s3-bucket " + name;
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     const auto whole = check_files_stay_together(names_);
@@ -230,14 +243,7 @@ class RestoreSteps {
             "programs hold locks there, press Ctrl-C and stop them first.");
   }
 
-  int verify() {
-    for (const auto& warning : description_.at("warnings")) {
-      complain(options_, exit_well, warning.get<std::string>());
-    }
-    auto fine = verify_files(chain_);
-    if (fine) fine = backup::verify_items(chain_, progress_of("verifying"));
-    return fine ? exit_well : backup_error(options_, fine.error(), "Nothing was changed.");
-  }
+  int verify() { return verify_before_restore(options_, chain_); }
 
   int check_empty() {
     if (own_.replaces) return exit_well;
@@ -430,7 +436,117 @@ class RestoreSteps {
   std::vector<std::string> added_users_;
 };
 
+/// The steps of a restore with --s3-bucket. They return exit codes, like those of RestoreSteps.
+class S3RestoreSteps {
+ public:
+  S3RestoreSteps(const Options& options, const RestoreOptions& own, const backup::Chain& chain,
+                 backup::Pace pace)
+      : options_(options),
+        own_(own),
+        chain_(chain),
+        pace_(pace),
+        description_(Json::parse(chain.summary.description)) {}
+
+  int run() {
+    using Self = S3RestoreSteps;
+    for (const auto step : {&Self::check_versions, &Self::find_bucket, &Self::verify,
+                            &Self::create_store, &Self::restore}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    return exit_well;
+  }
+
+ private:
+  /// Returns the ids of the file store's buckets. They are 0 if the document lacks the buckets.
+  static FileStore store_in(const Json& document) {
+    FileStore ids{};
+    for (const auto& bucket : document.at("buckets")) {
+      const auto name = bucket.at("name").get<std::string>();
+      if (name == file_index_name) ids.index = BucketId{bucket.at("id").get<std::uint32_t>()};
+      if (name == file_blocks_name) ids.blocks = BucketId{bucket.at("id").get<std::uint32_t>()};
+    }
+    return ids;
+  }
+
+  /// A silent member of unknown version passes. If it is old and returns, the restore fails safely.
+  int check_versions() {
+    const auto asked = ask(options_, "/v1/members");
+    if (!asked) return asked.error();
+    const Json members = Json::parse(asked->body);
+    std::string old;
+    for (const auto& node : members.at("nodes")) {
+      // An old node does not show the features of any member.
+      const Json features = node.value("features", node.at("self") == true ? Json(0) : Json());
+      if (features.is_null() || (node.at("member") != true && node.at("self") != true)) continue;
+      if ((features.get<std::uint64_t>() & wire::snapshots_feature) != 0) continue;
+      old += " " + node.at("name").get<std::string>();
+    }
+    if (old.empty()) return exit_well;
+    return complain(options_, exit_degraded,
+                    "these nodes are too old for --s3-bucket:" + old +
+                        "\nNothing was changed. Upgrade all nodes first.");
+  }
+
+  int find_bucket() {
+    const auto names = backup::find_s3_buckets(chain_, store_in(description_), own_.s3_bucket);
+    if (!names) return backup_error(options_, names.error(), "Nothing was changed.");
+    if (names->contains(own_.s3_bucket)) return exit_well;
+    std::string words = "the backup has no S3 bucket " + own_.s3_bucket;
+    words += names->empty() ? "; it has no S3 buckets at all" : "; it has:";
+    for (const std::string& name : *names) words += " " + name;
+    return usage_error(options_, words);
+  }
+
+  int verify() { return verify_before_restore(options_, chain_); }
+
+  int create_store() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    if (store_in(Json::parse(asked->body)).index != BucketId{}) return exit_well;
+    const auto answer = tell_changes(options_, R"({"action":"create_file_store"})");
+    if (!answer) return answer.error();
+    wait_for_others(options_);
+    return exit_well;
+  }
+
+  int restore() {
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    const auto restored = backup::restore_s3_bucket(chain_, {.client = *cluster,
+                                                             .ids = store_in(description_),
+                                                             .bucket = own_.s3_bucket,
+                                                             .replaces = own_.replaces,
+                                                             .pace = pace_,
+                                                             .progress = progress_of("restoring")});
+    if (!restored) return backup_error(options_, restored.error());
+    const Json document = {{"format", 1},
+                           {"number", chain_.summary.number},
+                           {"buckets", Json::array()},
+                           {"records", restored->records},
+                           {"accounts", 0},
+                           {"users", Json::array()},
+                           {"s3_bucket", own_.s3_bucket},
+                           {"objects", restored->objects}};
+    const std::string words = "the S3 bucket " + own_.s3_bucket + " is restored from backup " +
+                              std::to_string(chain_.summary.number) + " of " +
+                              utc_text(description_.at("began_ms")) + ", with " +
+                              with_commas(restored->objects) +
+                              (restored->objects == 1 ? " object" : " objects");
+    std::printf("%s\n", options_.json ? document.dump().c_str() : words.c_str());
+    return exit_well;
+  }
+
+  const Options& options_;
+  const RestoreOptions& own_;
+  const backup::Chain& chain_;
+  backup::Pace pace_;
+  Json description_;
+};
+
 int run_restore(const Options& options, const RestoreOptions& own) {
+  if (!own.s3_bucket.empty() && !own.buckets.empty()) {
+    return usage_error(options, "--s3-bucket and --bucket need separate commands");
+  }
   if (own.number < 0) return usage_error(options, "--number cannot be negative");
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
@@ -447,6 +563,7 @@ int run_restore(const Options& options, const RestoreOptions& own) {
   }
   if (chain) {
     announce_restore(options, *backups, chain->summary);
+    if (!own.s3_bucket.empty()) return S3RestoreSteps(options, own, *chain, *pace).run();
     const std::uint64_t revisions = newest_revisions_used(options, *backups);
     return RestoreSteps(options, own, *std::move(chain), *pace, revisions).run();
   }
@@ -462,15 +579,20 @@ Command restore_command() {
        .summary = "Put the buckets and accounts of a backup into a cluster of any size",
        .details =
            "The backup is verified first. Clients see the restored buckets only when all are "
-           "complete. If the command is interrupted, run it again.",
+           "complete, but the objects of --s3-bucket one by one. If the command is interrupted, "
+           "run it again.",
        .examples = R"(
   cluster-admin restore /var/backups/coterie  the newest backup
-  cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace)"},
+  cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace
+  cluster-admin restore /var/backups/coterie --s3-bucket photos --replace)"},
       [](OptionList& list, RestoreOptions& own) {
         list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
         list.add("--number", own.number, "the backup to restore; the default is the newest");
         list.add("--bucket", own.buckets,
                  "restore only this bucket, and no accounts; may be repeated");
+        list.add("--s3-bucket", own.s3_bucket,
+                 "restore only this S3 bucket; the other S3 buckets stay as they are",
+                 {.may_be_empty = false});
         list.add_flag("--replace", own.replaces,
                       "erase the data that the cluster has in buckets of the same names");
         list.add_flag("--no-accounts", own.skips_accounts,

@@ -1,0 +1,252 @@
+#include "client/backup/s3_restore.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "base/env/posix/system.h"
+#include "base/s3_limits.h"
+#include "base/text/text.h"
+#include "client/core/backup_request.h"
+#include "ring/file_restore.h"
+
+namespace coterie::backup {
+namespace {
+
+/// Returns the sort keys and values of the register's records in an item.
+Result<std::vector<Item>> register_records_in(const Item& item) {
+  std::vector<Item> out;
+  if (wire::has_kind(item.value, wire::ItemKind::register_record)) {
+    out.push_back({split_key(item).sort_key, item.value});
+  } else if (wire::has_kind(item.value, wire::ItemKind::small_register)) {
+    for (ByteReader reader(item.value.substr(1)); reader.ok() && reader.left() > 0;) {
+      const wire::PatchStep step = wire::read_step(reader);
+      out.push_back({step.key, step.value});
+    }
+  }
+  for (Item& each : out) {
+    const auto record = wire::decode_register_record(each.value);
+    if (!record) return std::unexpected(record.error());
+    each.value = record->value;
+  }
+  return out;
+}
+
+/// A deleted bucket keeps its index until its garbage is gone.
+bool is_head_of_open_bucket(const Item& record) {
+  ByteReader reader(record.value);
+  (void)reader.varint();  // the format
+  return record.key == file_restore::head_key && reader.varint() != 0;
+}
+
+/// Sends the steps of ring/file_restore.h, and stores the blocks. The index keeps all that grows
+/// with the bucket.
+class S3Restorer {
+ public:
+  S3Restorer(const Chain& chain, S3Restore& restore) : chain_(chain), restore_(restore) {}
+
+  Result<S3Restored> run() {
+    Result<void> done = without_reply(ask(Step::begin, restore_.bucket));
+    if (done) done = stage_index();
+    if (done) done = open_uploads();
+    if (done) done = copy_blocks();
+    const bool may_have_changed = done.has_value();
+    if (done) done = without_reply(repeat(Step::install));
+    // If this fails, the collector ends the restore later.
+    (void)ask_once(Step::end, restore_.bucket);
+    if (done) return restored_;
+    done.error().message += may_have_changed
+                                ? "\nSome objects may be restored already. Run the command again."
+                                : "\nNo object was changed.";
+    return std::unexpected(done.error());
+  }
+
+ private:
+  using Step = file_restore::Step;
+  struct Block {
+    Bytes upload;  // its id in the backup
+    Bytes number;
+    Bytes data;
+  };
+
+  Result<Bytes> ask_once(Step step, BytesView data) {
+    renewal_ = std::chrono::steady_clock::now() + limits::s3_upload_renewal;
+    const client::BackupRequest request{
+        .bucket = std::string(file_index_name),
+        .partition_key = restore_.bucket,
+        .is_restore = true,
+        .arguments =
+            file_restore::encode({step, run_, chain_.summary.tally.hash, restore_.replaces, data})};
+    Result<Bytes> reply;
+    request.send(restore_.client, [&reply](const Result<Bytes>& result) { reply = result; });
+    restore_.client.run_until_idle();
+    return reply;
+  }
+
+  Result<Bytes> ask(Step step, BytesView data = {}) {
+    return patiently([&] { return ask_once(step, data); });
+  }
+
+  static Result<void> without_reply(const Result<Bytes>& reply) {
+    return reply ? Result<void>() : std::unexpected(reply.error());
+  }
+
+  Result<Bytes> repeat(Step step) {
+    for (;;) {
+      if (auto reply = ask(step); !reply || !reply->empty()) return reply;
+    }
+  }
+
+  /// Reading the items of other buckets may take long. The index must hear of the restore
+  /// meanwhile.
+  [[nodiscard]] bool must_renew() const { return std::chrono::steady_clock::now() >= renewal_; }
+
+  Result<void> stage_index() {
+    const auto items = patched(chain_.patches);
+    for (; const auto item = items->current(); items->advance()) {
+      const ItemKey key = split_key(*item);
+      if (key.bucket == restore_.ids.index && key.partition_key == restore_.bucket) {
+        if (auto added = add_records(*item); !added) return added;
+      } else if (restored_.records > 0) {
+        break;
+      }
+      if (records_.size() < limits::restore_change_bytes && !must_renew()) continue;
+      if (auto sent = flush_records(); !sent) return sent;
+    }
+    return items->status() ? flush_records() : items->status();
+  }
+
+  Result<void> add_records(const Item& item) {
+    const auto records = register_records_in(item);
+    if (!records) return std::unexpected(records.error());
+    ByteWriter writer(records_);
+    for (const Item& record : *records) {
+      if (!file_restore::needed_kinds.contains(record.key.substr(0, 1))) continue;
+      writer.sized(record.key);
+      writer.sized(record.value);
+      ++restored_.records;
+    }
+    return {};
+  }
+
+  Result<void> flush_records() {
+    restore_.pace.wait();
+    restore_.pace.count(records_.size());
+    return without_reply(ask(Step::stage, std::exchange(records_, {})));
+  }
+
+  Result<void> open_uploads() {
+    const auto totals = repeat(Step::open);
+    if (!totals) return std::unexpected(totals.error());
+    ByteReader reader(*totals);
+    restored_.objects = reader.varint();
+    needed_bytes_ = reader.varint();
+    return {};
+  }
+
+  Result<void> copy_blocks() {
+    auto done = patched(chain_.patches)->drain([this](const Item& item) {
+      auto added = add_block(item);
+      restore_.progress(share_before(item.key));
+      const bool is_full =
+          blocks_.size() >= limits::restore_window || window_bytes_ >= limits::restore_window_bytes;
+      return added && (is_full || must_renew()) ? flush_blocks() : added;
+    });
+    if (done) done = flush_blocks();
+    if (!done || copied_bytes_ == needed_bytes_) return done;
+    return fail(ErrorCode::corrupt, "the objects need " + std::to_string(needed_bytes_) +
+                                        " bytes of blocks, but the backup has " +
+                                        std::to_string(copied_bytes_) + "; try an earlier backup");
+  }
+
+  Result<void> add_block(const Item& item) {
+    const ItemKey key = split_key(item);
+    const auto [bucket, rest] = cut_at(key.partition_key, '/');
+    if (key.bucket != restore_.ids.blocks || bucket != restore_.bucket) return {};
+    const auto siblings = wire::decode_siblings(item.value);
+    if (!siblings) return std::unexpected(siblings.error());
+    if (siblings->empty()) return {};
+    const auto [upload, number] = cut_at(rest, '/');
+    blocks_.push_back(
+        {bytes_of_hex(upload).value_or(""), Bytes(number), Bytes((*siblings)[0].value)});
+    window_bytes_ += item.value.size();
+    return {};
+  }
+
+  Result<void> flush_blocks() {
+    restore_.pace.wait();
+    Bytes old_ids;
+    for (const Block& block : blocks_) ByteWriter(old_ids).sized(block.upload);
+    const auto new_ids = ask(Step::translate, old_ids);
+    if (!new_ids) return std::unexpected(new_ids.error());
+    ByteReader reader(*new_ids);
+    std::vector<client::Write> puts;
+    window_bytes_ = 0;
+    for (Block& block : std::exchange(blocks_, {})) {
+      const BytesView id = reader.sized();
+      if (id.empty()) continue;
+      ++restored_.records;
+      copied_bytes_ += block.data.size();
+      restore_.pace.count(block.data.size());
+      puts.push_back(client::Write::put(
+          {.bucket = std::string(file_blocks_name),
+           .partition_key = restore_.bucket + '/' + hex_of(id) + '/' + block.number},
+          std::move(block.data), client::Context::from_bytes(Bytes(file_restore::block_mark))));
+    }
+    return patiently([&] { return store(puts); });
+  }
+
+  /// Tries each put once, and leaves those in the list that have failed.
+  Result<void> store(std::vector<client::Write>& puts) {
+    Result<void> outcome;
+    const auto sent = std::exchange(puts, {});
+    for (const client::Write& put : sent) {
+      restore_.client.write(
+          put, {.durability = client::Durability::commit, .sloppy = client::Sloppy::no},
+          [&outcome, &puts, &put](const auto& result) {
+            if (result) return;
+            puts.push_back(put);
+            outcome = std::unexpected(result.error());
+          });
+    }
+    restore_.client.run_until_idle();
+    return outcome;
+  }
+
+  const Chain& chain_;
+  S3Restore& restore_;
+  std::uint64_t run_ = random_bits();
+  std::chrono::steady_clock::time_point renewal_;
+  Bytes records_;              // not staged yet
+  std::vector<Block> blocks_;  // not stored yet
+  std::size_t window_bytes_ = 0;
+  std::uint64_t needed_bytes_ = 0;
+  std::uint64_t copied_bytes_ = 0;
+  S3Restored restored_;
+};
+
+}  // namespace
+
+Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
+                                              const std::string& wanted) {
+  std::set<std::string> names;
+  const auto items = patched(chain.patches);
+  for (; const auto item = items->current(); items->advance()) {
+    const ItemKey key = split_key(*item);
+    if (key.bucket != ids.index) continue;
+    const auto records = register_records_in(*item);
+    if (!records) return std::unexpected(records.error());
+    if (std::ranges::none_of(*records, is_head_of_open_bucket)) continue;
+    names.emplace(key.partition_key);
+    if (key.partition_key == wanted) break;
+  }
+  if (auto fine = items->status(); !fine) return std::unexpected(fine.error());
+  return names;
+}
+
+Result<S3Restored> restore_s3_bucket(const Chain& chain, S3Restore restore) {
+  return S3Restorer(chain, restore).run();
+}
+
+}  // namespace coterie::backup
