@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/key_check.h"
+#include "storage/store_snapshot.h"
 
 namespace coterie {
 
@@ -107,6 +108,27 @@ const PartitionTree* MemoryStore::tree(PartitionId partition) const {
 bool MemoryStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                             const TreeCell& cell) {
   return trees_.mend_leaf(partition, depth, leaf, cell);
+}
+
+Result<std::shared_ptr<StoreSnapshot>> MemoryStore::snapshot() {
+  struct Copy final : StoreSnapshot {
+    Result<bool> prepare() override { return true; }
+    Result<void> scan(BytesView from, BytesView to, const Visitor& visit) const override {
+      auto at = records.lower_bound(from);
+      while (at != records.end() && (to.empty() || at->first < to) && visit(at->first, at->second))
+        ++at;
+      return {};
+    }
+    std::shared_ptr<const PinnedTable> table() const override { return nullptr; }
+
+    std::map<Bytes, Bytes, std::less<>> records;
+  };
+  auto copy = std::make_shared<Copy>();
+  const auto add = [&](BytesView key, BytesView value) {
+    return copy->records.emplace(key, value).second;
+  };
+  if (auto done = scan(Space::records, {}, {}, add); !done) return std::unexpected(done.error());
+  return copy;
 }
 
 StoreStatus MemoryStore::status() const {

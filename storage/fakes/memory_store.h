@@ -64,6 +64,7 @@ class MemoryStore final : public Store {
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell) override;
+  [[nodiscard]] Result<std::shared_ptr<StoreSnapshot>> snapshot() override;
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   [[nodiscard]] Backlog backlog() const override { return backlog_; }

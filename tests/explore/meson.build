@@ -98,6 +98,23 @@ foreach bug, cases : {
   plants += [['unit explore transactions', bug, explore_transactions, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach
 
+# Snapshots of such transactions.
+explore_snapshots_lib = static_library('coterie_explore_snapshots', 'snapshots/world.cc',
+  include_directories: root, implicit_include_directories: false,
+  link_with: explore_transactions_lib, dependencies: [backup, node])
+explore_snapshots = executable('explore_snapshots', 'snapshots_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_snapshots_lib, dependencies: [unit_main, backup, node])
+test('unit explore snapshots', explore_snapshots, timeout: 900)
+foreach bug, cases : {
+  'snapshot without decisions': '*their faults',
+  'snapshot of unnamed locks': '*their faults',
+  'snapshot of one copy': '*pause and fail',
+  'snapshot of two views': '*pause and fail',
+}
+  plants += [['unit explore snapshots', bug, explore_snapshots, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach
+
 # The life of uploads in the file store.
 explore_files_lib = static_library('coterie_explore_files', 'files/world.cc',
   include_directories: root, implicit_include_directories: false, dependencies: s3_store)

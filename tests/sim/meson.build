@@ -45,13 +45,14 @@ endforeach
 
 # The seed draws the features. A focus spends all runs on one subject.
 sim_mix = executable('sim_mix',
+  'backups/activity.cc', 'backups/bank.cc',
   'feed/activity.cc', 'feed/mirror.cc', 'feed/writers.cc',
   'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
   'ports/key_journal.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
-  link_with: sim_cluster_lib, dependencies: [client, node, redis_commands, s3_store, sim_env, plant])
+  link_with: sim_cluster_lib, dependencies: [backup, client, node, redis_commands, s3_store, sim_env, plant])
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
 foreach run : [
   ['mix', 'all', '8', '1'],
@@ -60,6 +61,7 @@ foreach run : [
   ['feed with lost notes', 'lost-notes', '4', '2'],
   ['sites', 'sites', '27', '1'],
   ['ports', 'ports', '6', '1'],
+  ['backups', 'backups', '16', '2'],
 ]
   test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
     suite: 'sim', timeout: 300)
@@ -68,6 +70,7 @@ endforeach
 foreach row : [
   ['files', 'swept upload', '1', '30'],
   ['ports', 'late attempt', '1', '6'],
+  ['backups', 'snapshot without a pause', '1', '30'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
 ]

@@ -83,6 +83,8 @@ class World {
   /// passes, the history must be strictly serializable, and repairs must leave no mark but the
   /// bars.
   [[nodiscard]] std::string violation() const;
+  [[nodiscard]] Register contents(std::size_t key) const;
+  [[nodiscard]] const std::vector<sim::ListTransaction>& history() const { return history_; }
 
  private:
   static constexpr std::size_t register_count = 3;
@@ -112,7 +114,6 @@ class World {
   void pause();
   void erase(std::size_t key);
   [[nodiscard]] bool is_open(std::size_t plan) const;
-  [[nodiscard]] Register contents(std::size_t key) const;
   [[nodiscard]] std::string calm_down();
 
   const Scope* scope_;

@@ -6,8 +6,8 @@
 namespace coterie::sim {
 namespace {
 
-constexpr std::array feature_names = {"records",      "registers", "overwrites",
-                                      "transactions", "files",     "feeds"};
+constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions",
+                                      "files",   "feeds",     "backups"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -120,7 +120,7 @@ Recipe mixed_recipe(std::uint64_t seed) {
   Random random(seed ^ 0x6d6978);
   Recipe recipe = one_site(random, random.next());
   while (recipe.features.size() < 2) {
-    for (std::size_t i = 0; i < feature_names.size(); ++i) {
+    for (std::size_t i = 0; i < static_cast<std::size_t>(Feature::backups); ++i) {
       if (random.chance(0.5)) recipe.features.insert(static_cast<Feature>(i));
     }
   }
@@ -184,6 +184,23 @@ Recipe ports_recipe(std::uint64_t seed) {
   recipe.features = {Feature::overwrites, Feature::transactions};
   add_episodes(recipe, Episode::slow_node, 1);
   add_episodes(recipe, Episode::stall, 4);
+  return recipe;
+}
+
+Recipe backups_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6261636b);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::backups};
+  if (random.chance(0.5)) recipe.features.insert(Feature::registers);
+  recipe.leisure = 2;
+  recipe.episodes = {Episode::calm, random.chance(0.3) ? Episode::slow_node : Episode::stall};
+  if (random.chance(0.25)) {
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+  if (random.chance(0.5)) allow_damage(recipe);
+  add_episodes(recipe, Episode::storm, 1);
   return recipe;
 }
 

@@ -19,6 +19,7 @@ enum class Feature : std::uint8_t {
   transactions,  // the ports' client, beside a slow node
   files,
   feeds,
+  backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
 };
 
 /// What happens to the cluster while the clients work.
@@ -84,6 +85,7 @@ struct Recipe {
 [[nodiscard]] Recipe feed_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe sites_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe backups_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for
 /// good. The readers must not wait for it.
 [[nodiscard]] Recipe lost_notes_recipe(std::uint64_t seed);

@@ -7,6 +7,7 @@
 
 #include "node/redis/commands/run.h"
 #include "node/s3/index/function.h"
+#include "tests/sim/backups/activity.h"
 #include "tests/sim/feed/activity.h"
 #include "tests/sim/files/activity.h"
 #include "tests/sim/mix/episodes.h"
@@ -78,6 +79,8 @@ class MixRun {
         return std::make_unique<FileActivity>(scene_);
       case Feature::feeds:
         return std::make_unique<FeedActivity>(scene_);
+      case Feature::backups:
+        return make_backups(scene_);
       case Feature::records:
         break;
     }

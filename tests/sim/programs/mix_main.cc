@@ -77,6 +77,11 @@ constexpr Floor ports_floors[] = {
     {"writes repeated with the SDK", 5},      {"keys purged after a slow write", 20},
     {"transactions beside a slow node", 500}, {"runs with more nodes than copies", 2},
 };
+constexpr Floor backups_floors[] = {
+    {"backups judged", 100},          {"snapshots without a node", 5},
+    {"snapshots during a change", 5}, {"banks restored", 8},
+    {"runs with sites", 1},           {"runs with more nodes than copies", 3},
+};
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
 struct Focus {
@@ -92,11 +97,12 @@ constexpr Focus focuses[] = {
     {"feed", feed_recipe, feed_floors, 20},
     {"sites", sites_recipe, sites_floors, 27},
     {"ports", ports_recipe, ports_floors, 6},
+    {"backups", backups_recipe, backups_floors, 16},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
 };
 
 constexpr const char* mix_usage =
-    "--focus NAME: all (the default), files, feed, sites, ports or lost-notes\n"
+    "--focus NAME: all (the default), files, feed, sites, ports, backups or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

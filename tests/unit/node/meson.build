@@ -23,7 +23,7 @@ unit_node = executable('unit_node',
   'service/quorum_map_test.cc',
   'shard/shard_changes_test.cc', 'shard/shard_handoff_test.cc', 'shard/shard_lifecycle_test.cc',
   'shard/shard_parking_test.cc', 'shard/shard_test.cc', 'shard/shutdown_marker_test.cc',
-  'shard/shard_sites_test.cc', 'shard/waiting_requests_test.cc',
+  'shard/shard_sites_test.cc', 'shard/snapshots_test.cc', 'shard/waiting_requests_test.cc',
   'shard/copies/copy_change_test.cc', 'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/vote_pauses_test.cc',
@@ -39,3 +39,4 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach
+plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]

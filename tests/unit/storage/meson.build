@@ -11,7 +11,7 @@ unit_storage = executable('unit_storage',
   'records/record_test.cc', 'records/register_test.cc', 'records/version_history_test.cc',
   'records/version_scope_test.cc', 'records/version_vector_test.cc', 'records/version_world.cc',
   'records/versions_test.cc',
-  'engine/table_losses_test.cc', 'lmdb/lmdb_files_test.cc',
+  'engine/table_losses_test.cc', 'engine/snapshots_test.cc', 'lmdb/lmdb_files_test.cc',
   'runs/run_damage_test.cc', 'runs/run_faults_test.cc', 'runs/run_table_test.cc',
   'table/prefetch_pool_test.cc',
   implicit_include_directories: false, override_options: unit_options,
@@ -26,6 +26,7 @@ test('unit storage threads', executable('unit_storage_threads', 'forgetful_disk.
 
 foreach bug, file : {'no fdatasync': 'log_store_crash', 'unsynced values': 'value_crash', 'reused values': 'value_crash',
                      'dropped markers': 'run_table', 'stale drafts': 'run_table', 'unsynced run names': 'run_faults',
-                     'unproven absence': 'run_damage', 'uncovered values': 'run_damage', 'uncounted losses': 'table_losses'}
+                     'unproven absence': 'run_damage', 'uncovered values': 'run_damage', 'uncounted losses': 'table_losses',
+                     'snapshot of later writes': 'snapshots', 'snapshot without values': 'snapshots'}
   plants += [['unit storage', bug, unit_storage, ['--abort-after=1', '--source-file=*/' + file + '_test.cc']]]
 endforeach
