@@ -37,22 +37,25 @@ class Door:
                 "--server-pids", ",".join(map(str, self.pids))]
 
 
-def start_redis(stack: contextlib.ExitStack, parent: str, *words: str) -> Door:
+def start_redis(stack: contextlib.ExitStack, parent: str, *words: str,
+                program: str = "redis-server") -> Door:
     port = free_ports(1)[0]
     directory = os.path.join(parent, f"redis{port}")
     os.mkdir(directory)
-    server = Server(stack, ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir",
+    server = Server(stack, [program, "--bind", "127.0.0.1", "--port", str(port), "--dir",
                             directory, "--save", "", *words], directory + ".log")
     door = Door(port, [server.process.pid])
-    wait_until(lambda: door.ask("PING") == "PONG", "redis-server answers")
+    wait_until(lambda: door.ask("PING") == "PONG", f"{program} answers")
     return door
 
 
-def start_replicated_redis(stack: contextlib.ExitStack, directory: str) -> Door:
-    primary = start_redis(stack, directory, *ALWAYS, "--repl-diskless-sync-delay", "0")
+def start_replicated_redis(stack: contextlib.ExitStack, directory: str,
+                           program: str = "redis-server") -> Door:
+    primary = start_redis(stack, directory, *ALWAYS, "--repl-diskless-sync-delay", "0",
+                          program=program)
     for _ in range(2):
         primary.pids += start_redis(stack, directory, *ALWAYS, "--replicaof", "127.0.0.1",
-                                    str(primary.port)).pids
+                                    str(primary.port), program=program).pids
     wait_until(lambda: primary.ask("INFO", "replication").count("state=online") == 2,
                "the replicas")
     return primary

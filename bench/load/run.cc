@@ -39,6 +39,7 @@ MakeSession sessions_at_seeds(const Settings& settings, KeySpace& space) {
   if (settings.protocol == "coterie") return coterie_target(settings, space);
   MakeProtocol make = resp_protocol;
   if (settings.protocol == "redis-wait") make = waiting_resp_protocol;
+  if (settings.protocol == "redis-waitaof") make = durable_resp_protocol;
   if (settings.protocol == "etcd") make = etcd_grpc_protocol;
   return wire_sessions({.servers = settings.seeds,
                         .make_protocol = make,

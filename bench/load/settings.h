@@ -27,7 +27,7 @@ inline constexpr std::chrono::hours count_run_most{1};
 struct Settings {
   std::vector<Address> seeds = {{.host = "127.0.0.1", .port = 7400}};
   tool::Access access = {};
-  std::string protocol = "coterie";  // "coterie", "redis", "redis-wait" or "etcd"
+  std::string protocol = "coterie";  // see the option --protocol
   std::string bucket = "default";
   std::string key_prefix = "bench";
   std::uint64_t records = 100'000;

@@ -47,6 +47,8 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 /// Like resp_protocol(), but sends WAIT after each SET, so a write completes only once one Redis
 /// replica has it.
 [[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
+/// The same with WAITAOF, so the primary and one replica have synced the write.
+[[nodiscard]] std::unique_ptr<Protocol> durable_resp_protocol();
 /// Returns the protocol for memcached, which uses the meta commands `mg` and `ms`.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
 /// Returns the gRPC protocol that etcd's own clients use. The nghttp2 library handles the HTTP/2

@@ -58,6 +58,8 @@ class RespProtocol final : public Protocol {
 
 class WaitingRespProtocol final : public Protocol {
  public:
+  explicit WaitingRespProtocol(bool waits_for_disks) : waits_for_disks_(waits_for_disks) {}
+
   void read(std::string_view key, std::string& out) override {
     plain_.read(key, out);
     replies_due_.push_back(1);
@@ -65,7 +67,11 @@ class WaitingRespProtocol final : public Protocol {
 
   void write(std::string_view key, std::string_view value, std::string& out) override {
     plain_.write(key, value, out);
-    say(std::array{"WAIT"sv, "1"sv, "0"sv}, out);
+    if (waits_for_disks_) {
+      say(std::array{"WAITAOF"sv, "1"sv, "1"sv, "0"sv}, out);
+    } else {
+      say(std::array{"WAIT"sv, "1"sv, "0"sv}, out);
+    }
     replies_due_.push_back(2);
   }
 
@@ -83,6 +89,7 @@ class WaitingRespProtocol final : public Protocol {
   }
 
  private:
+  bool waits_for_disks_;
   RespProtocol plain_;
   std::deque<int> replies_due_;  // for each pending request: the number of replies still expected
   Answer answer_;
@@ -91,7 +98,11 @@ class WaitingRespProtocol final : public Protocol {
 }  // namespace
 
 std::unique_ptr<Protocol> waiting_resp_protocol() {
-  return std::make_unique<WaitingRespProtocol>();
+  return std::make_unique<WaitingRespProtocol>(false);
+}
+
+std::unique_ptr<Protocol> durable_resp_protocol() {
+  return std::make_unique<WaitingRespProtocol>(true);
 }
 
 std::unique_ptr<Protocol> resp_protocol() {
