@@ -64,6 +64,9 @@ constexpr auto known_values(EpochVerdict) {
 constexpr auto known_values(SnapshotAction) {
   return std::pair(SnapshotAction::greet, SnapshotAction::drop);
 }
+constexpr auto known_values(SnapshotPart) {
+  return std::pair(SnapshotPart::page, SnapshotPart::decision);
+}
 constexpr auto known_values(Broadcast::Topic) {
   return std::pair(Broadcast::Topic{}, Broadcast::Topic{255});
 }

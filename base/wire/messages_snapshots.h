@@ -16,7 +16,7 @@ enum class SnapshotAction : std::uint8_t {
   pause = 1,   ///< keeps the shard's state, and holds its replies back
   resume = 2,  ///< ends the pause; fails if the pause has ended by itself
   open = 3,    ///< names the copies that count; fails if they are too few
-  renew = 4,
+  renew = 4,   ///< extends the lease; the first one also starts a checkpoint
   drop = 5,
 };
 
@@ -33,7 +33,7 @@ inline void append_copy(Bytes& list, const SnapshotCopy& copy) {
   writer.u32(copy.partition.value);
 }
 [[nodiscard]] inline std::vector<SnapshotCopy> read_copies(BytesView list) {
-  std::vector<SnapshotCopy> out(list.size() / 20);
+  std::vector<SnapshotCopy> out(list.size() / (sizeof(NodeId) + sizeof(std::uint32_t)));
   ByteReader reader(list);
   for (SnapshotCopy& copy : out) copy = {{reader.u64(), reader.u64()}, PartitionId{reader.u32()}};
   return out;
@@ -56,16 +56,21 @@ struct SnapshotStep {
 struct SnapshotStepReply {
   EpochNumber epoch = {};
   BytesView copies = {};  ///< after `resume`: the shard's copies that count
-  bool is_ready = false;  ///< after `open`: the shard can serve reads
+  bool is_ready = false;  ///< after `renew`: the shard can serve reads
 };
 
-/// Asks a shard to read from a quorum of the snapshot's copies. It has three forms:
-/// - Without `key`, `arguments` is a BackupScan, and the result is a BackupPage.
-/// - With `key`, `arguments` is a ChangesRead, and the result is a ChangesReply.
-/// - With `key` and without `arguments`, the result has the writes of the decision on `lock`.
+/// The numbers are part of the protocol.
+enum class SnapshotPart : std::uint8_t {
+  page = 0,      ///< `arguments` is a BackupScan, and the result is a BackupPage
+  records = 1,   ///< of a register: `arguments` is a ChangesRead, and the result is a ChangesReply
+  decision = 2,  ///< of a home: the result has the writes that it has decided for `lock`
+};
+
+/// Asks a shard to read from a quorum of the snapshot's copies.
 struct SnapshotRead {
   std::uint64_t snapshot = 0;
   PartitionId partition;
+  SnapshotPart part = SnapshotPart::page;
   BytesView key = {};  ///< the stored key of a register
   BytesView arguments = {};
   std::uint64_t lock = 0;  ///< from an earlier reply
@@ -79,7 +84,7 @@ struct SnapshotReadReply {
   /// name. This is the stored key of the lock's home.
   BytesView home = {};
   std::uint64_t lock = 0;
-  /// The locks for which the register has a decision, 8 bytes each. The third form of a read gets
+  /// The locks for which the register has a decision, 8 bytes each. A read of a decision gets
   /// only the one that it has named.
   BytesView decisions = {};
 };

@@ -66,7 +66,7 @@ Instant ClientShards::now() {
   return out;
 }
 
-void ClientShards::sleep(Duration time) {
+void ClientShards::run_for(Duration time) {
   wait_([time](ClientCore& core, Callback<bool> done) {
     (void)core.environment().timers.start(time, [done = std::move(done)]() mutable { done(true); });
   });

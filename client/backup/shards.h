@@ -32,7 +32,8 @@ class ClientShards {
   /// Returns the ring that the client knows, and asks for a newer one.
   [[nodiscard]] client::Ring ring();
   [[nodiscard]] Instant now();
-  void sleep(Duration time);
+  /// Lets the client's loop run for this time.
+  void run_for(Duration time);
 
  private:
   void look(const std::function<void(client::ClientCore&)>& at);

@@ -5,17 +5,14 @@
 
 #include "base/env/posix/system.h"
 #include "base/wire/feature_bits.h"
-#include "base/wire/snapshot_limits.h"
 
 namespace coterie::backup {
 namespace {
 
 using Action = wire::SnapshotAction;
 
-constexpr std::chrono::milliseconds snapshot_poll{50};
-
-std::string failure_of(NodeId node, const Error& error) {
-  return "node " + to_hex(node).substr(0, 8) + ": " + error.message;
+std::string failure_of(NodeId node, const std::string& why) {
+  return "node " + to_hex(node).substr(0, 8) + ": " + why;
 }
 
 /// Returns true if no other shard would answer differently.
@@ -37,12 +34,13 @@ Result<std::unique_ptr<Snapshot>> Snapshot::take(ClientShards& shards, Options o
     const auto epoch = snapshot->greet();
     auto done = epoch ? snapshot->pause(*epoch) : std::unexpected(epoch.error());
     if (done) done = snapshot->open();
+    if (done) done = snapshot->wait_for_checkpoints();
     if (done) return snapshot;
     if (done.error().code != ErrorCode::unavailable || shards.now() >= until) {
       return std::unexpected(done.error());
     }
     snapshot.reset();
-    shards.sleep(limits::snapshot_rest * std::max(*options.pause, limits::snapshot_pause));
+    shards.run_for(limits::snapshot_rest * std::max(*options.pause, limits::snapshot_pause));
   }
 }
 
@@ -62,7 +60,8 @@ Result<EpochNumber> Snapshot::greet() {
   const client::Ring ring = shards_.ring();
   epoch_ = ring.epoch;
   for (const BucketId id : options_.buckets) {
-    if (epoch_->bucket(id) == nullptr) return fail(ErrorCode::unavailable, "a bucket is missing");
+    if (epoch_->bucket(id) == nullptr)
+      return fail(ErrorCode::unavailable, "a bucket is new or deleted");
   }
   for (const client::Ring::Node& node : ring.nodes) {
     if (node.liveness > wire::Liveness::suspect || !node.target({})) continue;
@@ -103,22 +102,40 @@ Result<void> Snapshot::pause(EpochNumber epoch) {
   return step({.action = Action::resume}, limits::snapshot_step_wait, note);
 }
 
-/// Tells each shard which copies count, and waits for the shards' checkpoints. A shard refuses if
-/// one of its partitions has too few copies, so that partition ends without holders.
+/// Tells each shard which copies count. A shard refuses if one of its partitions has too few, so
+/// that partition ends without holders.
 Result<void> Snapshot::open() {
-  for (const Instant until = shards_.now() + options_.patience;; shards_.sleep(snapshot_poll)) {
+  for (std::size_t asked = SIZE_MAX; asked != members_.size();) {
+    asked = members_.size();
     if (auto found = find_holders(); !found) return found;
-    renewed_ = shards_.now();
-    const std::size_t asked = members_.size();
-    bool are_ready = true;
-    const auto note = [&](const Target& /*from*/, const wire::SnapshotStepReply& reply) {
-      are_ready = are_ready && reply.is_ready;
-    };
-    if (auto done = step({.action = Action::open}, limits::snapshot_step_wait, note); !done)
-      return done;
-    // Reads avoid a shard whose disk hangs.
-    if (members_.size() == asked && (are_ready || renewed_ >= until)) return {};
+    if (auto done = step({.action = Action::open}, limits::snapshot_step_wait); !done) return done;
   }
+  return {};
+}
+
+/// Leaves out the shards whose checkpoints take too long.
+Result<void> Snapshot::wait_for_checkpoints() {
+  const Instant until = shards_.now() + options_.read_patience;
+  for (;; shards_.run_for(limits::snapshot_poll)) {
+    renewed_ = shards_.now();
+    std::vector<Target> busy;
+    const auto note = [&busy](const Target& from, const wire::SnapshotStepReply& reply) {
+      if (!reply.is_ready) busy.push_back(from);
+    };
+    if (auto done = step({.action = Action::renew}, limits::snapshot_step_wait, note); !done)
+      return done;
+    if (!busy.empty() && renewed_ < until) continue;
+    for (const Target& each : busy) leave_out(each, Action::renew, "its disk is too slow");
+    return open();
+  }
+}
+
+void Snapshot::leave_out(const Target& shard, Action failed, const std::string& why) {
+  failures_.emplace(failed, failure_of(shard.node, why));
+  members_.erase(shard);
+  if (failed == Action::greet) return;
+  const wire::SnapshotStep drop{options_.id, Action::drop};
+  shards_.tell({{shard, wire::encode(drop, {})}}, limits::snapshot_step_wait);
 }
 
 Result<void> Snapshot::find_holders() {
@@ -139,10 +156,9 @@ Result<void> Snapshot::find_holders() {
   return {};
 }
 
-/// Sends the message to all members. A member that fails is one no longer.
+/// Sends the message to all members, and leaves out those that fail.
 Result<void> Snapshot::step(const wire::SnapshotStep& message, std::chrono::milliseconds deadline,
                             const Take& take) {
-  const Bytes drop = wire::encode(wire::SnapshotStep{options_.id, Action::drop}, {});
   Result<void> outcome;
   auto member = members_.begin();
   for (const Result<Bytes>& body : shards_.ask(to_all(message), deadline)) {
@@ -158,9 +174,7 @@ Result<void> Snapshot::step(const wire::SnapshotStep& message, std::chrono::mill
                       std::to_string(options_.pause->count()) + " ms, which --max-pause can raise";
     }
     if (is_final(error)) outcome = std::unexpected(error);
-    failures_.emplace(message.action, failure_of(from.node, error));
-    members_.erase(from);
-    if (message.action != Action::greet) shards_.tell({{from, drop}}, limits::snapshot_step_wait);
+    leave_out(from, message.action, error.message);
   }
   return outcome;
 }
@@ -187,7 +201,8 @@ Result<Bytes> Snapshot::read(wire::SnapshotRead request) {
   std::vector<Target>& holders = holders_.at(request.partition.value);
   std::string why;
   std::optional<Instant> until;
-  for (; !holders.empty() && (!until || shards_.now() < *until); shards_.sleep(4 * snapshot_poll)) {
+  for (; !holders.empty() && (!until || shards_.now() < *until);
+       shards_.run_for(4 * limits::snapshot_poll)) {
     std::vector<Target> order = holders;
     std::ranges::stable_sort(order, {}, [this](const Target& to) { return away_.count(to.node); });
     for (const Target& to : order) {
@@ -199,11 +214,11 @@ Result<Bytes> Snapshot::read(wire::SnapshotRead request) {
       away_.erase(to.node);
       if (body || is_final(body.error())) return body;
       away_.insert(to.node);
-      why = failure_of(to.node, body.error());
+      why = failure_of(to.node, body.error().message);
       if (body.error().code == ErrorCode::refused) return lost_snapshot(why);
       if (body.error().code == ErrorCode::not_found) std::erase(holders, to);
     }
-    if (!until) until = shards_.now() + options_.patience;
+    if (!until) until = shards_.now() + options_.read_patience;
   }
   return lost_snapshot(why);
 }

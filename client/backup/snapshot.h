@@ -11,6 +11,7 @@
 
 #include "base/backup_limits.h"
 #include "base/wire/codec.h"
+#include "base/wire/snapshot_limits.h"
 #include "client/backup/shards.h"
 
 namespace coterie::backup {
@@ -31,8 +32,9 @@ class Snapshot {
     std::vector<BucketId> buckets;
     /// How long a shard may hold its replies back. The default depends on the sites.
     std::optional<std::chrono::milliseconds> pause = {};
-    /// How long taking the snapshot, and each read, is tried again.
-    Duration patience = limits::backup_patience;
+    Duration patience = limits::snapshot_patience;  ///< how long take() tries again
+    /// How long a failed read is tried again, and how long a checkpoint may take.
+    Duration read_patience = limits::backup_patience;
     std::uint64_t id = 0;  ///< 0 draws a random one
   };
 
@@ -59,6 +61,8 @@ class Snapshot {
   [[nodiscard]] Result<EpochNumber> greet();
   [[nodiscard]] Result<void> pause(EpochNumber epoch);
   [[nodiscard]] Result<void> open();
+  [[nodiscard]] Result<void> wait_for_checkpoints();
+  void leave_out(const Target& shard, wire::SnapshotAction failed, const std::string& why);
   [[nodiscard]] Result<void> find_holders();
   [[nodiscard]] Result<void> step(const wire::SnapshotStep& message,
                                   std::chrono::milliseconds deadline, const Take& take = {});

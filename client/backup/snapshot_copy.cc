@@ -55,6 +55,7 @@ class SnapshotSource final : public CopySource {
     if (!request.key.empty()) {
       request.partition = snapshot_.epoch().partition(Token{ByteReader(request.key).u64_sorted()});
     }
+    copy_.pace.count(request.writes.size());
     auto body = snapshot_.read(request);
     const auto reply = read_reply_in(body);
     if (reply)

@@ -12,12 +12,17 @@ std::unexpected<Error> view_has_changed() {
 
 }  // namespace
 
-Result<Bytes> SnapshotRegisters::read(BytesView key, const wire::ChangesRead& changes) {
-  const Bytes arguments = wire::encode(changes);
+Result<Bytes> SnapshotRegisters::read(BytesView key, wire::ChangesRead changes) {
   const bool is_first = current_.key != key;
   if (is_first) current_ = {.key = Bytes(key)};
-  const auto body =
-      ask_({.key = key, .arguments = arguments, .lock = current_.lock, .writes = current_.writes});
+  // Each request carries the writes of the lock, so large ones call for large answers.
+  changes.bytes += current_.writes.size();
+  const Bytes arguments = wire::encode(changes);
+  const auto body = ask_({.part = wire::SnapshotPart::records,
+                          .key = key,
+                          .arguments = arguments,
+                          .lock = current_.lock,
+                          .writes = current_.writes});
   const auto reply = read_reply_in(body);
   if (!reply) return std::unexpected(reply.error());
   if (!is_first && (reply->digest != current_.digest || !reply->home.empty()))
@@ -31,7 +36,7 @@ Result<Bytes> SnapshotRegisters::read(BytesView key, const wire::ChangesRead& ch
 }
 
 Result<void> SnapshotRegisters::settle(BytesView home, std::uint64_t lock) {
-  const auto body = ask_({.key = home, .lock = lock});
+  const auto body = ask_({.part = wire::SnapshotPart::decision, .key = home, .lock = lock});
   const auto reply = read_reply_in(body);
   if (!reply) return std::unexpected(reply.error());
   current_.lock = lock;

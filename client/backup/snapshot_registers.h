@@ -22,7 +22,7 @@ class SnapshotRegisters {
   explicit SnapshotRegisters(Ask ask) : ask_(std::move(ask)) {}
 
   /// Returns an encoded wire::ChangesReply. Read a register to its end before the next one.
-  [[nodiscard]] Result<Bytes> read(BytesView key, const wire::ChangesRead& changes);
+  [[nodiscard]] Result<Bytes> read(BytesView key, wire::ChangesRead changes);
   /// Call this after all registers with locks or decisions were read. Fails as a lost snapshot if
   /// the reads have shown only a part of a transaction.
   [[nodiscard]] Result<void> check_whole() const;

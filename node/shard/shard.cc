@@ -218,7 +218,7 @@ snapshots::Requests::Parts Shard::snapshots_parts() {
           .held = replicas_.held(),
           .gate = gate_,
           .connections = connections_,
-          .reads = {env_.store, parked_, calls_, [this] { settle(); }}};
+          .reads = {clock_, env_.store, parked_, calls_, [this] { settle(); }}};
 }
 
 void Shard::attach(Transport& transport) {

@@ -15,7 +15,8 @@ std::unexpected<Error> compaction_cancelled() {
 
 Compactor::Compactor(Parts parts)
     : parts_(std::move(parts)), timer_(parts_.timers, [this] {
-        status_.state == Compaction::State::running ? submit_step() : try_to_begin();
+        if (status_.state == Compaction::State::running) return submit_step();
+        try_to_begin();
       }) {}
 
 Compactor::~Compactor() {

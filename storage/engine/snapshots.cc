@@ -11,8 +11,9 @@ namespace coterie {
 class StoreSnapshots::Snapshot final : public StoreSnapshot {
  public:
   explicit Snapshot(StoreSnapshots& owner) : owner_(owner), parts_(owner.parts_) {
-    // On a full disk, the collector has already freed all dead values that it can.
-    if (parts_.health.state() != StoreState::healthy) dead_bytes_ = parts_.values.dead_bytes();
+    // If the disk is full and the collector is idle, it cannot free the dead values that are left.
+    const bool is_full = parts_.health.state() != StoreState::healthy;
+    if (is_full && parts_.values.is_idle()) dead_bytes_ = parts_.values.dead_bytes();
   }
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
@@ -22,6 +23,7 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
 
   Result<bool> prepare() override {
     if (status_ && is_saving_) parts_.want_checkpoint();
+    if (status_ && !table_ && parts_.checkpointer.full()) give_up("its disk is full");
     if (!status_) return std::unexpected(status_.error());
     return table_ != nullptr;
   }
@@ -45,7 +47,8 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
 
   void on_freeze() {
     // Later writes are about to join the checkpoint for which this snapshot waits.
-    if (!std::exchange(is_saving_, false) && !table_) give_up("the disk is full");
+    if (!is_saving_ && !table_) give_up("its disk is full");
+    is_saving_ = false;
   }
 
   void on_progress() {

@@ -48,6 +48,7 @@ class ValueUpkeep {
   void set_paused(bool is_paused);
   void stop();
 
+  [[nodiscard]] bool is_idle() const { return !is_busy_ && !may_have_dead_; }
   [[nodiscard]] std::uint64_t live_bytes() const { return shared_->files.live_bytes(); }
   [[nodiscard]] std::uint64_t dead_bytes() const { return shared_->files.dead_bytes(); }
   [[nodiscard]] Encryption encryption() const;

@@ -24,6 +24,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr const char* no_backup = "No backup was made. Earlier ones are unchanged.";
+
 struct BackupOptions {
   std::string directory;
   std::string key_file;
@@ -143,6 +145,10 @@ bool is_same_lineage(const Json& cluster, const Json& other) {
          cluster.at("epoch").at("lineage") == other.at("epoch").at("lineage");
 }
 
+std::unexpected<Error> new_lineage() {
+  return fail(ErrorCode::refused, "the cluster began a new lineage during the backup");
+}
+
 /// Checks that no bucket was deleted during the backup, and that the lineage is the same. Otherwise
 /// some records could be missing.
 Result<void> check_buckets_remain(const Options& options, const Json& description) {
@@ -152,7 +158,7 @@ Result<void> check_buckets_remain(const Options& options, const Json& descriptio
   if (asked->status != 200) return fail(ErrorCode::unavailable, asked->body);
   const Json ring = Json::parse(asked->body);
   if (!is_same_lineage(ring.at("cluster"), description.at("cluster"))) {
-    return fail(ErrorCode::refused, "the cluster began a new lineage during the backup");
+    return new_lineage();
   }
   const auto left = buckets_to_copy(ring);
   for (const Bucket& bucket : buckets_to_copy(description)) {
@@ -219,7 +225,8 @@ struct BackupWriter {
   const BackupOptions& own;
   client::Client& client;
   backup::Pace pace;
-  Json description;
+  const Json& cluster;  // the id and the lineage for which the base was chosen
+  Json description = {};
   backup::ClientShards shards{client};
   std::unique_ptr<backup::Snapshot> snapshot = {};
   std::uint64_t moved_bytes = 0;
@@ -264,18 +271,28 @@ struct BackupWriter {
     return directory.write(base, source);
   }
 
-  /// Begins anew if a snapshot is lost.
-  Result<backup::Summary> run(backup::Directory& directory, const backup::Chain& base) {
+  /// Begins anew if a snapshot is lost. Returns the exit code.
+  int run(backup::Directory& directory, const backup::Chain& base) {
     Result<backup::Summary> made;
-    for (int tries = 0; tries < limits::snapshots_a_backup; ++tries) {
-      if (auto taken = take_snapshot(); !taken) return std::unexpected(taken.error());
+    for (int lost = 0;; ++lost) {
+      auto described = describe_cluster(options);
+      if (!described) return described.error();
+      description = *std::move(described);
+      if (!is_same_lineage(cluster, description.at("cluster"))) {
+        return backup_error(options, new_lineage().error(), no_backup);
+      }
+      if (lost == limits::snapshots_a_backup) {
+        do_without_snapshot(made.error());
+      } else if (auto taken = take_snapshot(); !taken) {
+        return backup_error(options, taken.error(), no_backup);
+      }
       made = write(directory, base);
       const bool had_snapshot = std::exchange(snapshot, nullptr) != nullptr;
-      if (made || !had_snapshot || !backup::is_lost_snapshot(made.error())) return made;
+      if (made) return show_backup(options, *made, moved_bytes);
+      if (!had_snapshot || !backup::is_lost_snapshot(made.error()))
+        return backup_error(options, made.error(), no_backup);
       complain(options, exit_well, made.error().message + ". The backup begins anew");
     }
-    do_without_snapshot(made.error());
-    return write(directory, base);
   }
 };
 
@@ -295,8 +312,9 @@ int run_backup(const Options& options, const BackupOptions& own) {
   if (!pace) return pace.error();
   const auto keys = keys_of(options, own.key_file);
   if (!keys) return keys.error();
-  auto description = describe_cluster(options);
-  if (!description) return description.error();
+  const auto ring = ask(options, buckets_path);
+  if (!ring) return ring.error();
+  const Json identity = Json::parse(ring->body).at("cluster");
   auto cluster = connect_client(options);
   if (!cluster) return cluster.error();
 
@@ -308,7 +326,7 @@ int run_backup(const Options& options, const BackupOptions& own) {
   const auto lock = DirectoryLock::take(own.directory);
   if (!lock) return backup_error(options, lock.error());
   backup::Directory directory(**files, *keys);
-  auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
+  auto base = own.is_full ? backup::Chain{} : base_for(directory, identity);
   if (own.is_full && keys->empty() && is_newest_encrypted(directory)) {
     base = fail(ErrorCode::refused,
                 "the last backup is encrypted; name a key with --key-file, or choose another "
@@ -317,14 +335,11 @@ int run_backup(const Options& options, const BackupOptions& own) {
   if (!base) {
     return backup_error(options, base.error(),
                         base.error().code == ErrorCode::refused
-                            ? "No backup was made. Earlier ones are unchanged."
+                            ? no_backup
                             : "To make a backup that needs no earlier one, add --full.");
   }
 
-  BackupWriter writer{options, own, *cluster, *pace, *std::move(description)};
-  const auto made = writer.run(directory, *base);
-  if (made) return show_backup(options, *made, writer.moved_bytes);
-  return backup_error(options, made.error(), "No backup was made. Earlier ones are unchanged.");
+  return BackupWriter{options, own, *cluster, *pace, identity}.run(directory, *base);
 }
 
 }  // namespace

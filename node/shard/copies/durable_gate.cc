@@ -1,6 +1,7 @@
 #include "node/shard/copies/durable_gate.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -58,6 +59,8 @@ void DurableGate::add(Durability durability, Waiting waiting) {
   if (durability == Durability::commit) store_.request_sync();
   Queue& queue = durability == Durability::commit ? synced_ : written_;
   queue.drop_left();
+  // During a pause, the reads of old records wait too. resume() sorts them all at once.
+  if (is_paused_) return queue.all.push_back(std::move(waiting));
   // The queue is sorted by log position. Search from the back, because a new entry nearly always
   // belongs there. Only an answer about an older record can have a lower position.
   auto at = queue.all.end();
@@ -69,6 +72,14 @@ void DurableGate::add(Durability durability, Waiting waiting) {
 void DurableGate::release() {
   release(synced_, Durability::commit);
   release(written_, Durability::interval);
+}
+
+void DurableGate::resume() {
+  is_paused_ = false;
+  for (Queue* queue : {&synced_, &written_}) {
+    std::ranges::stable_sort(std::span(queue->all).subspan(queue->first), {}, &Waiting::position);
+  }
+  release();
 }
 
 void DurableGate::drop_all() {

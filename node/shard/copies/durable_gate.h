@@ -44,10 +44,7 @@ class DurableGate {
   /// Until resume(), nothing counts as durable. So the shard acknowledges nothing, as if it had
   /// lost power.
   void pause() { is_paused_ = true; }
-  void resume() {
-    is_paused_ = false;
-    release();
-  }
+  void resume();
   /// Drops all pending answers, votes and callbacks. Call this when the store has stopped, since
   /// nothing more will become durable. Peers and the coordinator give up at their deadlines.
   void drop_all();

@@ -74,14 +74,17 @@ Wanted Kept::wanted(const wire::SnapshotScan& scan) const {
           .pinned = moment_.records->table()};
 }
 
-Result<CopyPage> Kept::page(const wire::SnapshotScan& scan) const {
+Result<CopyPage> Kept::page(const wire::SnapshotScan& scan) {
   const auto found = copies_.find(scan.partition);
   if (found == copies_.end()) return fail(ErrorCode::not_found, "the snapshot lacks this copy");
   const replica::PartitionCopy& copy = found->second.state;
   auto out = read_page({.scan = std::bind_front(&StoreSnapshot::scan, moment_.records.get()),
                         .on_damage =
                             [&](BytesView key, const Error& why) {
-                              held_.note_damaged(scan.partition, key);
+                              // A repair mends only the live record, so a repeated read meets this
+                              // one again.
+                              if (std::exchange(last_damaged_, Bytes(key)) != key)
+                                held_.note_damaged(scan.partition, key);
                               return fail(ErrorCode::unsure,
                                           "this copy of a record is damaged: " + why.message);
                             },

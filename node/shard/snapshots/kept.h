@@ -23,7 +23,7 @@ class Kept {
     std::vector<BucketId> buckets;  ///< sorted; the epoch has them all
     std::shared_ptr<StoreSnapshot> records;
   };
-  /// Counts those of the held copies that could answer a read of all the buckets now.
+  /// A copy counts for the snapshot only if it could answer a read of each bucket now.
   Kept(Moment moment, HeldCopies& held);
 
   [[nodiscard]] const Moment& moment() const { return moment_; }
@@ -43,7 +43,7 @@ class Kept {
   /// Describes what page() reads, for Store::fetch().
   [[nodiscard]] Wanted wanted(const wire::SnapshotScan& scan) const;
   /// Errors: not_found (this copy is not part of the snapshot), unsure, unavailable, corrupt, io.
-  [[nodiscard]] Result<CopyPage> page(const wire::SnapshotScan& scan) const;
+  [[nodiscard]] Result<CopyPage> page(const wire::SnapshotScan& scan);
 
  private:
   struct Copy {
@@ -56,6 +56,7 @@ class Kept {
   const Quorum quorum_;
   std::map<PartitionId, Copy> copies_;
   std::set<NodeId> away_;
+  Bytes last_damaged_;  // the key of the damaged record that was reported last
 };
 
 }  // namespace coterie::snapshots

@@ -19,7 +19,7 @@ Result<KeyRange> range_asked(const Kept& kept, const wire::SnapshotRead& request
   const auto outside =
       fail(ErrorCode::invalid_argument, "the snapshot does not have these records");
   if (kept.sources(request.partition).empty()) return outside;
-  if (!request.key.empty()) {
+  if (request.part != wire::SnapshotPart::page) {
     const auto key = decode_key(request.key);
     const bool is_root = key && kept.has(key->bucket) && key->sort_key.empty();
     if (!is_root || epoch.partition(key->token) != request.partition) return outside;
@@ -46,7 +46,7 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
         writes_(request.writes),
         request_(request),
         done_(std::move(done)) {
-    if (!request.key.empty()) request_.key = range_.from;
+    request_.key = range_.from;
     request_.arguments = arguments_;
     request_.writes = writes_;
   }
@@ -64,6 +64,7 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
  private:
   using Reply = Result<wire::SnapshotScanReply>;
   using Step = void (QuorumRead::*)();
+  enum class Of : std::uint8_t { quorum, others };
   struct Fetched {
     Bytes record;
     std::set<NodeId> asked;
@@ -116,27 +117,44 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
   void collect() {
     const PartitionId partition = request_.partition;
     drop_restored_copies();
-    const std::vector<NodeId> all = candidates();
+    std::vector<NodeId> all = candidates();
     if (failed_.contains(own_node()) || !kept_->quorum().is_reached(partition, all)) {
       const bool may_return = kept_->quorum().is_reached(partition, kept_->sources(partition));
       return done_(fail(may_return ? ErrorCode::unavailable : ErrorCode::refused,
                         "too few copies of partition " + std::to_string(partition.value) +
                             " are left" + last_failure_));
     }
-    std::vector<NodeId> needed = all;
-    kept_->quorum().trim(partition, needed);
+    // All reads of a partition must use the same quorum, or they may see different changes.
+    quorum_ = all;
+    kept_->quorum().trim(partition, quorum_);
+    if (ask_for_range(quorum_)) return;
+    if (request_.part == wire::SnapshotPart::page) return answer_scan();
+    std::erase_if(all, [this](NodeId node) { return kept_->is_away(node); });
+    const bool wants_more =
+        wants_further_copies({*kept_->moment().epoch, request_, records(Of::quorum)});
+    if (!wants_more || !ask_for_range(all)) answer_register();
+  }
+
+  /// Returns false if these nodes have all answered already. Otherwise collect() follows.
+  bool ask_for_range(std::vector<NodeId> nodes) {
+    std::erase_if(nodes, [this](NodeId node) { return answers_.contains(node); });
+    if (nodes.empty()) return false;
     wire::SnapshotScan scan = scan_of(range_);
     scan.known_hash = coordinator::page_hash(answers_.at(own_node()).entries);
-    bool has_all = true;
-    for (const NodeId node : all) {
-      // For a single register, further copies can show that its contents are chosen.
-      const bool helps = !request_.key.empty() && !kept_->is_away(node);
-      if (answers_.contains(node) || (!helps && std::ranges::count(needed, node) == 0)) continue;
-      has_all = false;
+    for (const NodeId node : nodes) {
       ask(node, scan, std::bind_front(&QuorumRead::take_answer, this, node), &QuorumRead::collect);
     }
-    if (has_all) return request_.key.empty() ? answer_scan() : answer_register();
     if (awaited_ == 0) collect();
+    return true;
+  }
+
+  [[nodiscard]] std::vector<BytesView> records(Of whom) const {
+    std::vector<BytesView> out;
+    for (const auto& [node, page] : answers_) {
+      const Of group = std::ranges::count(quorum_, node) != 0 ? Of::quorum : Of::others;
+      if (group == whom && !page.entries.empty()) out.emplace_back(page.entries.front().record);
+    }
+    return out;
   }
 
   void take_answer(NodeId node, const wire::SnapshotScanReply& reply) {
@@ -163,7 +181,8 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
 
   void answer_scan() {
     std::vector<coordinator::OwnerPage> pages;
-    for (const auto& [node, page] : answers_) {
+    for (const NodeId node : quorum_) {
+      const CopyPage& page = answers_.at(node);
       pages.push_back({page.entries, page.is_truncated, page.rests.generation});
     }
     const auto page =
@@ -174,10 +193,8 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
   }
 
   void answer_register() {
-    std::vector<BytesView> copies;
-    for (const auto& [node, page] : answers_) {
-      if (!page.entries.empty()) copies.emplace_back(page.entries.front().record);
-    }
+    if (parts_.clock.now() > until_)
+      return done_(fail(ErrorCode::expired, "the read took too long"));
     const bool is_cold =
         waits_ < limits::snapshot_page_waits && !parts_.store.is_at_hand(Space::records, {});
     const auto pages = [&](const PageName& name) -> Result<Bytes> {
@@ -189,7 +206,7 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
       return page.record;
     };
     auto answer = read_register(
-        {.epoch = *kept_->moment().epoch, .request = request_, .copies = copies, .pages = pages});
+        {*kept_->moment().epoch, request_, records(Of::quorum), records(Of::others), pages});
     if (!answer) return done_(std::unexpected(answer.error()));
     if (answer->missing.empty()) return done_(std::move(answer->frame));
     const std::set<PageName> missing(answer->missing.begin(), answer->missing.end());
@@ -242,6 +259,8 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
   const Bytes writes_;
   wire::SnapshotRead request_;  // points into the three members above
   OnRead done_;
+  const Instant until_ = parts_.clock.now() + limits::snapshot_read_wait;
+  std::vector<NodeId> quorum_;
   std::map<NodeId, CopyPage> answers_;
   std::map<PageName, Fetched> pages_;
   std::set<NodeId> failed_;

@@ -10,6 +10,7 @@
 namespace coterie::snapshots {
 
 struct ReadParts {
+  const Clock& clock;
   Store& store;
   ParkedFrames& parked;
   PeerCalls& calls;

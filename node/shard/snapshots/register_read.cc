@@ -9,6 +9,7 @@
 #include "node/coordinator/reads/backup_page.h"
 #include "node/registers/backup.h"
 #include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::snapshots {
 namespace {
@@ -24,10 +25,15 @@ std::uint64_t lock_name(BytesView partition_key, std::uint64_t holder, std::uint
 }
 
 /// Returns true if all later states of the register build on this one.
-bool is_chosen(const coordinator::NewestRegister& newest, const transition::Configuration& at) {
+bool is_chosen(const coordinator::NewestRegister& newest, const RegisterRead& read) {
+  const transition::Configuration at = read.epoch.at(read.request.partition);
   if (at.is_changing()) return false;
+  std::size_t copies = newest.copies;
+  for (const BytesView record : read.further_copies) {
+    if (peek_digest(read.request.key, record) == newest.digest) ++copies;
+  }
   const bool is_current = newest.contents.accepted.configuration == at.number;
-  return newest.copies >= (is_current ? at.old_owners.size() / 2 + 1 : at.old_owners.size());
+  return copies >= (is_current ? at.old_owners.size() / 2 + 1 : at.old_owners.size());
 }
 
 /// The cluster may yet give the same page versions to other contents. Without a version, the next
@@ -40,6 +46,15 @@ Bytes without_page_version(BytesView changes) {
 
 }  // namespace
 
+bool wants_further_copies(const RegisterRead& read) {
+  // A backup stores only the head that comes with the first records.
+  const auto changes = wire::decode_changes_read(read.request.arguments);
+  if (read.request.part != wire::SnapshotPart::records || !changes || !changes->from.empty())
+    return false;
+  const auto newest = coordinator::newest_register(read.request.key, read.copies);
+  return newest && newest->contents.height > 0 && !is_chosen(*newest, read);
+}
+
 Result<RegisterAnswer> read_register(const RegisterRead& read) {
   const wire::SnapshotRead& request = read.request;
   const KeyParts key = *decode_key(request.key);
@@ -49,7 +64,7 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   wire::SnapshotReadReply reply{.digest = newest->digest};
   const auto answer = [&] { return RegisterAnswer{.frame = wire::encode(reply, {})}; };
 
-  const bool asks_home = request.arguments.empty();
+  const bool asks_home = request.part == wire::SnapshotPart::decision;
   Bytes decisions;
   for (const RegisterDecision& decision : marks.decisions) {
     const auto name = lock_name(decision.partition_key, decision.holder, decision.revision);
@@ -78,7 +93,7 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   if (!changes) return std::unexpected(changes.error());
   if (draft.pages().error()) return std::unexpected(*draft.pages().error());
   if (draft.is_stuck()) return RegisterAnswer{.missing = draft.pages().missing()};
-  if (draft.is_changed() || !is_chosen(*newest, read.epoch.at(request.partition))) {
+  if (draft.is_changed() || !is_chosen(*newest, read)) {
     changes = without_page_version(*changes);
   }
   reply.result = *changes;

@@ -13,6 +13,8 @@ struct RegisterRead {
   const Epoch& epoch;
   wire::SnapshotRead request;         ///< its key must be valid
   std::span<const BytesView> copies;  ///< the records that a quorum has for the key
+  /// The records of other owners. They only help to show that the contents are chosen.
+  std::span<const BytesView> further_copies = {};
   registers::PageSource pages = {};
 };
 
@@ -20,6 +22,9 @@ struct RegisterAnswer {
   Bytes frame = {};  ///< a wire::SnapshotReadReply; empty if pages are missing
   std::vector<PageName> missing = {};
 };
+
+/// Returns true if further copies could spare the next backup the pages of this register.
+[[nodiscard]] bool wants_further_copies(const RegisterRead& read);
 
 /// Answers from the copy with the highest ballot, as a coordinator would after a power loss.
 /// Errors: corrupt, unsupported_version, too_large.

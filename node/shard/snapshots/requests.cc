@@ -37,6 +37,9 @@ void Requests::on_frame(ConnectionId connection, const wire::FrameHeader& header
     if (!request) return done(std::unexpected(request.error()));
     const auto found = leases_.find(request->snapshot);
     if (found == leases_.end()) return done(no_such_snapshot());
+    // Each read in progress holds the snapshot.
+    if (found->second.kept.use_count() > limits::snapshot_reads)
+      return done(fail(ErrorCode::overloaded, "too many reads are in progress"));
     serve_read(parts_.reads, found->second.kept, *request, done);
   };
   if (header.kind == wire::Kind::snapshot_read) return read(wire::decode<wire::SnapshotRead>(body));
@@ -65,28 +68,38 @@ Result<Bytes> Requests::step(ConnectionId connection, const wire::SnapshotStep& 
   const Instant now = parts_.clock.now();
   wire::SnapshotStepReply reply{.epoch = epoch_->number()};
   Bytes copies;
-  if (step.action == pause) {
-    if (auto begun = begin_pause(step); !begun) return std::unexpected(begun.error());
-  } else if (step.action == resume) {
-    if (!is_paused) return fail(ErrorCode::expired, "its pause has ended already");
-    reply.copies = copies = pause_->kept->own_copies();
-    leases_[step.snapshot] = {pause_->kept, connection, now};
-    lease_timer_.start(limits::snapshot_renewal);
-    end_pause();
-  } else if (step.action == drop) {
-    leases_.erase(step.snapshot);
-    if (is_paused) end_pause();
-  } else if (step.action != greet) {
-    const auto found = leases_.find(step.snapshot);
-    if (found == leases_.end()) return no_such_snapshot();
-    Lease& lease = found->second;
-    lease.connection = connection;
-    lease.renewed = now;
-    const auto opened = step.action == open ? lease.kept->open(step.copies) : Result<void>();
-    if (!opened) return std::unexpected(opened.error());
-    const auto is_ready = lease.kept->moment().records->prepare();
-    if (!is_ready) return std::unexpected(is_ready.error());
-    reply.is_ready = *is_ready;
+  const auto lease = leases_.find(step.snapshot);
+  switch (step.action) {
+    case greet:
+      break;
+    case pause:
+      if (auto begun = begin_pause(step); !begun) return std::unexpected(begun.error());
+      break;
+    case resume:
+      if (!is_paused) return fail(ErrorCode::expired, "its pause has ended already");
+      reply.copies = copies = pause_->kept->own_copies();
+      leases_[step.snapshot] = {pause_->kept, connection, now};
+      lease_timer_.start(limits::snapshot_renewal);
+      end_pause();
+      break;
+    case open:
+      if (lease == leases_.end()) return no_such_snapshot();
+      if (auto done = lease->second.kept->open(step.copies); !done)
+        return std::unexpected(done.error());
+      break;
+    case renew: {
+      if (lease == leases_.end()) return no_such_snapshot();
+      lease->second.connection = connection;
+      lease->second.renewed = now;
+      const auto is_ready = lease->second.kept->moment().records->prepare();
+      if (!is_ready) return std::unexpected(is_ready.error());
+      reply.is_ready = *is_ready;
+      break;
+    }
+    case drop:
+      leases_.erase(step.snapshot);
+      if (is_paused) end_pause();
+      break;
   }
   return wire::encode(reply, {});
 }

@@ -70,7 +70,7 @@ class BackupActivity final : public Activity {
   void start() override {
     bank_->start();
     tool_.emplace(scene_, tool_host, [this](backup::ClientShards& shards) {
-      for (; !is_stopped_; shards.sleep(draw(random_, 0ms, 2s))) (void)back_up(shards, 2s);
+      for (; !is_stopped_; shards.run_for(draw(random_, 0ms, 2s))) (void)back_up(shards, 2s);
     });
   }
 
@@ -135,10 +135,12 @@ class BackupActivity final : public Activity {
       delay_requests();
     }
     bank_->hurry(150ms);
-    shards.sleep(20ms);
+    shards.run_for(20ms);
     const Instant from = scene_.now();
-    const auto snapshot = backup::Snapshot::take(
-        shards, {.buckets = buckets_, .patience = patience, .id = random_.next()});
+    const auto snapshot = backup::Snapshot::take(shards, {.buckets = buckets_,
+                                                          .patience = patience,
+                                                          .read_patience = patience,
+                                                          .id = random_.next()});
     const Instant to = scene_.now();
     scene_.tell(snapshot ? "a snapshot is taken" : "no snapshot: " + snapshot.error().message);
     ++scene_.tally[snapshot ? "snapshots" : "snapshots refused"];
@@ -156,7 +158,8 @@ class BackupActivity final : public Activity {
     ++scene_.tally[copied ? "backups judged" : "snapshots lost"];
     if (!copied) {
       scene_.tell(copied.error().message);
-      if (!backup::is_lost_snapshot(copied.error())) complain(copied.error().message);
+      if (scene_.is_calm || !backup::is_lost_snapshot(copied.error()))
+        complain(copied.error().message);
       return std::unexpected(copied.error());
     }
     complain(bank_->judge(records_of(items), from, to));
@@ -168,15 +171,19 @@ class BackupActivity final : public Activity {
   void restore() {
     if (last_.empty()) return;
     const std::string bucket = "restored-bank";
-    (void)create_like(register_bucket, bucket);
+    const std::string prefix = std::string(staging_prefix) + "bank";
+    (void)create_like(register_bucket, prefix + "0");
     client::Transaction audit{.bucket = bucket};
     for (const auto& [account, patch] : patches_of(last_)) {
       audit.steps.push_back({account, client::Change::read("money")});
-      const client::BackupRequest request{bucket, {}, account, true, patch};
+      const client::BackupRequest request{prefix + "0", {}, account, true, patch};
       (void)patiently<Bytes>([&](auto done) {
         bank_->core().send(client::BackupCall{request, done});
       });
     }
+    scene_.amend([&](EpochContents& next) {
+      check(finish_restore(next, prefix, {&bucket, 1}).has_value(), "a restore can finish");
+    });
     if (audit.steps.empty()) return;
     std::int64_t sum = 0;
     const auto read =

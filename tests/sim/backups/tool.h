@@ -23,7 +23,7 @@ class BlockingTool {
     thread_ = std::jthread([this, program = std::move(program)] {
       wait_for_turn(Turn::tool);
       backup::ClientShards shards(std::bind_front(&BlockingTool::wait, this));
-      while (host_.core.epoch() == nullptr) shards.sleep(10ms);
+      while (host_.core.epoch() == nullptr) shards.run_for(10ms);
       program(shards);
       has_ended_ = true;
       pass_turn(Turn::simulation);

@@ -193,7 +193,8 @@ Recipe backups_recipe(std::uint64_t seed) {
   recipe.features = {Feature::backups};
   if (random.chance(0.5)) recipe.features.insert(Feature::registers);
   recipe.leisure = 2;
-  recipe.episodes = {Episode::calm, random.chance(0.3) ? Episode::slow_node : Episode::stall};
+  recipe.episodes = {Episode::calm, Episode::calm,
+                     random.chance(0.3) ? Episode::slow_node : Episode::stall};
   if (random.chance(0.25)) {
     mix_sites(recipe, random);
     return recipe;

@@ -96,6 +96,7 @@ class MixRun {
   }
 
   void play(Episode episode) {
+    if (episode != Episode::calm) scene_.is_calm = false;
     switch (episode) {
       case Episode::calm:
         return scene_.run_for(3s);

@@ -30,6 +30,7 @@ class Scene {
   /// The node of an episode `slow_node`, from shortly before it gets slow. Otherwise null.
   const SimNode* slow = nullptr;
   bool are_readers_away = false;
+  bool is_calm = true;  ///< true until an episode other than `calm` begins
 
   /// Records the first violation of each oracle. The run goes on, so that one fault hides no other.
   void report(const std::optional<Violation>& violation);

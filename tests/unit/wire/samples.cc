@@ -209,8 +209,9 @@ void add_snapshots(std::vector<SampleFrame>& out) {
   const SnapshotStep step{7, SnapshotAction::pause, {1, 2}, 80, {{BucketId{3}}}, copies};
   out.push_back({"snapshot_step", encode(step, envelope)});
   out.push_back({"snapshot_step_reply", encode(SnapshotStepReply{{1, 2}, copies, true}, envelope)});
-  out.push_back({"snapshot_read",
-                 encode(SnapshotRead{7, partition, key, "arguments", 8, "writes"}, envelope)});
+  out.push_back({"snapshot_read", encode(SnapshotRead{7, partition, SnapshotPart::records, key,
+                                                      "arguments", 8, "writes"},
+                                         envelope)});
   out.push_back({"snapshot_read_reply",
                  encode(SnapshotReadReply{"result", 6, key, 8, "one lock"}, envelope)});
   out.push_back({"snapshot_scan", encode(SnapshotScan{7, partition, "a", "b", true, 9}, envelope)});

@@ -8,6 +8,7 @@
 namespace coterie::shard_snapshots_test {
 
 using Action = wire::SnapshotAction;
+using enum wire::SnapshotPart;
 
 struct World : ShardWorld {
   /// Returns the error of the answer, if it is one.
@@ -70,8 +71,9 @@ TEST_CASE("a snapshot opens only with a quorum, and shows only its own buckets")
   const Bytes other = world.key("a", 2);
   const Bytes scan = wire::encode(wire::BackupScan{.buckets = {{BucketId{2}}}});
   using Read = wire::SnapshotRead;
-  for (const Read& read : {Read{1, world.scope(other).partition, other}, Read{1, {}, "short"},
-                           Read{1, {}, {}, scan}, Read{1, PartitionId{9999}}}) {
+  for (const Read& read :
+       {Read{1, world.scope(other).partition, records, other}, Read{1, {}, records, "short"},
+        Read{1, {}, page, {}, scan}, Read{1, PartitionId{9999}}}) {
     CHECK(world.ask(read) == ErrorCode::invalid_argument);
   }
   CHECK(world.ask(wire::SnapshotScan{.snapshot = 1}) == ErrorCode::refused);
@@ -100,9 +102,10 @@ TEST_CASE("only chosen contents give a backup the version of their pages") {
     return encode_register(key,
                            {.accepted = {scope.configuration, number, {}}, .page_counter = number});
   };
-  const auto version = [&](const std::vector<BytesView>& copies) {
-    const auto answer =
-        snapshots::read_register({*world.epoch, {1, scope.partition, key, arguments}, copies});
+  const auto version = [&](const std::vector<BytesView>& copies,
+                           const std::vector<BytesView>& more = {}) {
+    const auto answer = snapshots::read_register(
+        {*world.epoch, {1, scope.partition, records, key, arguments}, copies, more});
     const Bytes body = answer.value().frame.substr(wire::header_bytes);
     return wire::decode_changes_reply(wire::decode<wire::SnapshotReadReply>(body)->result)
         ->head.page_version;
@@ -110,6 +113,9 @@ TEST_CASE("only chosen contents give a backup the version of their pages") {
   CHECK(version({record(8), record(7), record(8)}) == 8);
   CHECK(version({record(7), record(8), record(7)}) == 0);
   CHECK(version({record(8)}) == 0);
+  CHECK(version({record(8), record(7)}, {record(8)}) == 8);
+  // A scan has not seen the further copy, so its newer contents must not count.
+  CHECK(version({record(7), record(7)}, {record(8)}) == 7);
 }
 
 }  // namespace coterie::shard_snapshots_test
