@@ -62,6 +62,7 @@ foreach name, options : {
   'setup': {'sanitize': false},
   'site_links': {},
   'sites': {'priority': 50},
+  'snapshots': {},
   'soak': {'needs': load, 'priority': 50},
   'surroundings': {'needs': coterie_bench},
   'table': {},

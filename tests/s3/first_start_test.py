@@ -173,7 +173,7 @@ class FirstStart(unittest.TestCase):
             old.environment["COTERIE_USER"] = "former"
             old.start()
             old.signed("DELETE", "/logs")
-            old.admin("backup", old.path("backup"))
+            old.admin("backup", old.path("backup"), "--max-pause=2000")  # sanitizers are slow
             new.start()
             code, _, errors = new.try_admin("restore", old.path("backup"), "--replace")
             self.assertEqual(code, 0, errors)

@@ -14,6 +14,7 @@ from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 import namespaces
 from cluster import ADMIN, COTERIE, PATIENCE, wait_until
+from releases import LAST, node_of
 from small_disks import OwnDisks, fill_disk
 
 
@@ -59,7 +60,7 @@ class WithClusters(unittest.TestCase):
 
 
 class Restores(WithClusters):
-    def back_up_beside_changes(self, cluster, files, directory):
+    def back_up_beside_changes(self, cluster, files, directory, has_snapshots):
         """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
         command = [ADMIN, "backup", directory, "--rate=1", "--json",
@@ -76,7 +77,9 @@ class Restores(WithClusters):
                 # garbage has waited long enough.
                 wait_until(lambda: cluster.total("object_bytes") == sum(files.sizes.values()),
                            "two rounds of the collector")
-                self.assertTrue(cluster.files()["held_by_backup"])
+                self.assertEqual(cluster.files()["held_by_backup"], not has_snapshots)
+                if has_snapshots:
+                    wait_until(lambda: cluster.total("garbage_bytes") == 0, "the garbage goes")
                 backup.send_signal(signal.SIGCONT)
                 out = backup.communicate(timeout=PATIENCE)[0]
             finally:
@@ -84,8 +87,13 @@ class Restores(WithClusters):
         self.assertEqual(backup.returncode, 0, out)
         return json.loads(out)
 
-    def test_a_backup_has_the_files_of_its_beginning(self):
+    def test_beside_an_older_node_a_backup_holds_the_garbage(self):
+        self.test_a_backup_has_the_files_of_its_beginning(has_snapshots=False)
+
+    def test_a_backup_has_the_files_of_its_beginning(self, has_snapshots=True):
         old, new = S3Cluster(), S3Cluster(peers=1, shards=2)
+        if not has_snapshots:
+            old.peers[2].program = node_of(LAST)
         client, restored = self.start(old, new)
         files, directory, expected = Files(client), old.path("backups"), []
         upload = {"Bucket": "files", "Key": "parts"}
@@ -97,8 +105,10 @@ class Restores(WithClusters):
             # Each backup needs enough new blocks to be stopped among them.
             files.fill(150_000)
             expected.append(dict(files.etags))
-            made = self.back_up_beside_changes(old, files, directory)
-            self.assertEqual(made["full"], is_full)
+            made = self.back_up_beside_changes(old, files, directory, has_snapshots)
+            self.assertEqual((made["full"], made["snapshot"]), (is_full, has_snapshots))
+        if not has_snapshots:
+            self.assertIn("too old", old.try_admin("restore", directory, "--s3-bucket=files")[2])
 
         for name in (INDEX, BLOCKS, "files"):
             code, _, errors = new.try_admin("restore", directory, "--bucket", name)
