@@ -1,5 +1,6 @@
 """Full disks can be emptied, and `cluster-admin compact` gives the space back."""
 
+import itertools
 import json
 import os
 import threading
@@ -68,6 +69,15 @@ class FullDisks(unittest.TestCase):
         names = [peer.get("/v1/compact")["name"] for peer in peers]
         self.assertTrue(any(f"node {name}" in error for name in names), error)
 
+    def put_until_refused(self, cluster, keys):
+        """Returns the error of `coterie put`. A node that has refused a write may take the next
+        one, because a checkpoint or a merge can free some room at any time."""
+        for key in itertools.islice(keys, cluster.disk_mib * MIB // len(VALUE)):
+            code, _, errors = run([COTERIE, *cluster.seeds(), "put", key, VALUE.decode()])
+            if code != 0:
+                return errors
+        self.fail("the disks did not fill")
+
     def test_a_node_fills_its_disk(self):
         with SmallDisks(75, peers=1, shards=2) as cluster:
             cluster.start()
@@ -126,9 +136,7 @@ class FullDisks(unittest.TestCase):
             keys = (f"new{number}" for number in range(100_000))
             wait_until(lambda: all([refusal(eventual, next(keys)) for _ in range(20)])
                        and all(map(is_full, others)), "all full")
-            code, _, errors = run([COTERIE, *cluster.seeds(), "put", "key", VALUE.decode()])
-            self.assertNotEqual(code, 0)
-            self.assert_names_disk(errors, others)
+            self.assert_names_disk(self.put_until_refused(cluster, keys), others)
 
             self.assertEqual(len(plain.lpop("list", 3)), 3)
             self.assertTrue(plain.expire("list", 1000))

@@ -141,7 +141,7 @@ class NamespacedCluster(Cluster):
         """Fills the peer's disk. Returns the file to remove to make room again."""
         ballast = os.path.join(os.path.dirname(peer.data), "ballast")
         # A buffer that cannot be flushed would fail again when the file is closed.
-        with open(ballast, "wb", buffering=0) as out, contextlib.suppress(OSError):
+        with open(ballast, "ab", buffering=0) as out, contextlib.suppress(OSError):
             while True:
                 out.write(bytes(65536))
         return ballast

@@ -1,6 +1,7 @@
 """What happens around a node: restrictions of its service, signals, closed streams, a full disk, no
 descriptors left, a name server that does not answer."""
 
+import itertools
 import os
 import re
 import signal
@@ -204,8 +205,9 @@ class Surroundings(unittest.TestCase):
                 cluster.wait_ready()
                 self.assertEqual(run([COTERIE, "get", "kept", *seeds])[1], "value")
             cluster.fill_disk(peer)  # what the start has freed
-            # A few small ones still find room in what the node has.
-            wait_until(lambda: run([COTERIE, "put", "more", "value" * 10000, *seeds])[0] != 0,
+            # A few small values still find room, and overwrites might do so for ever.
+            keys = (f"more{number}" for number in itertools.count())
+            wait_until(lambda: run([COTERIE, "put", next(keys), "value" * 10000, *seeds])[0] != 0,
                        "it takes no writes")
             self.assertEqual(run([COTERIE, "delete", "deleted", *seeds])[::2], (0, ""))
             self.assertIn("disk", run([ADMIN, "status", "--node", peer.address("admin")])[1])
