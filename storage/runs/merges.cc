@@ -97,6 +97,7 @@ Result<bool> Merges::step() {
 Result<bool> Merges::step_job(std::list<Job>::iterator job, std::uint64_t file_bytes) {
   const auto done = job->merge.step({.file_bytes = file_bytes, .step_bytes = options_.step_bytes});
   if (done) {
+    if (job->is_compaction && !job->merge.has_draft()) room_retries_ = 0;
     if (job->merge.is_done()) jobs_.erase(job);
     return true;
   }
@@ -105,6 +106,12 @@ Result<bool> Merges::step_job(std::list<Job>::iterator job, std::uint64_t file_b
   if (code == ErrorCode::read_only) {
     folder_.reserve().note_no_room();
     for (Job& other : jobs_) other.merge.drop_draft();
+    // Another shard may have taken the space that the reserve has just freed. An error would end
+    // the compaction, although the reserve has more.
+    if (std::ranges::any_of(jobs_, &Job::is_compaction) &&
+        room_retries_++ < limits::compaction_room_retries) {
+      return true;
+    }
   }
   // plan() orders a normal merge again. Nothing orders a compaction again, so its job stays.
   if (!job->is_compaction) jobs_.erase(job);
@@ -133,6 +140,7 @@ void Merges::clear_range(Space space, Bytes from, Bytes to) {
 
 void Merges::begin_compaction() {
   jobs_.clear();
+  room_retries_ = 0;
   compacted_through_ = folder_.new_number();
   const auto version = folder_.current();
   for (const Space space : all_spaces) {

@@ -64,6 +64,7 @@ class Merges {
   std::list<Job> jobs_;
   std::array<bool, spaces> is_growing_{};
   std::uint64_t compacted_through_ = 0;  // the compaction rewrites the files up to this number
+  unsigned room_retries_ = 0;            // since the compaction began or published a file
   Result<void> lasting_;
 };
 

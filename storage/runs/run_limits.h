@@ -27,6 +27,8 @@ inline constexpr std::size_t calm_runs = 12;
 inline constexpr std::uint64_t merge_debt_most = 8;
 // A step that can only wait for a reader is repeated after this time.
 inline constexpr auto merge_look_again = std::chrono::milliseconds(20);
+// A compaction repeats a file that finds no room at most this often.
+inline constexpr unsigned compaction_room_retries = 8;
 // If the table of an earlier release cannot be converted, the next try begins after this time.
 inline constexpr auto conversion_retry = std::chrono::seconds(60);
 

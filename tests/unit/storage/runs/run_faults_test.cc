@@ -239,6 +239,32 @@ TEST_CASE("a table loses nothing if any one call fails or finds no room") {
   }
 }
 
+TEST_CASE("a compaction goes on if any one call finds no room") {
+  for (std::uint64_t call = 0;; ++call) {
+    CAPTURE(call);
+    Story story(false);
+    for (int run = 0; run < 3; ++run) story.commit(story.draw(32, Story::keys, 0.3));
+    story.disk.fault = Fault::no_room;
+    story.disk.calls = 0;
+    story.disk.failing_call = call;
+    story.compact();
+    story.check_contents();
+    story.check_no_leftovers();
+    if (story.disk.calls <= call) break;
+  }
+}
+
+TEST_CASE("a compaction fails if the disk stays without room") {
+  Story story(false);
+  story.commit(story.draw(32, Story::keys, 0));
+  story.disk.inner.set_capacity(story.disk.inner.used_bytes(""));
+  Result<double> step;
+  for (int steps = 0; step && steps < 1000; ++steps) step = story.table->compact_step();
+  REQUIRE(!step);
+  CHECK(step.error().code == ErrorCode::read_only);
+  story.check_contents();
+}
+
 TEST_CASE("an old file without room for its copy stays, and the table says why") {
   Story story(true);
   story.disk.inner.set_capacity(story.disk.inner.used_bytes("") + 200'000);
