@@ -1,8 +1,10 @@
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +17,7 @@
 #include "base/env/posix/secret_file.h"
 #include "base/env/posix/system.h"
 #include "base/env/version.h"
+#include "base/wire/stretched.h"
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/http/ready_check.h"
@@ -57,6 +60,14 @@ void report_bus_errors() {
   // retried, and the second SIGBUS kills the process.
   action.sa_flags = static_cast<int>(SA_RESETHAND);
   sigaction(SIGBUS, &action, nullptr);
+}
+
+void stretch_timeouts_for_tests() {
+#ifdef COTERIE_STRETCHES_TIMEOUTS
+  if (const char* slowness = std::getenv("COTERIE_TEST_SLOWNESS")) {
+    coterie::timeout_stretch = static_cast<unsigned>(std::max(1, std::atoi(slowness)));
+  }
+#endif
 }
 
 /// Exit code if the command line or the configuration is wrong.
@@ -265,6 +276,7 @@ std::optional<int> run_node(Config config, const std::string& config_path) {
 
 int main(int argc, char** argv) {
   coterie::occupy_standard_streams();
+  stretch_timeouts_for_tests();
   CLI::App app{"One node of a Coterie cluster.\n\nExample:\n  coterie-node --config node.toml"};
   std::string config_path;
   bool check_only = false;

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/stretched.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -158,7 +159,7 @@ void PeerLinks::dial(const Target& target, Link& link) {
   targets_[link.connection] = {.target = target, .link = &link};
   link.heard_at = link.probed_at = clock_.now();
   if (link.watch != Link::Watch::silent) link.watch = Link::Watch::probed;
-  look_by(link.probed_at + probe_patience);
+  look_by(link.probed_at + stretched(probe_patience));
 }
 
 /// Asks for the ring, because every release answers that request without any delay.
@@ -169,7 +170,7 @@ void PeerLinks::probe(Link& link) {
   link.unheard_bytes = std::max(link.unheard_bytes, transport_->queued_bytes(link.connection));
   // A peer drops expired requests without an answer, so begin to count anew.
   link.unanswered = 1;
-  look_by(link.probed_at + probe_patience);
+  look_by(link.probed_at + stretched(probe_patience));
   // If the queue is full, the answers to the queued requests show whether the peer is running.
   Bytes frame = wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {});
   if (!transport_->send(link.connection, std::move(frame))) return;
@@ -245,7 +246,7 @@ Instant PeerLinks::due(const Target& target, const Link& link) const {
   }
   if (link.watch == Link::Watch::silent) return Instant::max();
   if (link.watch != Link::Watch::calm) {
-    return link.probed_at + std::max(probe_patience, 3 * link.round_trip) +
+    return link.probed_at + std::max(stretched(probe_patience), 3 * link.round_trip) +
            patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes);
   }
   if (link.is_doubted) return link.heard_at;
@@ -289,7 +290,7 @@ void PeerLinks::look_at_idle() {
   Link* slow = nullptr;
   for (auto& [target, link] : links_) {
     if (!link.is_open || hear_part_of_frame(link)) continue;
-    if (link.watch == Link::Watch::silent && now - link.probed_at > idle_silence) {
+    if (link.watch == Link::Watch::silent && now - link.probed_at > stretched(idle_silence)) {
       give_up(target, link);
     } else if (link.watch == Link::Watch::calm) {
       if (quietest == nullptr || link.heard_at < quietest->heard_at) quietest = &link;
@@ -514,9 +515,10 @@ void PeerLinks::on_probe_answered(ConnectionId connection) {
   Link& link = *found->second.link;
   // Forget old probes, or one lost answer would pair every later answer with the wrong probe.
   const Instant now = clock_.now();
-  std::erase_if(link.probes, [now](Instant sent) { return now - sent > silence_of_asked; });
+  std::erase_if(link.probes,
+                [now](Instant sent) { return now - sent > stretched(silence_of_asked); });
   if (link.probes.empty()) return;
-  const Duration took = std::min(now - link.probes.front(), silence_of_asked / 4);
+  const Duration took = std::min(now - link.probes.front(), stretched(silence_of_asked) / 4);
   paces_.on_answer(link.target.node, {.shard = link.target.shard, .sent = link.probes.front()},
                    now);
   link.probes.erase(link.probes.begin());
@@ -544,7 +546,7 @@ bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
   const Instant now = clock_.now();
   if (dead && now - link.heard_at > silence_of_dead) return true;
   const Duration sending = patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes);
-  return link.unheard_since && now - *link.unheard_since > silence_of_asked + sending;
+  return link.unheard_since && now - *link.unheard_since > stretched(silence_of_asked) + sending;
 }
 
 /// Closes a connection that has been silent for too long, or that is still open long after the peer
@@ -574,7 +576,7 @@ void PeerLinks::lose(const Target& target, Link& link) {
   paces_.excuse(target.node, target.shard);
   const Instant now = clock_.now();
   // If the peer has refused or closed the connection in time, the link is not silent any more.
-  if (now - link.probed_at < probe_patience) link.watch = Link::Watch::calm;
+  if (now - link.probed_at < stretched(probe_patience)) link.watch = Link::Watch::calm;
   link.is_doubted = true;
   if (!link.failing_since) link.failing_since = now;
   const auto after = [&](Duration most) {

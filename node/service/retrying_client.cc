@@ -9,6 +9,7 @@
 #include "base/spare_buffers.h"
 #include "base/transaction_limits.h"
 #include "base/wire/codec.h"
+#include "base/wire/stretched.h"
 #include "node/service/local_client_limits.h"
 
 namespace coterie::service {
@@ -27,8 +28,8 @@ static_assert(limits::local_retry_time / 2 + limits::local_transaction_time +
 
 Duration extra_time_of(const LocalClient::Call& call) {
   if (call.transaction_keys == 0) return {};
-  return limits::local_transaction_time +
-         static_cast<std::int64_t>(call.transaction_keys) * limits::local_key_time;
+  return stretched(limits::local_transaction_time) +
+         static_cast<std::int64_t>(call.transaction_keys) * stretched(limits::local_key_time);
 }
 
 bool may_pass_soon(ErrorCode code) {
@@ -177,7 +178,7 @@ void RetryingClient::try_once(std::uint64_t id) {
 /// If this node was frozen during the pause, its client may have given the request up long ago.
 void RetryingClient::try_after_pause(std::uint64_t id) {
   const Duration age = parts_.clock.now() - pending_.find(id)->began;
-  if (age < limits::local_retry_time + limits::local_try_time) return try_once(id);
+  if (age < stretched(limits::local_retry_time + limits::local_try_time)) return try_once(id);
   on_error(id, {.code = ErrorCode::expired, .message = "this node has paused for too long"});
 }
 
@@ -193,8 +194,8 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   const Duration patience =
       call.until_revision != 0
           ? limits::local_watch_time
-          : std::max<Duration>(limits::local_try_time,
-                               std::min<Duration>(age, limits::local_retry_time - age));
+          : std::max<Duration>(stretched(limits::local_try_time),
+                               std::min<Duration>(age, stretched(limits::local_retry_time) - age));
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
   const Service::Call from{.protocol = protocol_,
@@ -279,8 +280,8 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
       pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket)) {
     error.message = "the bucket was deleted, or replaced by a restore";
-  } else if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
-    if (pending.call.essential_bytes != 0 && age >= limits::local_try_time) {
+  } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time)) {
+    if (pending.call.essential_bytes != 0 && age >= stretched(limits::local_try_time)) {
       pending.call.arguments.resize(pending.call.essential_bytes);
     }
     pending.pause = parts_.timers.start(pause, [this, id] { try_after_pause(id); });

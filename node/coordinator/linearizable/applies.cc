@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/wire/stretched.h"
 #include "node/coordinator/linearizable/apply_calls.h"
 
 namespace coterie::coordinator {
@@ -105,7 +106,7 @@ void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
   // purge will find it again.
   if (shared_.repairs >= limits::scan_page_records) return;
   add(coordinated_, key,
-      {.partition = partition, .deadline = now.time + limits::request_deadline_default},
+      {.partition = partition, .deadline = now.time + stretched(limits::request_deadline_default)},
       {.only_reads = true, .repairs = true}, now);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/stretched.h"
 
 namespace coterie::coordinator {
 namespace {
@@ -65,7 +66,7 @@ Round::Orders Round::ask(const Orders& orders, Instant now) {
   // Start the timeout when the request is sent. `now` was read before the calls ran, so after a
   // slow call the round would time out at once.
   const Instant sent = parts_.options.running_now ? parts_.options.running_now() : now;
-  late_at_ = sent + limits::register_patience;
+  late_at_ = sent + stretched(limits::register_patience);
   hedge_at_ = std::min(sent + shared_.partners.patience(), late_at_);
   const bool may_spare = orders.ask == Ask::read && copy_ != Copy::unreadable;
   spared_ = may_spare ? shared_.partners.spare(owners_, unlikely_, proposer_) : 0;

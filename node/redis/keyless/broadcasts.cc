@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/wire/stretched.h"
 #include "node/peers/peer_calls.h"
 
 namespace coterie::redis {
@@ -92,8 +93,8 @@ void Broadcasts::start(Waiting next, bool reaches_nodes) {
   pending.bytes = next.bytes;
   pending.reaches_nodes = reaches_nodes;
   pending.then = std::move(next.then);
-  pending.timer =
-      context_.timers.start(limits::redis_broadcast_patience, [this, id] { finish(id); });
+  pending.timer = context_.timers.start(stretched(limits::redis_broadcast_patience),
+                                        [this, id] { finish(id); });
   const auto shared = std::make_shared<const Message>(std::move(next.message));
   if (reaches_nodes) pending.missing += ask_nodes(id, *shared);
   pending.missing += ask_shards(id, shared);
@@ -127,8 +128,8 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
     };
     // Always send to the same shard of the peer, so that this shard's broadcasts arrive in order.
     const bool is_sent = calls_.ask_shard<wire::BroadcastReply>(
-        peer.node, PartitionId{context_.shard.value}, asked, limits::redis_broadcast_patience,
-        std::move(answered));
+        peer.node, PartitionId{context_.shard.value}, asked,
+        stretched(limits::redis_broadcast_patience), std::move(answered));
     if (is_sent) ++(is_awaited ? awaited : unawaited_);
   }
   return awaited;

@@ -6,6 +6,7 @@
 
 #include "base/redis_limits.h"
 #include "base/text/text.h"
+#include "base/wire/stretched.h"
 #include "node/redis/formats/notices.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/lua/script.h"
@@ -66,7 +67,8 @@ void CatalogCopy::ask(const Request& request, Then then) {
   if (request.only_reads && outage_ && context_.clock.now() < outage_->first + outage_time) {
     return then(std::unexpected(outage_->second));
   }
-  send(encode(request), context_.clock.now() + limits::local_retry_time, std::move(then));
+  send(encode(request), context_.clock.now() + stretched(limits::local_retry_time),
+       std::move(then));
 }
 
 void CatalogCopy::send(Bytes arguments, Instant due, Then then) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/wire/stretched.h"
 
 namespace coterie::redis {
 
@@ -19,7 +20,7 @@ Duration Census::refresh(bool is_urgent) {
     const std::scoped_lock lock(shared_->mutex);
     State& state = shared_->state;
     const bool is_quick = state.took < limits::redis_census_quick;
-    if (is_urgent) patience = limits::redis_census_patience;
+    if (is_urgent) patience = stretched(limits::redis_census_patience);
     if (!is_quick) patience = {};
     if (state.is_running) return is_urgent ? patience : Duration();
     if (now < state.rests_until && !(is_urgent && is_quick)) return {};

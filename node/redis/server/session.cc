@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/wire/stretched.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
@@ -112,7 +113,7 @@ bool Session::waits_for_database(Words words) {
   const Command* command = accepted_command(words);
   if (command == nullptr || !uses_database(*command) || must_log_in()) return false;
   const Instant now = context.clock.now();
-  if (!loading_due_) loading_due_ = now + limits::local_retry_time;
+  if (!loading_due_) loading_due_ = now + stretched(limits::local_retry_time);
   if (now >= *loading_due_) return false;
   context.timers.start(loading_look, [done = await()]() mutable { done({}); });
   return true;

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "base/transaction_limits.h"
+#include "base/wire/stretched.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {
@@ -178,7 +179,7 @@ bool Borrower::form_loan(std::span<Queued> calls) {
 bool Borrower::is_ready_to_borrow(const Queued& each) const {
   return each.state == Queued::State::wanting &&
          (!each.stalled_ms ||
-          time_between(seen_ms_, *each.stalled_ms) >= limits::transaction_stall_ms);
+          time_between(seen_ms_, *each.stalled_ms) >= stretched(limits::transaction_stall_ms));
 }
 
 /// Ends a loan that waits in vain for a register, if there are calls that do not need that one.

@@ -6,6 +6,7 @@
 
 #include "base/planted.h"
 #include "base/transaction_limits.h"
+#include "base/wire/stretched.h"
 
 namespace coterie::registers {
 
@@ -100,7 +101,7 @@ bool Loan::waits_for(const Needs& needs) const {
 
 bool Loan::is_lively(std::uint64_t now_ms) const {
   return phase_ != Phase::failed &&
-         time_between(now_ms, progress_ms_) < limits::transaction_stall_ms;
+         time_between(now_ms, progress_ms_) < stretched(limits::transaction_stall_ms);
 }
 
 void Loan::describe(ByteWriter& writer) const {
