@@ -7,49 +7,19 @@
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/commands/streams/stream.h"
-#include "redis_formats/dump/dumped.h"
+#include "redis_formats/dump/stored_value.h"
 
 namespace coterie::redis {
 namespace {
 namespace on_dumps {
 
-DumpedStream copy_of(const Stream& stream) {
-  const Stream::State state = stream.state();
-  DumpedStream out{.last = state.last, .last_deleted = state.last_deleted, .added = state.added};
-  for (const auto& [id, fields] : stream.read({}, SIZE_MAX)) {
-    out.entries.push_back({id, {fields.begin(), fields.end()}});
-  }
-  for (const ConsumerGroup& group : stream.groups()) {
-    const auto [last, read] = group.progress();
-    out.groups.push_back({.name = Bytes(group.name()), .last = last, .read = read});
-    for (const auto& [name, seen_ms] : group.consumers()) {
-      DumpedStream::Consumer consumer{.name = Bytes(name), .seen_ms = seen_ms};
-      for (const auto& pending : group.pending_list(group.pending_in({}, name), SIZE_MAX)) {
-        consumer.pending.push_back({pending.id, pending.delivered_ms, pending.deliveries});
-      }
-      out.groups.back().consumers.push_back(std::move(consumer));
-    }
-  }
-  return out;
-}
-
 Dumped copy_of(Keyspace& data, BytesView key, const Value& value) {
+  if (value.type == Type::string) return {.items = {Bytes(value.text)}};
   Dumped out{.type = value.type};
-  if (value.type == Type::string) {
-    out.items.emplace_back(value.text);
-  } else if (value.type == Type::stream) {
-    out.stream = copy_of(Stream(data.open(key, value.type)));
-  } else if (value.type == Type::list) {
-    const List list(data.open(key, value.type));
-    for (std::size_t i = 0; i < list.size(); ++i) out.items.emplace_back(list.at(i));
-  } else {
-    const Members members(data.open(key, value.type), value.type);
-    for (std::size_t i = 0; i < members.size(); ++i) {
-      const Members::Entry member = members.at(i);
-      out.items.emplace_back(member.name);
-      if (value.type == Type::hash) out.items.emplace_back(member.value);
-      if (value.type == Type::sorted_set) out.scores.push_back(decode_score(member.value));
-    }
+  const Elements elements = data.open(key, value.type);
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    const Elements::Element element = elements.at(i);
+    if (!add_stored_element(out, element.key, element.value)) break;
   }
   return out;
 }

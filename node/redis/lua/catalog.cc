@@ -19,10 +19,9 @@ namespace coterie::redis {
 namespace {
 namespace on_catalog {
 
-// The sort keys. None begins like that of a Redis key or element, so SCAN finds nothing here.
-constexpr BytesView presence_key = "c";
+// The sort keys besides those in catalog_records.h. None begins like that of a Redis key or
+// element, so SCAN finds nothing here.
 constexpr BytesView events_key = "e";
-constexpr BytesView libraries_key = "f";
 constexpr BytesView fingerprint_key = "h";
 constexpr BytesView script_mark = "s";
 constexpr BytesView age_mark = "t";
@@ -67,7 +66,7 @@ Bytes state_for(registers::Draft& draft, BytesView known) {
   const BytesView fingerprint = value_at(draft, fingerprint_key);
   writer.sized(value_at(draft, events_key));
   writer.sized(fingerprint);
-  if (fingerprint != known) writer.sized(value_at(draft, libraries_key));
+  if (fingerprint != known) writer.sized(value_at(draft, catalog_libraries_key));
   return out;
 }
 
@@ -92,7 +91,7 @@ class FunctionCommand {
     if (!chosen) return reply_.append(chosen.error());
     if (*chosen == "kill") return reply_.error("NOTBUSY No scripts in execution right now.");
     if (*chosen == "flush") return flush();
-    auto stored = decode_libraries(value_at(draft_, libraries_key));
+    auto stored = decode_libraries(value_at(draft_, catalog_libraries_key));
     if (!stored) return reply_.error("ERR the stored functions are malformed; use FUNCTION FLUSH");
     all_ = *std::move(stored);
     if (*chosen == "load") return load();
@@ -125,7 +124,7 @@ class FunctionCommand {
     if (!is_valid_flush(words_.subspan(1))) {
       return reply_.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
-    draft_.remove(libraries_key);
+    draft_.remove(catalog_libraries_key);
     draft_.remove(fingerprint_key);
     reply_.ok();
   }
@@ -246,7 +245,7 @@ class FunctionCommand {
     }
     const Bytes fingerprint = lua::sha1_hex(bytes);
     if (fingerprint == value_at(draft_, fingerprint_key)) return true;
-    draft_.put(libraries_key, bytes, 0);
+    draft_.put(catalog_libraries_key, bytes, 0);
     draft_.put(fingerprint_key, fingerprint, 0);
     return true;
   }
@@ -264,7 +263,7 @@ class FunctionCommand {
 };
 
 std::optional<Bytes> read(registers::Draft& draft, Words words) {
-  if (words[0] == "exists") return draft.get(presence_key) ? "1" : "";
+  if (words[0] == "exists") return draft.get(catalog_presence_key) ? "1" : "";
   if (words[0] == "read" && words.size() == 2) return state_for(draft, words[1]);
   if (words[0] == "find-script" && words.size() == 2) {
     const auto entry = draft.get(script_key(words[1]));
@@ -302,8 +301,8 @@ Result<Bytes> run_catalog(registers::Draft& draft, BytesView arguments, CpuClock
     if (auto found = on_catalog::read(draft, words)) return *std::move(found);
     // This record stays when all else is removed, so that the catalog never moves to another
     // bucket.
-    if (!request->only_reads && !draft.get(on_catalog::presence_key)) {
-      draft.put(on_catalog::presence_key, "", 0);
+    if (!request->only_reads && !draft.get(catalog_presence_key)) {
+      draft.put(catalog_presence_key, "", 0);
     }
     if (!request->only_reads && on_catalog::change(draft, words)) return Bytes();
     if (is_word(words[0], "function") && words.size() > 1 &&

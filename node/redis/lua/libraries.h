@@ -1,39 +1,12 @@
 #pragma once
 
-#include <array>
-#include <cstdint>
 #include <expected>
-#include <optional>
-#include <vector>
 
 #include "base/bytes.h"
+#include "redis_formats/catalog_records.h"
 
-/// The libraries of FUNCTION LOAD, and their stored form.
+/// The names in the libraries of FUNCTION LOAD.
 namespace coterie::redis {
-
-/// The flags of scripts and functions. Only the first has an effect. The others allow what Coterie
-/// always allows, or forbid what it never needs.
-inline constexpr auto script_flags = std::to_array<BytesView>(
-    {"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"});
-
-struct Library {
-  struct Function {
-    Bytes name = {};
-    std::optional<Bytes> description = {};
-    std::uint8_t flags = 0;  ///< bit i stands for script_flags[i]
-
-    [[nodiscard]] bool only_reads() const { return (flags & 1) != 0; }
-  };
-
-  Bytes name = {};
-  Bytes code = {};
-  std::vector<Function> functions = {};
-};
-using Libraries = std::vector<Library>;
-
-[[nodiscard]] Bytes encode(const Libraries& libraries);
-/// Returns nullopt if the bytes are malformed. Empty bytes hold no libraries.
-[[nodiscard]] std::optional<Libraries> decode_libraries(BytesView bytes);
 
 /// Returns the name in a first line such as "#!lua name=shop", or the error for the client.
 [[nodiscard]] std::expected<BytesView, Bytes> library_name_in(BytesView code);

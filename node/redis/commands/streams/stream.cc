@@ -3,31 +3,12 @@
 #include <algorithm>
 
 #include "base/codec.h"
-#include "node/redis/formats/request.h"
 
 namespace coterie::redis {
 namespace {
 
-// The first byte of an element's key. The entries have stream_entry_mark.
-constexpr char state_mark = 0;
-constexpr char group_mark = 2;
-constexpr char consumer_mark = 3;
-constexpr char pending_mark = 4;
-constexpr char held_mark = 5;  // lists the pending entries of each consumer
-
-Bytes with_id(Bytes prefix, StreamId id) {
-  ByteWriter writer(prefix);
-  write_id(writer, id);
-  return prefix;
-}
-
 Bytes entry_key(StreamId id) {
-  return with_id({stream_entry_mark}, id);
-}
-
-StreamId id_at_end(BytesView key) {
-  ByteReader reader(key.substr(key.size() - std::min(key.size(), stream_id_bytes)));
-  return read_id(reader);
+  return streams::with_id({stream_entry_mark}, id);
 }
 
 Slice places_between(const Elements& elements, BytesView from, BytesView to) {
@@ -36,7 +17,8 @@ Slice places_between(const Elements& elements, BytesView from, BytesView to) {
 }
 
 Slice places_of_ids(const Elements& elements, const Bytes& prefix, IdRange ids) {
-  return places_between(elements, with_id(prefix, ids.first), with_id(prefix, ids.last) + '\0');
+  return places_between(elements, streams::with_id(prefix, ids.first),
+                        streams::with_id(prefix, ids.last) + '\0');
 }
 
 /// Returns the places of all elements whose keys begin with `prefix`, which begins with a mark.
@@ -58,75 +40,55 @@ std::vector<Elements::Element> elements_at(const Elements& elements, Slice place
   return out;
 }
 
-std::vector<BytesView> fields_in(BytesView value) {
-  ByteReader reader(value);
-  return read_command(reader);
-}
-
-ConsumerGroup::Pending pending_from(StreamId id, BytesView value) {
-  ByteReader reader(value);
-  return {.id = id,
-          .consumer = reader.sized(),
-          .delivered_ms = reader.varint(),
-          .deliveries = reader.varint()};
-}
-
 }  // namespace
 
 Bytes ConsumerGroup::prefix(char mark) const {
-  Bytes out{mark};
-  ByteWriter(out).sized(name_);
-  return out;
+  return streams::group_prefix(mark, name_);
 }
 
 Bytes ConsumerGroup::prefix_of_held(BytesView consumer) const {
-  Bytes out = prefix(held_mark);
+  Bytes out = prefix(streams::held_mark);
   ByteWriter(out).sized(consumer);
   return out;
 }
 
 ConsumerGroup::Progress ConsumerGroup::progress() const {
-  ByteReader reader(elements_.find(group_mark + Bytes(name_)).value_or(""));
-  return {.last = read_id(reader), .read = static_cast<std::int64_t>(reader.varint() - 1)};
+  return streams::progress_in(elements_.find(streams::group_mark + Bytes(name_)).value_or(""));
 }
 
 void ConsumerGroup::set_progress(const Progress& progress) {
-  Bytes value = with_id({}, progress.last);
-  ByteWriter(value).varint(static_cast<std::uint64_t>(progress.read) + 1);
-  elements_.put(group_mark + Bytes(name_), value);
+  elements_.put(streams::group_mark + Bytes(name_), streams::value_of(progress));
 }
 
 void ConsumerGroup::destroy() {
-  for (const char mark : {consumer_mark, pending_mark, held_mark}) {
+  for (const char mark : {streams::consumer_mark, streams::pending_mark, streams::held_mark}) {
     const Slice places = places_under(elements_, prefix(mark));
     elements_.remove_at(places.first, places.count);
   }
-  elements_.remove(group_mark + Bytes(name_));
+  elements_.remove(streams::group_mark + Bytes(name_));
 }
 
 std::optional<ConsumerGroup::Consumer> ConsumerGroup::consumer(BytesView name) const {
-  const auto value = elements_.find(prefix(consumer_mark).append(name));
+  const auto value = elements_.find(prefix(streams::consumer_mark).append(name));
   if (!value) return std::nullopt;
-  return Consumer{.name = name, .seen_ms = ByteReader(*value).varint()};
+  return streams::consumer_from(name, *value);
 }
 
 std::size_t ConsumerGroup::consumer_count() const {
-  return places_under(elements_, prefix(consumer_mark)).count;
+  return places_under(elements_, prefix(streams::consumer_mark)).count;
 }
 
 std::vector<ConsumerGroup::Consumer> ConsumerGroup::consumers() const {
-  const Bytes before = prefix(consumer_mark);
+  const Bytes before = prefix(streams::consumer_mark);
   std::vector<Consumer> out;
   for (const auto& [key, value] : elements_at(elements_, places_under(elements_, before))) {
-    out.push_back({.name = key.substr(before.size()), .seen_ms = ByteReader(value).varint()});
+    out.push_back(streams::consumer_from(key.substr(before.size()), value));
   }
   return out;
 }
 
 void ConsumerGroup::put(const Consumer& consumer) {
-  Bytes value;
-  ByteWriter(value).varint(consumer.seen_ms);
-  elements_.put(prefix(consumer_mark).append(consumer.name), value);
+  elements_.put(prefix(streams::consumer_mark).append(consumer.name), streams::value_of(consumer));
 }
 
 std::size_t ConsumerGroup::remove_consumer(BytesView name) {
@@ -134,25 +96,27 @@ std::size_t ConsumerGroup::remove_consumer(BytesView name) {
   const auto held = elements_at(elements_, places);
   elements_.remove_at(places.first, places.count);
   for (const auto& each : held) {
-    elements_.remove(with_id(prefix(pending_mark), id_at_end(each.key)));
+    elements_.remove(streams::with_id(prefix(streams::pending_mark), streams::id_at_end(each.key)));
   }
-  elements_.remove(prefix(consumer_mark).append(name));
+  elements_.remove(prefix(streams::consumer_mark).append(name));
   return held.size();
 }
 
 std::optional<ConsumerGroup::Pending> ConsumerGroup::pending(StreamId id) const {
-  const auto value = elements_.find(with_id(prefix(pending_mark), id));
-  return value ? std::optional(pending_from(id, *value)) : std::nullopt;
+  const auto value = elements_.find(streams::with_id(prefix(streams::pending_mark), id));
+  return value ? std::optional(streams::pending_from(id, *value)) : std::nullopt;
 }
 
 Slice ConsumerGroup::pending_in(IdRange ids, std::optional<BytesView> consumer) const {
-  return places_of_ids(elements_, consumer ? prefix_of_held(*consumer) : prefix(pending_mark), ids);
+  return places_of_ids(elements_,
+                       consumer ? prefix_of_held(*consumer) : prefix(streams::pending_mark), ids);
 }
 
 ConsumerGroup::Pending ConsumerGroup::pending_at(std::size_t place) const {
   const auto [key, value] = elements_.at(place);
-  if (key.starts_with(held_mark)) return pending(id_at_end(key)).value_or(Pending{});
-  return pending_from(id_at_end(key), value);
+  if (key.starts_with(streams::held_mark))
+    return pending(streams::id_at_end(key)).value_or(Pending{});
+  return streams::pending_from(streams::id_at_end(key), value);
 }
 
 std::vector<ConsumerGroup::Pending> ConsumerGroup::pending_list(Slice places,
@@ -167,33 +131,26 @@ std::vector<ConsumerGroup::Pending> ConsumerGroup::pending_list(Slice places,
 void ConsumerGroup::put(const Pending& pending) {
   const auto before = this->pending(pending.id);
   if (!before || before->consumer != pending.consumer) {
-    if (before) elements_.remove(with_id(prefix_of_held(before->consumer), pending.id));
-    elements_.put(with_id(prefix_of_held(pending.consumer), pending.id), {});
+    if (before) elements_.remove(streams::with_id(prefix_of_held(before->consumer), pending.id));
+    elements_.put(streams::with_id(prefix_of_held(pending.consumer), pending.id), {});
   }
-  Bytes value;
-  ByteWriter writer(value);
-  writer.sized(pending.consumer);
-  writer.varint(pending.delivered_ms);
-  writer.varint(pending.deliveries);
-  elements_.put(with_id(prefix(pending_mark), pending.id), value);
+  elements_.put(streams::with_id(prefix(streams::pending_mark), pending.id),
+                streams::value_of(pending));
 }
 
 bool ConsumerGroup::acknowledge(StreamId id) {
   const auto found = pending(id);
   if (!found) return false;
-  elements_.remove(with_id(prefix_of_held(found->consumer), id));
-  return elements_.remove(with_id(prefix(pending_mark), id));
+  elements_.remove(streams::with_id(prefix_of_held(found->consumer), id));
+  return elements_.remove(streams::with_id(prefix(streams::pending_mark), id));
 }
 
 Stream::State Stream::state() const {
-  ByteReader reader(elements_.find(Bytes{state_mark}).value_or(""));
-  return {.last = read_id(reader), .last_deleted = read_id(reader), .added = reader.varint()};
+  return streams::state_in(elements_.find(Bytes{streams::state_mark}).value_or(""));
 }
 
 void Stream::set_state(const State& state) {
-  Bytes value = with_id(with_id({}, state.last), state.last_deleted);
-  ByteWriter(value).varint(state.added);
-  elements_.put(Bytes{state_mark}, value);
+  elements_.put(Bytes{streams::state_mark}, streams::value_of(state));
 }
 
 std::size_t Stream::size(IdRange ids) const {
@@ -206,27 +163,25 @@ bool Stream::holds(StreamId id) const {
 
 std::optional<Stream::Entry> Stream::find(StreamId id) const {
   const auto value = elements_.find(entry_key(id));
-  return value ? std::optional(Entry{id, fields_in(*value)}) : std::nullopt;
+  return value ? std::optional(Entry{id, streams::fields_in(*value)}) : std::nullopt;
 }
 
 std::vector<Stream::Entry> Stream::read(IdRange ids, std::size_t most, End from) const {
   const Slice places = places_of_ids(elements_, {stream_entry_mark}, ids);
   std::vector<Entry> out;
   for (const auto& [key, value] : elements_at(elements_, places, most, from)) {
-    out.push_back({id_at_end(key), fields_in(value)});
+    out.push_back({streams::id_at_end(key), streams::fields_in(value)});
   }
   return out;
 }
 
 StreamId Stream::first_id() const {
   const BytesView key = elements_.at(1).key;
-  return key.starts_with(stream_entry_mark) ? id_at_end(key) : StreamId{};
+  return key.starts_with(stream_entry_mark) ? streams::id_at_end(key) : StreamId{};
 }
 
 void Stream::put(StreamId id, Words fields) {
-  Bytes value;
-  append_command(value, fields);
-  elements_.put(entry_key(id), value);
+  elements_.put(entry_key(id), streams::value_of(fields));
 }
 
 bool Stream::remove(StreamId id) {
@@ -238,17 +193,17 @@ void Stream::remove_first(std::size_t count) {
 }
 
 std::optional<ConsumerGroup> Stream::group(BytesView name) const {
-  if (!elements_.find(group_mark + Bytes(name))) return std::nullopt;
+  if (!elements_.find(streams::group_mark + Bytes(name))) return std::nullopt;
   return ConsumerGroup(elements_, name);
 }
 
 std::size_t Stream::group_count() const {
-  return places_under(elements_, {group_mark}).count;
+  return places_under(elements_, {streams::group_mark}).count;
 }
 
 std::vector<ConsumerGroup> Stream::groups() const {
   std::vector<ConsumerGroup> out;
-  for (const auto& each : elements_at(elements_, places_under(elements_, {group_mark}))) {
+  for (const auto& each : elements_at(elements_, places_under(elements_, {streams::group_mark}))) {
     out.emplace_back(elements_, each.key.substr(1));
   }
   return out;

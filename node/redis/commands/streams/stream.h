@@ -8,6 +8,7 @@
 
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/command.h"
+#include "redis_formats/stream_records.h"
 
 namespace coterie::redis {
 
@@ -20,21 +21,9 @@ struct IdRange {
 /// The consumers of one group, and the entries that they have received but not acknowledged.
 class ConsumerGroup {
  public:
-  /// Says how far the group has read.
-  struct Progress {
-    StreamId last = {};
-    std::int64_t read = -1;  ///< the number of entries up to `last`, or -1 if that is unknown
-  };
-  struct Consumer {
-    BytesView name;
-    std::uint64_t seen_ms = 0;
-  };
-  struct Pending {
-    StreamId id = {};
-    BytesView consumer = {};
-    std::uint64_t delivered_ms = 0;
-    std::uint64_t deliveries = 0;
-  };
+  using Progress = streams::Progress;
+  using Consumer = streams::Consumer;
+  using Pending = streams::Pending;
 
   ConsumerGroup(Elements elements, BytesView name) : elements_(std::move(elements)), name_(name) {}
 
@@ -74,11 +63,7 @@ class ConsumerGroup {
 /// State, so the key stays when the last entry is removed.
 class Stream {
  public:
-  struct State {
-    StreamId last = {};          ///< the highest id that was ever added
-    StreamId last_deleted = {};  ///< the highest id that XDEL has removed
-    std::uint64_t added = 0;
-  };
+  using State = streams::State;
   struct Entry {
     StreamId id = {};
     std::vector<BytesView> fields = {};  ///< names and values in turn
