@@ -30,8 +30,8 @@ void release(std::vector<Done>& waiting, std::size_t count) {
   waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(count));
 }
 
-/// Returns the buckets that may hold the catalog, with the preferred one last. A restored copy of a
-/// bucket can bring a second catalog. So databases are preferred, and then older buckets.
+}  // namespace
+
 std::vector<BucketId> catalog_candidates(const Context& context) {
   const std::vector<std::string> databases = context.database_names();
   std::vector<BucketId> out;
@@ -46,8 +46,6 @@ std::vector<BucketId> catalog_candidates(const Context& context) {
   std::ranges::reverse(out);
   return out;
 }
-
-}  // namespace
 
 CatalogCopy::CatalogCopy(Context& context, std::shared_ptr<service::LocalClient> requests,
                          std::shared_ptr<Broadcasts> broadcasts)

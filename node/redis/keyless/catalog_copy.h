@@ -13,6 +13,10 @@
 
 namespace coterie::redis {
 
+/// Returns the buckets that may hold the catalog, with the preferred one last. A restored copy of a
+/// bucket can bring a second catalog. So databases are preferred, and then older buckets.
+[[nodiscard]] std::vector<BucketId> catalog_candidates(const Context& context);
+
 /// One shard's copy of the libraries and the event setting in the catalog (lua/catalog.h). Serves
 /// FUNCTION and CONFIG SET notify-keyspace-events, and adds the library's code to FCALL.
 ///

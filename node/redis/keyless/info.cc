@@ -12,6 +12,7 @@
 
 #include "base/env/posix/system.h"
 #include "node/accounts/user.h"
+#include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/server/observer.h"
 #include "node/service/activity/process_use.h"
 
@@ -32,15 +33,17 @@ enum Section : std::uint8_t {
   cpu,
   cluster,
   keyspace,
+  layout,
   commandstats
 };
 constexpr auto titles =
     std::to_array<BytesView>({"Server", "Clients", "Memory", "Persistence", "Stats", "Replication",
-                              "CPU", "Cluster", "Keyspace", "Commandstats"});
+                              "CPU", "Cluster", "Keyspace", "Layout", "Commandstats"});
 constexpr auto names =
     std::to_array<BytesView>({"server", "clients", "memory", "persistence", "stats", "replication",
-                              "cpu", "cluster", "keyspace", "commandstats"});
-constexpr unsigned all_sections = (1U << names.size()) - 1;
+                              "cpu", "cluster", "keyspace", "layout", "commandstats"});
+// Monitors would mistake the lines of `layout` for those of `keyspace`, so it must be named.
+constexpr unsigned all_sections = ((1U << names.size()) - 1) & ~(1U << layout);
 constexpr unsigned default_sections = all_sections & ~(1U << commandstats);
 
 unsigned sections_named(BytesView word) {
@@ -120,6 +123,28 @@ Bytes command_fields(const std::map<BytesView, Tally>& tallies) {
                       ",usec_per_call=" + with_decimals(each, 2) +
                       ",rejected_calls=" + std::to_string(tally.rejected) +
                       ",failed_calls=" + std::to_string(tally.failed));
+  }
+  return text;
+}
+
+/// Tells `coterie export` where the keys and the libraries lie in a snapshot.
+Bytes layout_fields(const Context& context) {
+  Bytes text;
+  const std::size_t databases = context.database_names().size();
+  for (std::size_t number = 0; number < databases; ++number) {
+    const auto database = context.database(number);
+    if (!database) continue;
+    const RedisLayout kind = !database->is_linearizable ? RedisLayout::none
+                             : database->is_atomic      ? RedisLayout::atomic
+                                                        : RedisLayout::tags;
+    text +=
+        field("db" + std::to_string(number), "bucket=" + std::to_string(database->bucket.value) +
+                                                 ",layout=" + Bytes(name_of(kind)));
+  }
+  const std::vector<BucketId> candidates = catalog_candidates(context);
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    text += field("catalog" + std::to_string(i),
+                  "bucket=" + std::to_string(candidates[candidates.size() - 1 - i].value));
   }
   return text;
 }
@@ -237,6 +262,7 @@ void Info::answer(Question question) {
   // which other clients check. So both kinds of client can connect.
   if (wants(cluster)) add_section(text, cluster, field("cluster_enabled", "1"));
   if (wants(keyspace)) add_section(text, keyspace, keyspace_fields(caller));
+  if (wants(layout)) add_section(text, layout, info_text::layout_fields(context_));
   if (!wants(commandstats)) return question.done(info_text::encoded(caller.version, text));
   info_text::answer_with_commands(*context_.observer, caller.version, std::move(text),
                                   std::move(question.done));
