@@ -13,6 +13,7 @@
 
 #include "base/env/version.h"
 #include "base/text/base64.h"
+#include "base/wire/snapshot_limits.h"
 #include "client/cli/command_line.h"
 #include "client/cli/profile.h"
 #include "client/cli/quorum_option.h"
@@ -112,6 +113,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   }
   if (out.is_for_new_redis && !out.is_rdb) {
     return fail(ErrorCode::invalid_argument, "--for-new-redis needs --format rdb");
+  }
+  if (out.max_pause_ms != 0 && !out.is_rdb) {
+    return fail(ErrorCode::invalid_argument, "--max-pause needs --format rdb");
   }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
@@ -374,6 +378,10 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
       "number that the database of --bucket gets in the RDB file");
   command->add_flag("--for-new-redis", out.is_for_new_redis,
                     "write the streams in an RDB file for Redis 8.8, Valkey 9.1 and later");
+  take_time(*command->add_option("--max-pause", out.max_pause_ms,
+                                 "longest time that replies may wait for the snapshot of an RDB "
+                                 "file: 500ms, 2s; a number without a unit is milliseconds"),
+            {.unit = 1ms, .least = 1ms, .most = limits::snapshot_pause_most});
   command->add_flag("--raw", out.is_raw, "print Redis data as the stored records");
   return command;
 }

@@ -1,6 +1,7 @@
 json_library = dependency('nlohmann_json', include_type: 'system')
 zlib = dependency('zlib', include_type: 'system')
 hiredis = dependency('hiredis', include_type: 'system')
+sqlite = dependency('sqlite3', version: '>=3.38', include_type: 'system')
 # Debian's libcsv has no pkg-config file.
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
@@ -24,16 +25,17 @@ tool_lib = static_library('coterie_tool',
   'files/record_file.cc', 'files/redis_lines.cc', 'files/text.cc', 'files/tsv.cc', 'files/tsv_reading.cc',
   'files/title_line.cc', 'files/tsv_rows.cc', 'redis_keys.cc',
   'moving/key_writer.cc', 'moving/redis_url.cc', 'moving/run_moving.cc', 'moving/server.cc',
-  'moving/library_writer.cc', 'moving/server_keys.cc', 'moving/value_parts.cc',
+  'moving/library_writer.cc', 'moving/server_keys.cc', 'moving/value_parts.cc', 'moving/cluster_access.cc',
+  'moving/rdb_export.cc', 'moving/report.cc', 'moving/snapshot_keys.cc', 'moving/sorter.cc', 'changes/database.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: one_unit + (get_option('b_sanitize') == 'none' ? [] : unhurried),
-  link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])
+  link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump, backup, sqlite])
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
-  'changes/text_sinks.cc', 'changes/database.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
+  'changes/text_sinks.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
   'changes/query.cc', 'changes/result_writer.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
-  link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
+  link_with: tool_lib, dependencies: [client])
 tool_collect_lib = static_library('coterie_tool_collect',
   'collect/followed_log.cc', 'collect/log_files.cc', 'collect/log_search.cc', 'collect/rotation_scheme.cc',
   'collect/store_items.cc', 'collect/kafka_source.cc', 'collect/line_items.cc', 'collect/log_cursor.cc',

@@ -154,22 +154,25 @@ class OneNode(Checks):
         self.fails(coterie("app", "get", "app:1", "--bucket", "redis"), "whole bucket")
 
     def test_an_export_for_redis_logs_in_at_the_redis_port(self):
-        words = [COTERIE, "export", "--format", "rdb", "--bucket", "redis", *self.cluster.seeds()]
+        words = [COTERIE, "export", "--format", "rdb", "--max-pause=2s", "--bucket", "redis",
+                 *self.cluster.seeds()]
         for user, code in (("root", 0), ("app", 1)):
             done = subprocess.run(words, env=account(user), capture_output=True, check=False)
             self.assertEqual(done.returncode, code, done.stderr)
+            self.assertEqual(b"cannot export a snapshot" in done.stderr, user != "root")
         self.assertIn(b"NOPERM", done.stderr)
         self.cluster.change("create", "second", role="read", bucket="redis-atomic")
         words[words.index("redis")] = "redis-atomic"
-        subprocess.run(words, env=account("second"), capture_output=True, check=True)
+        done = subprocess.run(words, env=account("second"), capture_output=True, check=True)
+        self.assertRegex(done.stderr, b"cannot export a snapshot: .*admin")
 
     def test_an_import_keeps_to_a_prefix_and_a_bucket(self):
         root, words = self.cluster.redis("root"), ["--bucket", "redis", *self.cluster.seeds()]
         root("FLUSHDB")
         root("FUNCTION LOAD", "#!lua name=f\nredis.register_function('f', function() end)")
         root("RPUSH app:large", *["x" * 100_000] * 11)
-        dump = subprocess.run([COTERIE, "export", "--format", "rdb", *words], env=account("root"),
-                              capture_output=True, check=True).stdout
+        dump = subprocess.run([COTERIE, "export", "--format", "rdb", "--max-pause=2s", *words],
+                              env=account("root"), capture_output=True, check=True).stdout
         root("FUNCTION FLUSH")
         root("DEL app:large")
         done = subprocess.run([COTERIE, "import", *words], env=account("app"), input=dump,

@@ -7,6 +7,7 @@ import contextlib
 import gzip
 import json
 import os
+import random
 import select
 import signal
 import socket
@@ -16,6 +17,7 @@ import tempfile
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import redis
@@ -27,6 +29,8 @@ SERVER = os.environ.get("COTERIE_REDIS_SERVER", "redis-server")
 DONE, FAILED, USAGE, UNAVAILABLE = 0, 1, 2, 5
 LATER = 4_000_000_000_123  # an expiry time in milliseconds
 MIB = 1 << 20
+EXPORT = ["export", "--format=rdb", "--max-pause=2s"]  # the machine may be busy
+NO_SNAPSHOT = "cannot export a snapshot"
 
 
 def fill_stream(db, key, entries, padding):
@@ -139,10 +143,15 @@ class WithRedis(unittest.TestCase):
             return file.read()
 
     def exported(self, *words):
-        """Returns the port of a redis-server that has loaded an export."""
+        """Returns the port of a redis-server that has loaded the export of a snapshot."""
+        dump, err = self.ends(DONE, *EXPORT, *words)
+        self.assertNotIn(NO_SNAPSHOT, err)
+        return self.loaded(dump)
+
+    def loaded(self, dump):
         folder = tempfile.mkdtemp(dir=self.folder)
         with open(os.path.join(folder, "dump.rdb"), "wb") as file:
-            file.write(self.ends(DONE, "export", "--format", "rdb", *words)[0])
+            file.write(dump)
         return self.start_redis(folder)
 
     def same(self, one, other):
@@ -257,7 +266,7 @@ class Moving(WithRedis):
         self.ours(ATOMIC).set("key", "value")
         port = self.exported("--bucket", "redis-atomic", "--database", "7")
         self.assertEqual(self.client(port, 7).get("key"), b"value")
-        words = ["export", "--format", "rdb", "--database", "16"]
+        words = [*EXPORT, "--database", "16"]
         self.assertIn('"databases 17"', self.ends(DONE, *words, "--bucket", "redis-atomic")[1])
         self.assertIn("--bucket", self.ends(USAGE, *words)[1])
 
@@ -266,13 +275,38 @@ class Moving(WithRedis):
         for size in sizes:
             self.ours().xadd(f"s{size}", {"f": "x" * size}, id="7-1")
         for words, victim in (([], "and later crash"), (["--for-new-redis"], "Servers before")):
-            file, err = self.ends(DONE, "export", "--format=rdb", *words)
+            file, err = self.ends(DONE, *EXPORT, *words)
             self.assertEqual(err.count(victim), 2)
             for size, new_end in sizes.items():
                 self.assertEqual(f'entry 7-1 of the stream "s{size}"' in err, bool(new_end))
                 end = new_end if words or not new_end else b"\0" + b"\xff" * len(new_end)
                 self.assertTrue(size.to_bytes(4, "little") + b"x" * size + end in file, size)
         self.assertIn("--format rdb", self.ends(USAGE, "export", "--for-new-redis")[1])
+
+    def test_an_export_has_the_dump_of_each_key(self):
+        dumps = []
+        for db in (self.ours(PLAIN), self.ours(ATOMIC)):
+            fill(db)
+            db.set("long" * 500, "string")
+            db.rpush("{%s}list" % ("tag" * 500), "a", "c")
+            db.linsert("{%s}list" % ("tag" * 500), "before", "c", "b")
+            db.rename("hash3", "{set3}renamed")
+            db.sadd("brief", "member")
+            db.pexpire("brief", 1)
+            wait_until(lambda: not db.exists("brief"), "the expiry")
+            dumps += [(key, db.dump(key)) for key in db.keys()]
+        file, err = self.ends(DONE, *EXPORT)
+        self.assertNotIn(NO_SNAPSHOT, err)
+        self.assertNotIn(b"brief", file)
+        # A dump has a type before the value, and a version and a checksum after it.
+        self.assertEqual([key for key, dump in dumps if key + dump[1:-10] not in file], [])
+        port = self.loaded(file)
+        for database in (PLAIN, ATOMIC):
+            self.same(self.ours(database), self.client(port, database))
+
+    def test_the_pause_of_an_export_is_checked(self):
+        self.assertIn("--format rdb", self.ends(USAGE, "export", "--max-pause=1s")[1])
+        self.assertIn("--max-pause", self.ends(USAGE, *EXPORT[:2], "--max-pause=1m")[1])
 
     def test_libraries_move_in_and_out(self):
         self.theirs().function_load(library("one", 1))
@@ -282,7 +316,8 @@ class Moving(WithRedis):
         self.assertIn("--bucket leaves out the libraries", err)
         for source in (self.dump, self.url):
             self.assertEqual(self.imports(source)[0], {"libraries": 1})
-        self.assertEqual(self.client(self.exported(), 0).fcall("one", 0), 1)
+        for words in ([], ["--bucket", "redis"], ["--bucket", "redis-eventual"]):
+            self.assertEqual(self.client(self.exported(*words), 0).fcall("one", 0), 1)
         self.theirs().function_load(library("one", 2), replace=True)
         for words in (["--dry-run"], []):
             self.assertIn("other code", self.imports(self.url, *words, code=FAILED)[1])
@@ -375,6 +410,43 @@ class Moving(WithRedis):
         self.assertIn(b"coterie export --format rdb", done.stderr)
 
 
+class Bank(WithRedis):
+    """Clients move money between accounts while exports run."""
+
+    ACCOUNTS = [f"account{n}" for n in range(50)]
+
+    def transfer(self, db, stop, done):
+        while not stop.is_set():
+            payer, payee = random.sample(self.ACCOUNTS, 2)
+            amount = random.randrange(1, 1000)
+            with contextlib.suppress(redis.RedisError):  # any outcome keeps the sum
+                db.pipeline().decrby(payer, amount).incrby(payee, amount).execute()
+                done.add(id(db))
+
+    def test_each_export_has_all_the_money_even_if_a_node_is_down(self):
+        self.cluster = self.enterContext(RedisCluster(shards=2, partitions=16))
+        self.cluster.start()
+        plain, atomic = self.ours(PLAIN), self.ours(ATOMIC)
+        for db in (plain, atomic):
+            db.mset(dict.fromkeys(self.ACCOUNTS, 100))
+        stop, done = threading.Event(), set()
+        pool = self.enterContext(ThreadPoolExecutor(4))
+        self.addCleanup(stop.set)
+        for db in (plain, plain, plain, atomic):
+            pool.submit(self.transfer, db, stop, done)
+        for turn in range(8):
+            if turn == 4:
+                self.cluster.peers[2].kill()
+            done.clear()
+            wait_until(lambda: len(done) == 2, "transfers in both databases")
+            # Without a snapshot, the sum could still be right if one pipeline read all accounts.
+            port = self.exported("--in-flight=2")
+            for database in (PLAIN, ATOMIC):
+                balances = [int(each) for each in self.client(port, database).mget(self.ACCOUNTS)]
+                self.assertEqual(sum(balances), 5000, (turn, database))
+                self.assertNotEqual(set(balances), {100})
+
+
 class Relay(socketserver.BaseRequestHandler):
     """Passes bytes between a client and `server.target`. If `server.hook` returns bytes for a
     request, the client gets them instead, and the connection ends."""
@@ -461,7 +533,26 @@ class Detours(WithRedis):
     def test_an_export_fails_if_it_cannot_read_the_libraries(self):
         self.relay.target = self.cluster.redis_ports[0]
         self.relay.hook = lambda sent: b"-ERR malformed\r\n" if b"FUNCTION" in sent else None
-        self.assertIn("cannot be read: malformed", self.ends(FAILED, "export", "--format=rdb")[1])
+        _, err = self.ends(FAILED, *EXPORT, "--bucket=redis-atomic")  # it lacks the catalog
+        self.assertIn("cannot be read: malformed", err)
+
+    def test_an_export_without_a_snapshot_says_why_and_reads_each_key(self):
+        ours = self.ours(ATOMIC)
+        self.addCleanup(ours.flushdb)
+        fill(ours)
+        self.relay.target = self.cluster.redis_ports[0]
+
+        def export(answer, code, reason):
+            self.relay.hook = lambda sent: answer + b"*0\r\n" if b"layout" in sent else None
+            file, err = self.ends(code, *EXPORT)
+            self.assertRegex(err, f"{NO_SNAPSHOT}: .*{reason}")
+            self.same(ours, self.client(self.loaded(file), ATOMIC))
+
+        export(b"-ERR trouble\r\n", FAILED, "trouble")
+        for n in range(26):  # these values are too large for DUMP
+            ours.rpush("large list", *[b"%d" % n + b"x" * 100_000] * 10)
+        fill_stream(ours, "large stream", 260, 100_000)
+        export(b"$0\r\n\r\n", DONE, "older release")
 
     def test_evicted_keys_fail_the_import(self):
         theirs = self.theirs()

@@ -115,8 +115,8 @@ class WithPublicCertificate(unittest.TestCase):
 
     def export(self, *words):
         """Runs a tool that uses the client port and the advertised Redis ports."""
-        code, out, errors = run([COTERIE, "export", "--format=rdb", *self.cluster.seeds(), *words],
-                                errors="replace")
+        code, out, errors = run([COTERIE, "export", "--format=rdb", "--max-pause=2s",
+                                 *self.cluster.seeds(), *words], errors="replace")
         self.assertEqual(code, 0, errors)
         self.assertIn("hello", out)
 

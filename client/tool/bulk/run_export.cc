@@ -12,7 +12,7 @@
 #include "client/tool/files/json.h"
 #include "client/tool/files/text.h"
 #include "client/tool/files/tsv.h"
-#include "client/tool/moving/run_moving.h"
+#include "client/tool/moving/rdb_export.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "redis_formats/partition_key.h"

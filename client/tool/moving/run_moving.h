@@ -16,7 +16,5 @@ namespace coterie::tool {
 /// has no `client`, and only says what it would do.
 [[nodiscard]] Exit run_redis_import(const Arguments& arguments, std::optional<ByteSource> file,
                                     client::Client* client);
-/// Writes an RDB file to standard output.
-[[nodiscard]] Exit run_rdb_export(const Arguments& arguments, client::Client& client);
 
 }  // namespace coterie::tool
