@@ -54,11 +54,10 @@ class S3Restorer {
     const bool may_have_changed = done.has_value();
     if (done) done = without_reply(repeat(Step::install));
     // If this fails, the collector ends the restore later.
-    (void)ask_once(Step::end, restore_.bucket);
+    (void)(done ? ask(Step::end, restore_.bucket) : ask_once(Step::end, restore_.bucket));
     if (done) return restored_;
-    done.error().message += may_have_changed
-                                ? "\nSome objects may be restored already. Run the command again."
-                                : "\nNo object was changed.";
+    done.error().message +=
+        may_have_changed ? "\nSome objects may be restored already." : "\nNo object was changed.";
     return std::unexpected(done.error());
   }
 

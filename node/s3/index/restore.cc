@@ -281,6 +281,7 @@ std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms
     return state->run;
   }
   state->is_running = false;
+  if (state->phase == Phase::installed) state->half_installed.reset();
   index.put(Kind::restoration, {}, *state);
   drop_staged(index);
   return std::nullopt;

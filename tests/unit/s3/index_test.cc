@@ -463,6 +463,8 @@ TEST_CASE("a restore that may not replace objects erases none") {
     bucket.stored.now += days(1);
     CHECK(bucket.collect() == 201 * 10);
     CHECK(bucket.sizes() == Sizes{.objects = 200, .bytes = 199 * 10 + 1});
+    // The last step has not arrived, but the bucket is complete.
+    CHECK(!PaperRestore{backup, bucket, 3, false}(Step::begin));
   }
 }
 
