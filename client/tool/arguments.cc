@@ -114,8 +114,8 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (out.is_for_new_redis && !out.is_rdb) {
     return fail(ErrorCode::invalid_argument, "--for-new-redis needs --format rdb");
   }
-  if (out.max_pause_ms != 0 && !out.is_rdb) {
-    return fail(ErrorCode::invalid_argument, "--max-pause needs --format rdb");
+  if ((out.max_pause_ms != 0 || out.skips_snapshot) && !out.is_rdb) {
+    return fail(ErrorCode::invalid_argument, "--max-pause and --no-snapshot need --format rdb");
   }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
@@ -378,6 +378,8 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
       "number that the database of --bucket gets in the RDB file");
   command->add_flag("--for-new-redis", out.is_for_new_redis,
                     "write the streams in an RDB file for Redis 8.8, Valkey 9.1 and later");
+  command->add_flag("--no-snapshot", out.skips_snapshot,
+                    "read the keys for an RDB file one after another, not at one moment");
   take_time(*command->add_option("--max-pause", out.max_pause_ms,
                                  "longest time that replies may wait for the snapshot of an RDB "
                                  "file: 500ms, 2s; a number without a unit is milliseconds"),

@@ -300,6 +300,8 @@ class Moving(WithRedis):
         self.assertNotIn(b"brief", file)
         # A dump has a type before the value, and a version and a checksum after it.
         self.assertEqual([key for key, dump in dumps if key + dump[1:-10] not in file], [])
+        live = self.ends(DONE, *EXPORT, "--no-snapshot")[0]
+        self.assertEqual([key for key, dump in dumps if key + dump[1:-10] not in live], [])
         port = self.loaded(file)
         for database in (PLAIN, ATOMIC):
             self.same(self.ours(database), self.client(port, database))

@@ -1,5 +1,6 @@
 """Backups show one moment, or say that they do not."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -32,23 +33,25 @@ def tellers(cluster):
             if ends.is_set():
                 break
 
-    threads = [threading.Thread(target=work, args=[name]) for name in ("ann", "bob")]
-    for thread in threads:
-        thread.start()
-    try:
-        wait_until(lambda: all(connect(cluster, EVENTUAL).mget("ann", "bob")), "transfers")
-        yield
-    finally:
-        ends.set()
-        for thread in threads:
-            thread.join()
+    def count(name):
+        return connect(cluster, EVENTUAL).get(name)
+
+    before = {name: count(name) for name in ("ann", "bob")}
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.map(work, before)
+        try:
+            wait_until(lambda: all(count(name) != before[name] for name in before), "transfers")
+            yield
+        finally:
+            ends.set()
+        list(running)  # raises a teller's error
 
 
 def slow_backup(cluster, name="backups"):
     """Returns a backup that stands still after it has taken its snapshot."""
     directory = pathlib.Path(cluster.path(name))
     return held(cluster, (directory / "unfinished.backup").exists, "backup", directory,
-                "--max-pause=2000")
+                "--max-pause=1000")
 
 
 def start_with_values(cluster):
@@ -92,12 +95,14 @@ class Snapshots(unittest.TestCase):
             values = start_with_values(cluster)
             with slow_backup(cluster) as backup:
                 admin(cluster, "bucket", "delete", "redis-eventual", "--yes")
-                cluster.peers[1].kill()
+                # A slow node may have missed the pause. The snapshot then needs both others.
+                lost = min(cluster.peers, key=snapshots)
+                lost.kill()
                 backup.send_signal(signal.SIGCONT)
                 self.assertTrue(json.load(backup.stdout)["snapshot"])
-            wait_until(lambda: snapshots(cluster.peers[0]) == 0, "the snapshot is dropped")
-            cluster.peers[1].start()
+            lost.start()
             cluster.wait_ready()
+            wait_until(lambda: not any(map(snapshots, cluster.peers)), "the snapshot is dropped")
             admin(cluster, "restore", cluster.path("backups"), "--bucket=redis-eventual")
             self.assertEqual(connect(cluster, EVENTUAL).mget(list(values)), list(values.values()))
 
@@ -126,6 +131,7 @@ class Snapshots(unittest.TestCase):
             self.assertRegex(made["warnings"][0], "not of one moment.*other backups")
             # The snapshots of the killed backups make room at once.
             self.assertTrue(admin(cluster, "backup", directory)["snapshot"])
+            self.assertFalse(admin(cluster, "backup", directory, "--no-snapshot")["snapshot"])
             admin(cluster, "backup", directory, "--max-pause=9999", code=2)
 
     def test_a_chain_of_backups_goes_on_through_an_upgrade(self):

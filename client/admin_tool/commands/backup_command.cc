@@ -32,6 +32,7 @@ struct BackupOptions {
   bool is_full = false;
   int rate = 32;
   int max_pause_ms = 0;
+  bool skips_snapshot = false;
 };
 
 /// Lists the live members that may still hold an undelivered write which they accepted as a
@@ -235,7 +236,7 @@ struct BackupWriter {
   Result<void> take_snapshot() {
     backup::Snapshot::Options wanted{.buckets = {}};
     for (const Bucket& bucket : buckets_to_copy(description)) wanted.buckets.push_back(bucket.id);
-    if (wanted.buckets.empty()) return {};
+    if (own.skips_snapshot || wanted.buckets.empty()) return {};
     if (own.max_pause_ms != 0) wanted.pause = std::chrono::milliseconds(own.max_pause_ms);
     auto taken = backup::Snapshot::take(shards, wanted);
     if (!taken && taken.error().code == ErrorCode::forbidden) return std::unexpected(taken.error());
@@ -359,6 +360,8 @@ Command backup_command() {
         list.add_flag("--full", own.is_full, "make a backup that needs no earlier one");
         add_key_option(list, own.key_file);
         add_rate_option(list, own.rate);
+        list.add_flag("--no-snapshot", own.skips_snapshot,
+                      "read the live data; the backup may then have only a part of a transaction");
         list.add("--max-pause", own.max_pause_ms,
                  "how many milliseconds clients may wait for the snapshot; the default is " +
                      std::to_string(limits::snapshot_pause.count()) + ", or " +

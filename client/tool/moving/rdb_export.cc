@@ -162,15 +162,19 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
   Server cluster(*options);
   if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
   RdbOutput output(arguments);
+  ServerKeys keys(cluster, arguments.in_flight);
+  keys.expect_coterie();
+  keys.choose(*databases);
+  if (arguments.skips_snapshot) return output.finish(output.add_all(keys));
   const auto copied = export_snapshot(arguments, client, *databases, cluster, output);
+  if (!copied && !output.is_empty() && backup::is_lost_snapshot(copied.error())) {
+    tell("repeat the command; if the snapshot is lost each time, add --no-snapshot");
+  }
   if (copied || !output.is_empty()) return output.finish(copied);
 
   tell("cannot export a snapshot: " + copied.error().message);
   tell("the keys are read one after another, so the file may have only a part of a transaction");
   output.tally = {};
-  ServerKeys keys(cluster, arguments.in_flight);
-  keys.expect_coterie();
-  keys.choose(*databases);
   const Exit exit = output.finish(output.add_all(keys));
   // Older nodes and users without the role never get a snapshot, so a repeat would not help them.
   const ErrorCode reason = copied.error().code;
