@@ -70,7 +70,7 @@ void FrameReader::filled(std::size_t count) {
 void FrameReader::feed(BytesView bytes) {
   settle();
   hold(pending().size() + bytes.size());
-  std::ranges::copy(bytes, own_.get() + end_);
+  std::copy_n(bytes.data(), bytes.size(), own_.get() + end_);
   end_ += bytes.size();
 }
 
@@ -120,7 +120,8 @@ void FrameReader::hold(std::size_t bytes) {
   const BytesView kept = pending();
   check(bytes >= kept.size(), "own memory holds what is pending");
   auto memory = std::make_unique_for_overwrite<char[]>(bytes);
-  std::ranges::copy(kept, memory.get());
+  // std::ranges::copy of g++ 12 would go byte by byte.
+  std::copy_n(kept.data(), kept.size(), memory.get());
   own_ = std::move(memory);
   own_bytes_ = bytes;
   is_beginning_ = bytes == kept.size() && bytes <= beginning_bytes_most;

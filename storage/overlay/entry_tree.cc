@@ -29,7 +29,7 @@ OverlayEntry* OverlayEntry::make(Arena& arena, BytesView key) {
   auto* memory = static_cast<char*>(arena.allocate(sizeof(OverlayEntry) + key.size()));
   auto* entry = new (memory) OverlayEntry();
   auto* bytes = memory + sizeof(OverlayEntry);
-  std::ranges::copy(key, bytes);
+  key.copy(bytes, key.size());
   entry->key_ = bytes;
   entry->key_bytes_ = static_cast<std::uint32_t>(key.size());
   return entry;
@@ -43,7 +43,7 @@ void OverlayEntry::set(Arena& arena, LogPosition position, std::optional<BytesVi
     value_ = static_cast<char*>(arena.allocate(value->size()));
     value_room_ = static_cast<std::uint32_t>(value->size());
   }
-  std::ranges::copy(*value, value_);
+  value->copy(value_, value->size());  // std::ranges::copy of g++ 12 would go byte by byte
   value_bytes_ = static_cast<std::uint32_t>(value->size());
 }
 
