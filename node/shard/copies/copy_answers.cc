@@ -10,7 +10,7 @@
 
 namespace coterie {
 
-Result<CopyPage> read_page(const PageRead& read) {
+Result<CopyPage> read_page(const CopyScan& read) {
   const std::size_t most = page_records(read.limit_records);
   CopyPage out;
   std::size_t bytes = 0;

@@ -42,7 +42,7 @@ struct CopyPage {
   RestsOn rests;
 };
 
-struct PageRead {
+struct CopyScan {
   std::function<Result<void>(BytesView from, BytesView to, const Store::Visitor&)> scan;
   /// Returns the error of a read that meets a damaged record.
   std::function<std::unexpected<Error>(BytesView key, const Error&)> on_damage;
@@ -53,7 +53,7 @@ struct PageRead {
   bool has_pages = false;  ///< if false, the B-tree pages of registers are left out
 };
 /// Reads the first records of a range. The caller sets `rests`.
-[[nodiscard]] Result<CopyPage> read_page(const PageRead& read);
+[[nodiscard]] Result<CopyPage> read_page(const CopyScan& read);
 
 /// Returns the reply to another node's scan. It points into `page`, unless that has `known_hash`.
 template <class Reply>
