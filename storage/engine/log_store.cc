@@ -390,7 +390,7 @@ void LogStore::recycle_log() {
   recycled_ = checkpointer_.committed();
   room_.renew();
   committer_->recycle(recycled_);
-  value_upkeep_.wake();
+  value_upkeep_.on_checkpoint();
   if (recycled_ == last() && !is_closing_) data_.memory().release(options_.at_rest);
 }
 

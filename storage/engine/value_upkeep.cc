@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "storage/runs/run_limits.h"
 
 namespace coterie {
 
@@ -54,6 +55,11 @@ void ValueUpkeep::wake() {
   timer_.start(Duration::zero());
 }
 
+void ValueUpkeep::on_checkpoint() {
+  checkpoints_ = {checkpoints_.back(), parts_.clock.now()};
+  wake();
+}
+
 void ValueUpkeep::set_paused(bool is_paused) {
   if (is_planted("snapshot without values")) return;
   if (std::exchange(is_paused_, is_paused) && !is_paused) wake();
@@ -90,12 +96,24 @@ void ValueUpkeep::step() {
   collect();
 }
 
+/// Under heavy writes, more values of a file will soon die. One late inspection then replaces
+/// several, and neighbours share a hole.
+value_ledger::Account::Dead ValueUpkeep::worth_collecting() const {
+  using enum value_ledger::Account::Dead;
+  if (hooks_.state() == StoreState::read_only) return some;
+  const bool is_busy = parts_.clock.now() < checkpoints_.front() + limits::busy_checkpoints;
+  const bool may_wait =
+      is_busy && phase_ == Resealer::Phase::done && hooks_.has_room(4 * live_bytes());
+  return may_wait ? as_much_as_live : an_eighth_of_live;
+}
+
 void ValueUpkeep::collect() {
-  const bool is_short_of_room = hooks_.state() == StoreState::read_only;
+  const auto worth = worth_collecting();
+  const bool leaves_some = worth == value_ledger::Account::Dead::as_much_as_live;
   submit<ValueCollector::Inspection>(
-      [is_short_of_room](Shared& shared) { return shared.collector.inspect(is_short_of_room); },
-      [this](ValueCollector::Inspection inspection) {
-        looks_again_ = inspection.waits_for_log || inspection.has_skipped;
+      [worth](Shared& shared) { return shared.collector.inspect(worth); },
+      [this, leaves_some](ValueCollector::Inspection inspection) {
+        looks_again_ = leaves_some || inspection.waits_for_log || inspection.has_skipped;
         has_skipped_ = inspection.has_skipped;
         // A snapshot may refer to the former places of values that the inspection has moved.
         if (is_paused_) return;

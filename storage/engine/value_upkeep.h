@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <string>
@@ -44,6 +45,8 @@ class ValueUpkeep {
                                   LogPosition earlier_writes);
   /// Call this when values may have died.
   void wake();
+  /// Like wake(), at the end of a checkpoint.
+  void on_checkpoint();
   /// While the upkeep is paused, no value leaves its file.
   void set_paused(bool is_paused);
   void stop();
@@ -71,6 +74,7 @@ class ValueUpkeep {
   template <class T>
   void submit(std::function<Result<T>(Shared&)> work, std::function<void(T)> then);
   void step();
+  [[nodiscard]] value_ledger::Account::Dead worth_collecting() const;
   void collect();
   void reseal();
   [[nodiscard]] bool ensure_compaction();
@@ -85,6 +89,8 @@ class ValueUpkeep {
   LogPosition earlier_writes_;
   bool has_begun_compaction_ = false;
   Instant compact_after_ = Instant::min();
+  // When the last two checkpoints have ended, the earlier one first.
+  std::array<Instant, 2> checkpoints_ = {Instant::min(), Instant::min()};
   bool may_have_dead_ = false;
   bool looks_again_ = false;  // a file with dead space could not be inspected
   bool has_skipped_ = false;  // such a file may still hold values with an old key

@@ -42,6 +42,9 @@ inline constexpr std::size_t touched_entries = 128;
 // The dead bytes that a new file causes are estimated from at most this many of its keys.
 inline constexpr std::size_t dead_samples = 128;
 
+// If two checkpoints have ended within this time, dead values are collected later and in bulk.
+inline constexpr auto busy_checkpoints = std::chrono::seconds(15);
+
 // Tables leave this much of the disk to the node's small files, such as epochs.
 inline constexpr std::uint64_t small_files_bytes = 4U << 20;
 

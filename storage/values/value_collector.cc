@@ -35,12 +35,10 @@ std::uint64_t bytes_in(const std::vector<Range>& ranges) {
 
 }  // namespace
 
-Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room) {
+Result<ValueCollector::Inspection> ValueCollector::inspect(value_ledger::Account::Dead worth) {
   if (++inspections_ % limits::inspections_before_retry == 0) failing_.clear();
   using enum value_ledger::Account::Dead;
-  const auto& due = values_.files_with(!can_punch_        ? as_much_as_live
-                                       : is_short_of_room ? some
-                                                          : an_eighth_of_live);
+  const auto& due = values_.files_with(can_punch_ ? worth : as_much_as_live);
   Inspection out;
   auto next = due.upper_bound(last_failed_);
   for (std::size_t left = due.size(); left > 0; --left) {
@@ -62,7 +60,7 @@ Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room
       continue;
     }
     // After a short write, a file is longer than the place where its next value goes.
-    auto finding = inspect_file(file, std::min(*size, values_.open_from(file)), !is_short_of_room);
+    auto finding = inspect_file(file, std::min(*size, values_.open_from(file)), worth != some);
     if (!finding) return skip(file, finding.error());
     out.finding = *std::move(finding);
     break;

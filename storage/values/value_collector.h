@@ -41,8 +41,9 @@ class ValueCollector {
   ValueCollector(FileSystem& files, const Table& table, ValueFiles& values)
       : files_(files), table_(table), values_(values) {}
 
-  /// Inspects one file that is worth it. If `is_short_of_room`, any dead value is worth it.
-  [[nodiscard]] Result<Inspection> inspect(bool is_short_of_room);
+  /// Inspects one file that has this much dead space. With `some`, the disk counts as full, and no
+  /// value is moved.
+  [[nodiscard]] Result<Inspection> inspect(value_ledger::Account::Dead worth);
   [[nodiscard]] Result<void> reclaim(const Finding& finding);
 
  private:

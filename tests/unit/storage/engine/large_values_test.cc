@@ -90,6 +90,24 @@ TEST_CASE("the space of dead values returns by itself") {
   CHECK(everything(*rig.store, Space::meta).size() == 1);
 }
 
+TEST_CASE("under heavy writes, dead values wait only if the disk has much room") {
+  for (const bool has_room : {true, false}) {
+    Rig rig;
+    rig.disk.set_capacity((has_room ? 100U : 16U) << 20);
+    rig.use_runs(20'000);
+    rig.open_for_values();
+    const Bytes value(10'000, 'v');
+    for (std::uint64_t n = 0; n < 512; ++n) rig.put_synced(n, 1, value);
+    for (std::uint64_t n = 0; n < 512; n += 4) rig.put_synced(n, 2, value);
+    rig.timers.advance(std::chrono::seconds(2));
+    rig.settle();
+    const std::uint64_t an_eighth = 512 * value.size() / 8;
+    CHECK((rig.store->status().dead_value_bytes > an_eighth) == has_room);
+    rig.rest();
+    CHECK(rig.store->status().dead_value_bytes < an_eighth);
+  }
+}
+
 TEST_CASE("deletes free a disk that large values have filled") {
   Rig rig;
   rig.disk.set_capacity(6U << 20);

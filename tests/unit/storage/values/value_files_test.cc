@@ -33,7 +33,7 @@ TEST_CASE("no hole covers a value that is added after a short write") {
   rig.disk.set_reserves_nothing(false);
 
   ValueCollector collector(rig.disk, rig.table, rig.files);
-  const auto finding = collector.inspect(true)->finding;
+  const auto finding = collector.inspect(value_ledger::Account::Dead::some)->finding;
   REQUIRE(finding);
   REQUIRE(rig.put("c", Bytes(20'000, 'c')));
   REQUIRE(collector.reclaim(*finding));
@@ -52,8 +52,10 @@ TEST_CASE("on a full disk, a file that refuses holes does not keep a dead file f
   REQUIRE(rig.files.accounts().size() == 2);
   rig.disk.set_reserves_nothing(true);
   ValueCollector collector(rig.disk, rig.table, rig.files);
-  CHECK(collector.reclaim(*collector.inspect(true)->finding).error().code == ErrorCode::read_only);
-  CHECK(collector.reclaim(*collector.inspect(true)->finding));
+  CHECK(collector.reclaim(*collector.inspect(value_ledger::Account::Dead::some)->finding)
+            .error()
+            .code == ErrorCode::read_only);
+  CHECK(collector.reclaim(*collector.inspect(value_ledger::Account::Dead::some)->finding));
   CHECK(rig.files.accounts().size() == 1);
 }
 
@@ -65,7 +67,7 @@ TEST_CASE("a file with a damaged list is emptied, and its values stay") {
   rig.files.stop_collecting(1);
   REQUIRE(rig.files.commit({.notes = {{value_ledger::list_key(1, 0), "damaged"}}}));
   ValueCollector collector(rig.disk, rig.table, rig.files);
-  const auto inspection = collector.inspect(false);
+  const auto inspection = collector.inspect(value_ledger::Account::Dead::an_eighth_of_live);
   REQUIRE(inspection);
   REQUIRE(collector.reclaim(*inspection->finding));
   CHECK_FALSE(rig.files.accounts().contains(1));
