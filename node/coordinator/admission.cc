@@ -50,9 +50,8 @@ void Admission::finish(Connection& connection, std::size_t bytes) {
 /// checked again at the end of each interval.
 void Admission::look_at_queue(Duration delay, Instant now) {
   if (now >= interval_end_) {
-    const bool is_recent = now - interval_end_ < limits_.delay_interval;
     is_standing_ =
-        is_recent && least_delay_ != Duration::max() && least_delay_ > limits_.delay_target;
+        is_recent(now) && least_delay_ != Duration::max() && least_delay_ > limits_.delay_target;
     interval_end_ = now + limits_.delay_interval;
     least_delay_ = delay;
   } else {

@@ -58,13 +58,16 @@ class Admission {
 
   /// Returns true while the shard is overloaded, meaning that for a whole `delay_interval` every
   /// request was queued for longer than `delay_target`. In this state, reads contact no more owners
-  /// than necessary, and repairs and transfers are postponed.
-  [[nodiscard]] bool is_under_pressure() const { return is_standing_; }
+  /// than necessary, and repairs and transfers are postponed. It also ends if requests stop coming.
+  [[nodiscard]] bool is_under_pressure(Instant now) const { return is_standing_ && is_recent(now); }
   [[nodiscard]] std::size_t requests() const { return requests_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
  private:
+  [[nodiscard]] bool is_recent(Instant now) const {
+    return now - interval_end_ < limits_.delay_interval;
+  }
   void look_at_queue(Duration delay, Instant now);
   [[nodiscard]] std::unexpected<Error> refuse(const char* why, Duration retry_after);
 

@@ -565,7 +565,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     refuse(in, started.error());
     return std::nullopt;
   }
-  parts_.coordinator.set_under_pressure(admission_.is_under_pressure());
+  parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
   const auto id = clients_.take(limits::in_flight_requests_a_shard);
   if (!id) {
     admission_.finish(*load, in.call.bytes);

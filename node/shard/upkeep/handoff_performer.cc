@@ -41,7 +41,7 @@ bool HandoffPerformer::send(NodeId to, const wire::ReplicaWrite& message, Durati
 }
 
 bool HandoffPerformer::is_busy() const {
-  return parts_.admission.is_under_pressure() ||
+  return parts_.admission.is_under_pressure(parts_.clock.now()) ||
          parts_.admission.requests() >= limits::in_flight_requests_a_shard / busy_part;
 }
 

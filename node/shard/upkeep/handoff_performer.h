@@ -16,6 +16,7 @@ namespace coterie {
 class HandoffPerformer final : public transfer::HandoffPort {
  public:
   struct Parts {
+    const Clock& clock;
     LocalCopies& copies;
     const PeerLinks& links;
     PeerCalls& calls;

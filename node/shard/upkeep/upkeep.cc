@@ -25,9 +25,11 @@ BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& ha
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
                const Options& options, Random random)
     : self_(self),
+      clock_(parts.clock),
       store_(parts.store),
       admission_(parts.admission),
-      handoff_performer_({.copies = parts.replicas.copies(),
+      handoff_performer_({.clock = parts.clock,
+                          .copies = parts.replicas.copies(),
                           .links = parts.links,
                           .calls = parts.calls,
                           .admission = parts.admission}),
@@ -108,7 +110,7 @@ void Upkeep::set_view_of_senders() {
 }
 
 bool Upkeep::should_yield() const {
-  return admission_.is_under_pressure() || store_.backlog() != Backlog::none;
+  return admission_.is_under_pressure(clock_.now()) || store_.backlog() != Backlog::none;
 }
 
 /// Marks the new copy for a comparison with all other owners, because one of them may lack writes.

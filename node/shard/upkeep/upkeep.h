@@ -85,6 +85,7 @@ class Upkeep {
   [[nodiscard]] bool should_yield() const;
 
   NodeId self_;
+  const Clock& clock_;
   Store& store_;
   const coordinator::Admission& admission_;
   std::shared_ptr<const RingView> view_;

@@ -69,18 +69,20 @@ TEST_CASE("a burst is served, a standing queue is refused early, and ends with t
   // In every 100 ms there is a burst of 60 ms, in which requests wait for 80 ms. The others do not
   // wait. Short bursts are no pressure.
   for (int i = 0; i < 300; ++i) CHECK(work(i % 100 < 60 ? 80ms : 0ms));
-  CHECK_FALSE(admission.is_under_pressure());
+  CHECK_FALSE(admission.is_under_pressure(now));
   // Now all requests wait too long, for a whole interval. From then on, requests that waited that
   // long are refused, and the others are served.
   for (int i = 0; i < 250; ++i) (void)work(60ms);
-  CHECK(admission.is_under_pressure());
+  CHECK(admission.is_under_pressure(now));
+  // If the clients go away now, repairs must not wait for the next request.
+  CHECK_FALSE(admission.is_under_pressure(now + 200ms));
   CHECK_FALSE(work(60ms));
   CHECK(work(45ms));
   const Result<void> refused = admission.start(connection, 1, at(now - 300ms), now);
   CHECK(refused.error().retry_after_ms >= 300);
   // Requests do not wait any more.
   for (int i = 0; i < 250; ++i) CHECK(work(0ms));
-  CHECK_FALSE(admission.is_under_pressure());
+  CHECK_FALSE(admission.is_under_pressure(now));
   CHECK(work(60ms));
 }
 
@@ -90,7 +92,7 @@ TEST_CASE("a delay of long ago does not count against a request after a pause") 
   for (int i = 0; i < 250; ++i) {
     (void)admission.start(connection, 1, at(start), start + std::chrono::milliseconds(20 + i));
   }
-  CHECK(admission.is_under_pressure());
+  CHECK(admission.is_under_pressure(start + 270ms));
   CHECK(admission.start(connection, 1, at(start + 10s), start + 10s + 80ms).has_value());
 }
 
@@ -109,7 +111,7 @@ TEST_CASE("a loop that never rests has a standing queue, and serves some of ever
       if (turns >= 5 && is_taken) ++taken;
     }
   }
-  CHECK(admission.is_under_pressure());
+  CHECK(admission.is_under_pressure(began));
   // Each turn admits only the requests of its first 50 ms.
   CHECK(taken == 15 * 26);
 }
