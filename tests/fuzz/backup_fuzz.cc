@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/wire/backup.h"
+#include "base/wire/messages_snapshots.h"
+#include "ring/file_restore.h"
 
 using namespace coterie;
 
@@ -21,5 +23,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(!scan || wire::encode(*scan).size() == size, "a scan keeps its size");
   const auto siblings = wire::decode_siblings(input);
   check(!siblings || wire::encode_siblings(*siblings) == input, "siblings have one encoding");
+  const auto step = file_restore::decode_request(input);
+  check(!step || encode(*step).size() == 1 + size, "a step of a restore keeps its size");
+  Bytes copies;
+  for (const wire::SnapshotCopy& copy : wire::read_copies(input)) wire::append_copy(copies, copy);
+  check(input.starts_with(copies), "copies have one encoding");
   return 0;
 }
