@@ -240,8 +240,11 @@ struct BackupWriter {
     if (own.max_pause_ms != 0) wanted.pause = std::chrono::milliseconds(own.max_pause_ms);
     auto taken = backup::Snapshot::take(shards, wanted);
     if (!taken && taken.error().code == ErrorCode::forbidden) return std::unexpected(taken.error());
-    if (taken) snapshot = *std::move(taken);
-    if (!taken) do_without_snapshot(taken.error());
+    if (taken) {
+      snapshot = *std::move(taken);
+    } else {
+      do_without_snapshot(taken.error());
+    }
     return check_buckets_remain(options, description);
   }
 

@@ -177,7 +177,7 @@ class BackupActivity final : public Activity {
     for (const auto& [account, patch] : patches_of(last_)) {
       audit.steps.push_back({account, client::Change::read("money")});
       const client::BackupRequest request{prefix + "0", {}, account, true, patch};
-      (void)patiently<Bytes>([&](auto done) {
+      (void)patiently<Bytes>([&](const auto& done) {
         bank_->core().send(client::BackupCall{request, done});
       });
     }
@@ -186,8 +186,8 @@ class BackupActivity final : public Activity {
     });
     if (audit.steps.empty()) return;
     std::int64_t sum = 0;
-    const auto read =
-        patiently<client::Applied>([&](auto done) { bank_->core().transact(audit, {}, done); });
+    const auto read = patiently<client::Applied>(
+        [&](const auto& done) { bank_->core().transact(audit, {}, done); });
     for (const auto& account : read.records) sum += std::stoll(account.value);
     if (sum != 0) complain("the restored bank has the sum " + std::to_string(sum));
     ++scene_.tally["banks restored"];
