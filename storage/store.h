@@ -36,8 +36,8 @@ inline std::size_t index_of(Space space) {
   return number - 1;
 }
 
-/// A store sets this key of Space::meta when it has lost entries of Space::hints. The node erases
-/// it.
+/// A prefix of keys in Space::meta. Each time a store has lost entries of Space::hints, it adds a
+/// key with this prefix. The node erases these keys.
 inline constexpr BytesView lost_hints_key = "store/lost-hints";
 
 /// A position in a shard's log. It grows with every append. An append is durable once

@@ -20,8 +20,8 @@ struct Copied {
   std::uint64_t moved_bytes = 0;  ///< the size of all requests and answers
 };
 
-/// Where a copy reads: in a snapshot, or in the live data. The functions that get `known` pass
-/// items to the copy's sink, and may advance `known` up to these items.
+/// The data that a backup reads: a snapshot, or the live cluster. The functions that get `known`
+/// pass items to the backup's sink, and may advance `known` up to these items.
 class CopySource {
  public:
   virtual ~CopySource() = default;
@@ -33,8 +33,8 @@ class CopySource {
   [[nodiscard]] virtual Result<Bytes> scan(PartitionId partition, const wire::BackupScan& scan) = 0;
   /// Copies a register whose records a scan has left out.
   [[nodiscard]] virtual Result<void> add_register(BytesView key, Items& known) = 0;
-  /// Copies what no scan finds, as far as it sorts before `end` and has a token of at most `last`.
-  /// An empty `end` is no bound.
+  /// Copies the items that scans leave out, if their keys sort before `end` and their tokens are at
+  /// most `last`. An empty `end` means no upper bound.
   [[nodiscard]] virtual Result<void> add_before(BytesView /*end*/, Token /*last*/,
                                                 Items& /*known*/) {
     return {};

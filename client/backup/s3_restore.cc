@@ -40,8 +40,8 @@ bool is_head_of_open_bucket(const Item& record) {
   return record.key == file_restore::head_key && reader.varint() != 0;
 }
 
-/// Sends the steps of ring/file_restore.h, and stores the blocks. The index keeps all that grows
-/// with the bucket.
+/// Sends the steps of ring/file_restore.h, and stores the blocks. The bucket's index keeps the
+/// state of each object, so this class needs no more memory for a larger bucket.
 class S3Restorer {
  public:
   S3Restorer(const Chain& chain, S3Restore& restore) : chain_(chain), restore_(restore) {}
@@ -97,8 +97,8 @@ class S3Restorer {
     }
   }
 
-  /// Reading the items of other buckets may take long. The index must hear of the restore
-  /// meanwhile.
+  /// Returns true if it is time to send a step, because the nodes end a silent restore. Skipping
+  /// the items of other buckets may take that long.
   [[nodiscard]] bool must_renew() const { return std::chrono::steady_clock::now() >= renewal_; }
 
   Result<void> stage_index() {

@@ -85,7 +85,8 @@ Result<EpochNumber> Snapshot::greet() {
   return usual;
 }
 
-/// The snapshot's moment lies between the two steps. A shard that does both was paused then.
+/// Sends `pause`, and then `resume`. The snapshot's moment lies between these two steps. Each shard
+/// that confirms both was paused at that moment.
 Result<void> Snapshot::pause(EpochNumber epoch) {
   const std::chrono::milliseconds time = *options_.pause;
   wire::SnapshotStep message{.action = Action::pause,
@@ -150,7 +151,7 @@ Result<void> Snapshot::find_holders() {
       for (const auto& [action, failure] : failures_) why += "; " + failure;
       return fail(ErrorCode::unavailable, why);
     }
-    // This spreads the reads over the nodes.
+    // read() asks the first holder first. Vary it by partition, so that all nodes share the reads.
     std::swap(holders.front(), holders[partition % holders.size()]);
   }
   return {};

@@ -15,7 +15,7 @@ std::unexpected<Error> view_has_changed() {
 Result<Bytes> SnapshotRegisters::read(BytesView key, wire::ChangesRead changes) {
   const bool is_first = current_.key != key;
   if (is_first) current_ = {.key = Bytes(key)};
-  // Each request carries the writes of the lock, so large ones call for large answers.
+  // Each request repeats the writes of the lock. If they are large, ask for more records at once.
   changes.bytes += current_.writes.size();
   const Bytes arguments = wire::encode(changes);
   const auto body = ask_({.part = wire::SnapshotPart::records,

@@ -174,7 +174,7 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// What further client protocols have added to the shard.
+  /// The servers of the other client protocols, such as Redis, and their handler for broadcasts.
   struct Ports {
     BroadcastHandler on_broadcast;
     std::vector<std::unique_ptr<PortServer>> servers;

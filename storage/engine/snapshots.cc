@@ -11,7 +11,8 @@ namespace coterie {
 class StoreSnapshots::Snapshot final : public StoreSnapshot {
  public:
   explicit Snapshot(StoreSnapshots& owner) : owner_(owner), parts_(owner.parts_) {
-    // If the disk is full and the collector is idle, it cannot free the dead values that are left.
+    // If the collector is idle on a full disk, it cannot free the remaining dead values. So
+    // kept_bytes() must not count them against this snapshot.
     const bool is_full = parts_.health.state() != StoreState::healthy;
     if (is_full && parts_.values.is_idle()) dead_bytes_ = parts_.values.dead_bytes();
   }

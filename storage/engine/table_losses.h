@@ -10,9 +10,9 @@
 
 namespace coterie {
 
-/// What follows from the ranges that the table has lost with damaged files. A store deals with them
-/// only when it opens, so that the node sees them like damage to the log. The table remembers its
-/// losses until this is stored, so a crash only repeats the work.
+/// Handles the key ranges that the table has lost with damaged files. A store does this only when
+/// it opens, so that the node treats the losses like damage to the log. The table remembers its
+/// losses until the results are stored, so a crash only repeats the work.
 class TableLosses {
  public:
   /// Takes the table's losses, loads its Merkle trees into `data`, and corrects them. Call this

@@ -96,8 +96,8 @@ void ValueUpkeep::step() {
   collect();
 }
 
-/// Under heavy writes, more values of a file will soon die. One late inspection then replaces
-/// several, and neighbours share a hole.
+/// Returns how much of a file must be dead before the collector inspects it. Under heavy writes it
+/// is cheaper to wait: one inspection replaces several, and one hole frees adjacent dead values.
 value_ledger::Account::Dead ValueUpkeep::worth_collecting() const {
   using enum value_ledger::Account::Dead;
   if (hooks_.state() == StoreState::read_only) return some;

@@ -89,7 +89,7 @@ class ValueUpkeep {
   LogPosition earlier_writes_;
   bool has_begun_compaction_ = false;
   Instant compact_after_ = Instant::min();
-  // When the last two checkpoints have ended, the earlier one first.
+  // The end times of the last two checkpoints. The earlier time comes first.
   std::array<Instant, 2> checkpoints_ = {Instant::min(), Instant::min()};
   bool may_have_dead_ = false;
   bool looks_again_ = false;  // a file with dead space could not be inspected

@@ -71,8 +71,8 @@ class Writer final : public runs::SortedWriter {
     return code != 0 ? code : mdb_cursor_open(transaction_.get(), entries, &cursor_);
   }
 
-  /// Ends the transaction, waits for the pages of the one before, and sends its own to the disk.
-  /// So a sync of the log never waits behind a whole file.
+  /// Commits the transaction, waits until the pages of the previous one are written, and starts to
+  /// write the new pages. So a sync of the log never waits behind a whole file.
   int write_out() {
     unwritten_bytes_ = 0;
     if (const int code = commit(std::move(transaction_)); code != 0) return code;

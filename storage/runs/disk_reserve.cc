@@ -49,7 +49,8 @@ void DiskReserve::refill() {
   const std::uint64_t held = held_bytes_;
   if (held >= wanted_bytes_ && lent_bytes_ == 0) return;
   const std::uint64_t free = files_.free_bytes().value_or(0);
-  // A table without any room for deletes may take most of what is left to small files.
+  // If the reserve is nearly empty, deletes have no room. The reserve may then take most of the
+  // space that is normally kept for the node's small files.
   const std::uint64_t urgent = std::min(beyond(limits::small_files_bytes / 2, held),
                                         beyond(free, limits::small_files_bytes / 4));
   const std::uint64_t more = std::min(beyond(wanted_bytes_, held),

@@ -41,8 +41,8 @@ class ValueCollector {
   ValueCollector(FileSystem& files, const Table& table, ValueFiles& values)
       : files_(files), table_(table), values_(values) {}
 
-  /// Inspects one file that has this much dead space. With `some`, the disk counts as full, and no
-  /// value is moved.
+  /// Inspects one file whose share of dead bytes has reached the level `worth`. The level
+  /// `Dead::some` is for a full disk, so the inspection then moves no values.
   [[nodiscard]] Result<Inspection> inspect(value_ledger::Account::Dead worth);
   [[nodiscard]] Result<void> reclaim(const Finding& finding);
 

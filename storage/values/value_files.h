@@ -76,7 +76,7 @@ class ValueFiles {
                                     std::optional<value_ledger::Account> account,
                                     std::vector<Note> notes);
   [[nodiscard]] const value_ledger::Accounts& accounts() const { return accounts_; }
-  /// Returns the files whose accounts have reached a level.
+  /// Returns the files whose share of dead bytes has reached `level`.
   [[nodiscard]] const std::set<std::uint64_t>& files_with(value_ledger::Account::Dead level) const {
     return by_level_[std::to_underlying(level)];
   }

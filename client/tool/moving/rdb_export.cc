@@ -138,7 +138,8 @@ Result<void> export_snapshot(const Arguments& arguments, client::Client& client,
   if (auto good = read_snapshot(arguments, client, *layout, keys); !good) return good;
   auto libraries = keys.libraries();
   if (!libraries) {
-    // Asking for them is cheaper than pausing and reading a whole further bucket.
+    // The libraries may lie in a bucket outside the snapshot. Reading them at the Redis port is
+    // cheaper than adding that whole bucket to the snapshot.
     ServerKeys only_libraries(cluster, arguments.in_flight);
     return output.add_all(only_libraries);
   }

@@ -157,7 +157,8 @@ class RestoreStep {
     return encoded(true);
   }
 
-  /// The settings come before the objects, because the present rules might delete those.
+  /// Runs before any object is installed, because the bucket's present lifecycle rules might delete
+  /// restored objects.
   void install_settings() {
     for (const Setting setting : {Setting::cors, Setting::lifecycle, Setting::tags}) {
       const auto document =
@@ -271,11 +272,12 @@ Result<Bytes> serve_restore(Index& index, BytesView arguments) {
   return RestoreStep(index, *request).run();
 }
 
-// Nothing grows here, so this works when a restore has filled the disks.
+// This function makes no record larger, so it works even when a restore has filled the disks.
 std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms) {
   auto state = index.get<Restoration>(Kind::restoration, {});
   if (!state || !state->is_running) return std::nullopt;
-  // A time in the future counts as silence, too. It must not keep the blocks until it has come.
+  // A last step far in the future also counts as silence. Otherwise a wrong clock would keep the
+  // blocks of the restore until that time.
   const std::uint64_t now_ms = index.now_ms();
   if (std::max(now_ms, state->time_ms) - std::min(now_ms, state->time_ms) < silence_ms) {
     return state->run;

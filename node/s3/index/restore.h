@@ -13,7 +13,8 @@ namespace coterie::s3 {
 /// ended, or if the bucket has objects that it may not replace.
 [[nodiscard]] Result<Bytes> serve_restore(Index& index, BytesView arguments);
 
-/// Ends a restore that has been silent for too long. Returns the run of the restore that goes on.
+/// Ends a restore that has been silent for too long. Returns Restoration::run if a restore is still
+/// running, and otherwise nullopt.
 [[nodiscard]] std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms);
 /// Ends a restore, and removes its record, too.
 void forget_restore(Index& index);

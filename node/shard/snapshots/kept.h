@@ -34,7 +34,8 @@ class Kept {
   /// Learns which copies of other nodes count. Errors: unavailable (they are too few).
   [[nodiscard]] Result<void> open(BytesView copies);
 
-  /// Returns the nodes whose copies count, this node first. It is empty if this node's does not.
+  /// Returns the nodes whose copies count, this node first. Returns an empty list if this node's
+  /// own copy does not count.
   [[nodiscard]] std::vector<NodeId> sources(PartitionId partition) const;
   void note_answer(NodeId node, PartitionId partition, const Error* failure);
   /// Returns true if the node has not answered its last request.

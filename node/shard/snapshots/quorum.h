@@ -8,14 +8,15 @@
 
 namespace coterie::snapshots {
 
-/// Says which copies of a partition have every acknowledged write to some buckets.
+/// Decides whether some copies of a partition together have every acknowledged write to the given
+/// buckets.
 class Quorum {
  public:
   /// The epoch must have these buckets, and must outlive this object.
   Quorum(const Epoch& epoch, std::span<const BucketId> buckets);
 
   [[nodiscard]] bool is_reached(PartitionId partition, std::span<const NodeId> nodes) const;
-  /// Removes the nodes that the quorum does not need, from the last to the second.
+  /// Removes the nodes that the quorum does not need, beginning at the end. The first node stays.
   void trim(PartitionId partition, std::vector<NodeId>& nodes) const;
 
  private:

@@ -36,8 +36,8 @@ bool is_chosen(const coordinator::NewestRegister& newest, const RegisterRead& re
   return copies >= (is_current ? at.old_owners.size() / 2 + 1 : at.old_owners.size());
 }
 
-/// The cluster may yet give the same page versions to other contents. Without a version, the next
-/// backup reads all pages.
+/// Clears the page version in a reply, so that the next backup reads all pages. Use this if the
+/// contents may not be chosen: the cluster may later give the same versions to other pages.
 Bytes without_page_version(BytesView changes) {
   wire::ChangesReply reply = *wire::decode_changes_reply(changes);
   if (!is_planted("snapshot trusts page versions")) reply.head.page_version = 0;
@@ -85,7 +85,8 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
     return answer();
   }
 
-  // At the time 0 nothing expires, so the pages keep the contents that their versions name.
+  // Give the draft the time 0, so that it removes no expired records. Otherwise a page would get
+  // other contents than those that its version stands for.
   registers::Draft draft(newest->contents, {.now = {}, .key = request.key, .source = read.pages});
   if (lock && !is_planted("snapshot without decisions"))
     draft.replay(request.writes, lock->revision);

@@ -23,7 +23,8 @@ struct RegisterAnswer {
   std::vector<PageName> missing = {};
 };
 
-/// Returns true if further copies could spare the next backup the pages of this register.
+/// Returns true if the quorum alone does not show that a large register's contents are chosen. If
+/// further copies show it, the next backup can skip the unchanged pages.
 [[nodiscard]] bool wants_further_copies(const RegisterRead& read);
 
 /// Answers from the copy with the highest ballot, as a coordinator would after a power loss.

@@ -37,7 +37,7 @@ void Requests::on_frame(ConnectionId connection, const wire::FrameHeader& header
     if (!request) return done(std::unexpected(request.error()));
     const auto found = leases_.find(request->snapshot);
     if (found == leases_.end()) return done(no_such_snapshot());
-    // Each read in progress holds the snapshot.
+    // Each read in progress has a reference to the snapshot, so use_count() counts the reads.
     if (found->second.kept.use_count() > limits::snapshot_reads)
       return done(fail(ErrorCode::overloaded, "too many reads are in progress"));
     serve_read(parts_.reads, found->second.kept, *request, done);

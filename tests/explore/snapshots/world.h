@@ -30,7 +30,7 @@ struct Script {
     std::vector<sim::ListTransaction> history;  // before the round
   };
   std::vector<Round> rounds;
-  /// The verdicts on the states of the snapshot that were judged already.
+  /// Caches the result of checking each state of the snapshot: a violation, or an empty string.
   mutable std::map<Bytes, std::string> verdicts;
 };
 
