@@ -19,7 +19,8 @@ inline constexpr std::string_view needed_kinds = "acdeo";
 inline constexpr std::string_view head_key = "e";
 
 /// The steps of a restore, in their order. Each one is safe to repeat, also after later steps.
-/// Only a late `begin` has an effect: it makes a newer restore fail, and changes no object.
+/// Only a late `begin` has an effect: it makes a newer restore fail, and creates the bucket if that
+/// is missing. It changes no object.
 enum class Step : std::uint8_t {
   /// Ends any other restore of the bucket, and creates the bucket if it does not exist. The data is
   /// the bucket's name.

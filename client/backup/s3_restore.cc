@@ -56,8 +56,9 @@ class S3Restorer {
     // If this fails, the collector ends the restore later.
     (void)(done ? ask(Step::end, restore_.bucket) : ask_once(Step::end, restore_.bucket));
     if (done) return restored_;
-    done.error().message +=
-        may_have_changed ? "\nSome objects may be restored already." : "\nNo object was changed.";
+    done.error().message += may_have_changed
+                                ? "\nSome objects may be restored already. Run the command again."
+                                : "\nNo object was changed.";
     return std::unexpected(done.error());
   }
 

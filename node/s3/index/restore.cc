@@ -16,6 +16,9 @@ using Phase = Restoration::Phase;
 
 static_assert(file_restore::head_key.front() == std::to_underlying(Kind::head));
 
+/// The name of the record that says how far an interrupted restore has installed its objects.
+constexpr BytesView progress_name = "progress";
+
 void drop_staged(Index& index) {
   index.draft().remove_range(sort_key(Kind::staged, {}), sort_key(Kind::staged, "\xff"));
 }
@@ -64,6 +67,9 @@ class RestoreStep {
   }
 
   Result<Bytes> begin() {
+    if (state_.phase == Phase::installing && state_.half_installed) {
+      index_.put(Kind::restoration, progress_name, state_.next_name);
+    }
     state_ = {.run = request_.run,
               .is_running = true,
               .revision = index_.draft().next_revision(),
@@ -76,9 +82,12 @@ class RestoreStep {
     return Bytes();
   }
 
+  [[nodiscard]] bool resumes() const {
+    return !request_.replaces && state_.half_installed == request_.backup;
+  }
+
   Result<void> check_empty() {
-    const bool resumes = state_.half_installed == request_.backup;
-    if (request_.replaces || resumes || !index_.has_any(Kind::object)) return {};
+    if (request_.replaces || resumes() || !index_.has_any(Kind::object)) return {};
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }
 
@@ -147,8 +156,14 @@ class RestoreStep {
     if (state_.phase == Phase::copying) {
       if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
       state_.phase = Phase::installing;
+      // Clients may have changed or deleted what the interrupted run has installed.
+      if (resumes() && index_.has_any(Kind::object)) {
+        state_.next_name = index_.get<Bytes>(Kind::restoration, progress_name).value_or("");
+      } else {
+        install_settings();
+      }
+      index_.remove(Kind::restoration, progress_name);
       state_.half_installed = request_.replaces ? std::nullopt : std::optional(request_.backup);
-      install_settings();
     }
     for (std::size_t seen = 0; state_.phase == Phase::installing; ++seen) {
       if (must_pause(seen)) return Bytes();
@@ -180,6 +195,7 @@ class RestoreStep {
       index_.head().is_public = head.is_public;
       index_.head().created_ms = head.created_ms;
       state_.phase = Phase::installed;
+      state_.half_installed.reset();
       return {};
     }
     const bool is_present = present && (!wanted || present->name <= wanted->name);
@@ -218,7 +234,6 @@ class RestoreStep {
     state_.is_running = false;
     drop_staged(index_);
     if (state_.phase != Phase::installed) return {};
-    state_.half_installed.reset();
     (void)serve(index_, Publish{Bytes(request_.data)});
     return {};
   }
@@ -283,14 +298,15 @@ std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms
     return state->run;
   }
   state->is_running = false;
-  if (state->phase == Phase::installed) state->half_installed.reset();
   index.put(Kind::restoration, {}, *state);
   drop_staged(index);
   return std::nullopt;
 }
 
 void forget_restore(Index& index) {
-  if (index.draft().remove(sort_key(Kind::restoration, {}))) drop_staged(index);
+  if (!index.draft().remove(sort_key(Kind::restoration, {}))) return;
+  index.remove(Kind::restoration, progress_name);
+  drop_staged(index);
 }
 
 std::size_t behind_restored_uploads(Index& index, BytesView upload) {

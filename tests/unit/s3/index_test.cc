@@ -452,6 +452,18 @@ TEST_CASE("a restore that may not replace objects erases none") {
     CHECK(!first(Step::install));
     CHECK(bucket.names() == "299 ");
   }
+  SUBCASE("a second run does not bring back an object that a client has deleted") {
+    REQUIRE(first(Step::install).value().empty());
+    REQUIRE(bucket.names().starts_with("100 101 "));
+    REQUIRE(bucket(Delete{{{"100", {}}}}).has_value());
+    PaperRestore{backup, bucket, 2, false}.prepare();
+    PaperRestore third{backup, bucket, 3, false};
+    third.prepare();
+    third.repeat(Step::install);
+    CHECK(bucket.names().starts_with("101 "));
+    CHECK(bucket.sizes().objects == 199);
+    CHECK(!PaperRestore{backup, bucket, 4, false}(Step::begin));
+  }
   SUBCASE("a second run completes it") {
     REQUIRE(first(Step::install).value().empty());
     bucket.put("299", 1);
