@@ -10,12 +10,11 @@ namespace coterie {
 
 class StoreSnapshots::Snapshot final : public StoreSnapshot {
  public:
-  explicit Snapshot(StoreSnapshots& owner) : owner_(owner), parts_(owner.parts_) {
-    // If the collector is idle on a full disk, it cannot free the remaining dead values. So
-    // kept_bytes() must not count them against this snapshot.
-    const bool is_full = parts_.health.state() != StoreState::healthy;
-    if (is_full && parts_.values.is_idle()) dead_bytes_ = parts_.values.dead_bytes();
-  }
+  explicit Snapshot(StoreSnapshots& owner)
+      : owner_(owner),
+        parts_(owner.parts_),
+        dead_bytes_(parts_.values.dead_bytes()),
+        had_freed_all_(parts_.health.state() != StoreState::healthy && parts_.values.is_idle()) {}
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
   ~Snapshot() override {
@@ -62,8 +61,11 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
 
   /// Returns the disk space that would become free without this snapshot.
   [[nodiscard]] std::uint64_t kept_bytes() const {
+    // Values that were dead before the snapshot count only if the collector would free them now.
+    const bool counts_all = parts_.health.state() == StoreState::read_only && !had_freed_all_;
+    const std::uint64_t before = counts_all ? 0 : dead_bytes_;
     return (table_ ? table_->kept_bytes() : 0) +
-           (std::max(parts_.values.dead_bytes(), dead_bytes_) - dead_bytes_);
+           (std::max(parts_.values.dead_bytes(), before) - before);
   }
 
   void give_up(const std::string& why) {
@@ -80,7 +82,8 @@ class StoreSnapshots::Snapshot final : public StoreSnapshot {
   bool is_saving_ = true;  // true while new writes still go into the snapshot's checkpoint
   std::unique_ptr<Overlay> former_ = std::make_unique<Overlay>();
   std::shared_ptr<const PinnedTable> table_;
-  std::uint64_t dead_bytes_ = 0;
+  const std::uint64_t dead_bytes_;  // when the snapshot began
+  const bool had_freed_all_;        // the disk was full then, and the collector was idle
 };
 
 StoreSnapshots::StoreSnapshots(Parts parts)

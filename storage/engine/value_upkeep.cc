@@ -103,11 +103,12 @@ value_ledger::Account::Dead ValueUpkeep::worth_collecting() const {
   if (hooks_.state() == StoreState::read_only) return some;
   const bool is_busy = parts_.clock.now() < checkpoints_.front() + limits::busy_checkpoints;
   const bool may_wait =
-      is_busy && phase_ == Resealer::Phase::done && hooks_.has_room(4 * live_bytes());
+      is_busy && !was_full_ && phase_ == Resealer::Phase::done && hooks_.has_room(4 * live_bytes());
   return may_wait ? as_much_as_live : an_eighth_of_live;
 }
 
 void ValueUpkeep::collect() {
+  was_full_ = was_full_ || hooks_.state() == StoreState::read_only;
   const auto worth = worth_collecting();
   const bool leaves_some = worth == value_ledger::Account::Dead::as_much_as_live;
   submit<ValueCollector::Inspection>(

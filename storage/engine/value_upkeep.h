@@ -94,6 +94,7 @@ class ValueUpkeep {
   bool may_have_dead_ = false;
   bool looks_again_ = false;  // a file with dead space could not be inspected
   bool has_skipped_ = false;  // such a file may still hold values with an old key
+  bool was_full_ = false;     // The free space may be wrong then: it does not show a quota.
   bool is_paused_ = false;
   bool is_busy_ = false;
   std::uint64_t failed_reads_ = 0;

@@ -83,6 +83,24 @@ TEST_CASE("dead values and a compaction wait for the end of a snapshot") {
   CHECK(rig.disk.used_bytes(rig.options.values_directory) == 0);
 }
 
+TEST_CASE("values that were dead before a snapshot do not count against it") {
+  Rig rig;
+  rig.disk.set_capacity(30U << 20);
+  rig.use_runs(20'000);
+  rig.open_for_values();
+  const Taken first(*rig.store);
+  std::uint64_t version = 0;
+  std::optional<Taken> latest;
+  while (first.snapshot->prepare()) {
+    REQUIRE(++version < 20);
+    latest.emplace(*rig.store);
+    overwrite_all(rig, version, 20'000);
+    rig.timers.advance(std::chrono::seconds(1));
+  }
+  REQUIRE(rig.state() == StoreState::healthy);
+  CHECK(latest->snapshot->prepare().has_value());
+}
+
 TEST_CASE("a snapshot gives way before the disk is full") {
   Rig rig;
   rig.disk.set_capacity(30U << 20);
