@@ -93,6 +93,7 @@ Result<void> Snapshot::pause(EpochNumber epoch) {
                              .epoch = epoch,
                              .pause_ms = static_cast<std::uint32_t>(time.count())};
   for (const BucketId id : options_.buckets) message.buckets.push_back({id});
+  const Instant began = shards_.now();
   if (auto done = step(message, time - time / 2); !done) return done;
   const auto note = [this](const Target& from, const wire::SnapshotStepReply& reply) {
     for (const auto& [node, partition] : wire::read_copies(reply.copies)) {
@@ -100,7 +101,9 @@ Result<void> Snapshot::pause(EpochNumber epoch) {
         members_[from].push_back(partition);
     }
   };
-  return step({.action = Action::resume}, limits::snapshot_step_wait, note);
+  auto done = step({.action = Action::resume}, limits::snapshot_step_wait, note);
+  pause_time_ = shards_.now() - began;
+  return done;
 }
 
 /// Tells each shard which copies count. A shard refuses if one of its partitions has too few, so

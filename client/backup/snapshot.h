@@ -47,6 +47,8 @@ class Snapshot {
   ~Snapshot();
 
   [[nodiscard]] const Epoch& epoch() const { return *epoch_; }
+  /// No shard that has taken part was paused for longer.
+  [[nodiscard]] Duration pause_time() const { return pause_time_; }
   /// Returns the snapshot's buckets, sorted by id.
   [[nodiscard]] std::vector<Bucket> buckets() const;
   /// Asks a shard that has the partition. Returns the body of a wire::SnapshotReadReply. Errors:
@@ -71,6 +73,7 @@ class Snapshot {
   ClientShards& shards_;
   Options options_;
   std::shared_ptr<const Epoch> epoch_;
+  Duration pause_time_{};
   // The shards that have done all steps so far, each with the partitions of its copies that count.
   std::map<Target, std::vector<PartitionId>> members_;
   std::vector<std::vector<Target>> holders_;              // by partition

@@ -80,6 +80,7 @@ class Snapshots(unittest.TestCase):
             with tellers(cluster):
                 made += [admin(cluster, "backup", directory) for _ in range(2)]
             self.assertEqual([each["snapshot"] for each in made], [True] * 4)
+            self.assertGreater(made[0]["pause_us"], 0)
             cluster.peers[3].start()
             cluster.wait_ready()
             for number in range(1, 5):

@@ -60,10 +60,10 @@ class WithClusters(unittest.TestCase):
 
 
 class Restores(WithClusters):
-    def back_up_beside_changes(self, cluster, files, directory, has_snapshots):
+    def back_up_beside_changes(self, cluster, files, directory, has_snapshots, options):
         """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
-        command = [ADMIN, "backup", directory, "--rate=1", "--json",
+        command = [ADMIN, "backup", directory, "--rate=1", "--json", *options,
                    "--node", cluster.peers[0].address("admin")]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as backup:
             try:
@@ -88,11 +88,15 @@ class Restores(WithClusters):
         return json.loads(out)
 
     def test_beside_an_older_node_a_backup_holds_the_garbage(self):
-        self.test_a_backup_has_the_files_of_its_beginning(has_snapshots=False)
+        self.test_a_backup_has_the_files_of_its_beginning(has_old_node=True)
 
-    def test_a_backup_has_the_files_of_its_beginning(self, has_snapshots=True):
+    def test_without_a_snapshot_a_backup_holds_the_garbage(self):
+        self.test_a_backup_has_the_files_of_its_beginning(options=["--no-snapshot"])
+
+    def test_a_backup_has_the_files_of_its_beginning(self, has_old_node=False, options=()):
+        has_snapshots = not has_old_node and not options
         old, new = S3Cluster(), S3Cluster(peers=1, shards=2)
-        if not has_snapshots:
+        if has_old_node:
             old.peers[2].program = node_of(LAST)
         client, restored = self.start(old, new)
         files, directory, expected = Files(client), old.path("backups"), []
@@ -105,9 +109,9 @@ class Restores(WithClusters):
             # Each backup needs enough new blocks to be stopped among them.
             files.fill(150_000)
             expected.append(dict(files.etags))
-            made = self.back_up_beside_changes(old, files, directory, has_snapshots)
+            made = self.back_up_beside_changes(old, files, directory, has_snapshots, options)
             self.assertEqual((made["full"], made["snapshot"]), (is_full, has_snapshots))
-        if not has_snapshots:
+        if has_old_node:
             self.assertIn("too old", old.try_admin("restore", directory, "--s3-bucket=files")[2])
 
         for name in (INDEX, BLOCKS, "files"):

@@ -150,18 +150,23 @@ std::unexpected<Error> new_lineage() {
   return fail(ErrorCode::refused, "the cluster began a new lineage during the backup");
 }
 
+/// Returns the cluster's identity and buckets. Waits for a node that is restarting.
+Result<Json> fetch_ring(const Options& options) {
+  return backup::patiently([&]() -> Result<Json> {
+    const auto asked = fetch(options.access, *Address::parse(options.node), buckets_path);
+    if (!asked) return std::unexpected(asked.error());
+    if (asked->status == 200) return Json::parse(asked->body);
+    return fail(asked->status < 500 ? ErrorCode::refused : ErrorCode::unavailable, asked->body);
+  });
+}
+
 /// Checks that no bucket was deleted during the backup, and that the lineage is the same. Otherwise
 /// some records could be missing.
 Result<void> check_buckets_remain(const Options& options, const Json& description) {
-  const auto asked = backup::patiently(
-      [&] { return fetch(options.access, *Address::parse(options.node), buckets_path); });
-  if (!asked) return std::unexpected(asked.error());
-  if (asked->status != 200) return fail(ErrorCode::unavailable, asked->body);
-  const Json ring = Json::parse(asked->body);
-  if (!is_same_lineage(ring.at("cluster"), description.at("cluster"))) {
-    return new_lineage();
-  }
-  const auto left = buckets_to_copy(ring);
+  const auto ring = fetch_ring(options);
+  if (!ring) return std::unexpected(ring.error());
+  if (!is_same_lineage(ring->at("cluster"), description.at("cluster"))) return new_lineage();
+  const auto left = buckets_to_copy(*ring);
   for (const Bucket& bucket : buckets_to_copy(description)) {
     if (std::ranges::count(left, bucket.id, &Bucket::id) != 0) continue;
     return fail(ErrorCode::unknown_bucket,
@@ -201,6 +206,7 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
                          {"full", made.builds_on == 0},
                          {"encrypted", made.key.has_value()},
                          {"snapshot", description.at("snapshot")},
+                         {"pause_us", description.at("pause_us")},
                          {"buckets", description.at("buckets").size()},
                          {"accounts", description.at("accounts").size()},
                          {"records", made.tally.records},
@@ -270,6 +276,8 @@ struct BackupWriter {
       moved_bytes = copied->moved_bytes;
       description["generation"] = copied->generation;
       description["snapshot"] = snapshot != nullptr;
+      description["pause_us"] =
+          snapshot ? snapshot->pause_time() / std::chrono::microseconds(1) : 0;
       return description.dump();
     };
     return directory.write(base, source);
@@ -296,6 +304,8 @@ struct BackupWriter {
       if (!had_snapshot || !backup::is_lost_snapshot(made.error()))
         return backup_error(options, made.error(), no_backup);
       complain(options, exit_well, made.error().message + ". The backup begins anew");
+      if (auto ring = fetch_ring(options); !ring)
+        return backup_error(options, ring.error(), no_backup);
     }
   }
 };
