@@ -106,7 +106,8 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (out.is_rdb && out.command == Command::export_ &&
       (!out.key.empty() || out.is_raw || out.json)) {
     return fail(ErrorCode::invalid_argument,
-                "--format rdb exports whole databases; leave out the key, --raw and --json");
+                "--format rdb exports whole databases; leave out the key, --raw and --json. To "
+                "write a file, add: > dump.rdb");
   }
   if (out.command == Command::export_ && out.database && !(out.is_rdb && out.names_bucket)) {
     return fail(ErrorCode::invalid_argument, "--database needs --format rdb and --bucket");
