@@ -94,6 +94,7 @@ void print_local_json(const std::filesystem::path& directory, std::span<const Lo
     addresses["admin"] = node.config->admin.text();
     addresses["redis"] = node.config->redis ? Document(node.config->redis->text()) : Document();
     addresses["s3"] = node.config->s3 ? Document(node.config->s3->text()) : Document();
+    addresses["http"] = node.config->http ? Document(node.config->http->text()) : Document();
   }
   std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
 }
@@ -112,8 +113,14 @@ bool is_found_by_tools(LocalCluster& cluster) {
 }
 
 void print_local_table(LocalCluster& cluster) {
-  Table table(
-      {{"node", true}, {"state"}, {"process", true}, {"client"}, {"redis"}, {"s3"}, {"admin"}});
+  Table table({{"node", true},
+               {"state"},
+               {"process", true},
+               {"client"},
+               {"redis"},
+               {"s3"},
+               {"admin"},
+               {"http"}});
   std::string console;
   for (const auto& node : cluster.nodes()) {
     const auto& config = node.config;
@@ -123,7 +130,8 @@ void print_local_table(LocalCluster& cluster) {
                {config ? config->client.text() : "?"},
                {config && config->redis ? config->redis->text() : ""},
                {config && config->s3 ? config->s3->text() : ""},
-               {config ? config->admin.text() : "?"}});
+               {config ? config->admin.text() : "?"},
+               {config && config->http ? config->http->text() : ""}});
     if (console.empty() && node.process && config) {
       console = (config->has_tls ? "https://" : "http://") + config->admin.text() + "/";
     }

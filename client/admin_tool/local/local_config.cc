@@ -26,6 +26,7 @@ namespace {
 constexpr std::size_t usual_client_port = 7400;
 constexpr std::size_t usual_redis_port = 6379;
 constexpr std::size_t usual_s3_port = 9000;
+constexpr std::size_t usual_http_port = 8098;
 constexpr std::size_t ports_between_nodes = 10;
 // Free ports are chosen from this range, which is below Linux's ephemeral ports. Otherwise an
 // outgoing connection could take a node's port while the node is down.
@@ -49,6 +50,7 @@ std::vector<Address> listening_addresses(const LocalConfig& config) {
   std::vector out{config.client, config.peer, config.gossip, config.admin};
   if (config.redis) out.push_back(*config.redis);
   if (config.s3) out.push_back(*config.s3);
+  if (config.http) out.push_back(*config.http);
   return out;
 }
 
@@ -81,7 +83,7 @@ Result<Address> draw_free_address(std::set<Address>& chosen) {
 Result<LocalConfig> with_free_ports(std::set<Address>& chosen) {
   LocalConfig config;
   for (auto* address : {&config.client, &config.peer, &config.gossip, &config.admin,
-                        &config.redis.emplace(), &config.s3.emplace()}) {
+                        &config.redis.emplace(), &config.s3.emplace(), &config.http.emplace()}) {
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
     *address = *drawn;
@@ -98,10 +100,11 @@ Result<LocalConfig> with_usual_ports(std::size_t index, std::set<Address>& chose
   }
   config.redis = on_loopback(usual_redis_port + index);
   config.s3 = on_loopback(usual_s3_port + index);
+  config.http = on_loopback(usual_http_port + index);
   // Another server on this machine may already use such a port. If so, pick a free port instead of
   // failing.
   for (const auto& [protocol, address] :
-       {std::pair{"Redis", &*config.redis}, {"S3", &*config.s3}}) {
+       {std::pair{"Redis", &*config.redis}, {"S3", &*config.s3}, {"HTTP", &*config.http}}) {
     if (!is_port_taken(*address)) continue;
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
@@ -171,6 +174,7 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   for (int i = 1; i < local_databases; ++i) databases.push_back("redis-" + std::to_string(i));
   if (config.redis && is_initial) file << "databases = " << databases << "\n";
   if (config.s3) file << "\n[s3]\nlisten = " << toml::value(config.s3->text()) << "\n";
+  if (config.http) file << "\n[http]\nlisten = " << toml::value(config.http->text()) << "\n";
   file << "\n[cluster]\nname = " << toml::value(config.cluster) << "\n";
   if (is_initial) {
     toml::array members;
@@ -231,6 +235,7 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
     config.redis = *redis;
   }
   if (const auto s3 = Address::parse(file["s3"]["listen"].value_or(""))) config.s3 = *s3;
+  if (const auto http = Address::parse(file["http"]["listen"].value_or(""))) config.http = *http;
   if (const auto* members = file["cluster"]["initial_members"].as_array()) {
     for (const auto& member : *members) config.initial_members.emplace_back(member.value_or(""));
   }

@@ -20,6 +20,7 @@ struct LocalConfig {
   Address admin;
   std::optional<Address> redis;
   std::optional<Address> s3;
+  std::optional<Address> http;
   /// The cluster's first members. Empty if this node was added to an existing cluster.
   std::vector<std::string> initial_members;
   bool has_tls = false;   ///< true if the node's configuration names a TLS certificate
