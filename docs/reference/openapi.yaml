@@ -515,7 +515,6 @@ components:
                   field: {$ref: "#/components/schemas/Bytes"}
                   type: {const: text}
                   value: {$ref: "#/components/schemas/Bytes"}
-                  others: {type: array, description: Older texts that were written concurrently., items: {$ref: "#/components/schemas/Bytes"}}
               - type: object
                 required: [field, type, value]
                 properties:

@@ -16,7 +16,7 @@ namespace coterie::accounts {
 
 /// The door that a client connected to, and the client's address.
 struct Origin {
-  std::string_view door = {};  ///< a constant: "client", "redis", "s3" or "admin"
+  std::string_view door = {};  ///< a constant: "client", "redis", "s3", "http" or "admin"
   Address from = {};
 };
 

@@ -74,7 +74,8 @@ Bytes encode_meta(const MemberMeta& meta) {
   }
   if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
   // Each of the last fields is left out if it and all later ones are empty.
-  const bool writes_gaps = meta.risk_gaps != RiskGaps{} || !meta.slow.empty();
+  const bool writes_slow = !meta.slow.empty() || meta.http.port != 0;
+  const bool writes_gaps = meta.risk_gaps != RiskGaps{} || writes_slow;
   if (meta.unconfirmed_since || writes_gaps) {
     const WallTime since = meta.unconfirmed_since.value_or(WallTime());
     writer.u64(static_cast<std::uint64_t>(since.time_since_epoch().count()));
@@ -83,7 +84,12 @@ Bytes encode_meta(const MemberMeta& meta) {
     writer.u8(static_cast<std::uint8_t>((meta.risk_gaps.has_unchecked ? 1 : 0) |
                                         (meta.risk_gaps.has_lost_data ? 2 : 0)));
   }
-  if (!meta.slow.empty()) writer.sized(encode_flagged(meta.slow));
+  if (writes_slow) writer.sized(encode_flagged(meta.slow));
+  if (meta.http.port != 0) {
+    // An empty host stands for that of the client port.
+    const bool is_same = meta.http.host == meta.client.host;
+    write_address(writer, {.host = is_same ? "" : meta.http.host, .port = meta.http.port});
+  }
   return out;
 }
 
@@ -122,6 +128,9 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   }
   if ((meta.features & wire::slow_nodes_feature) != 0 && reader.left() > 0) {
     meta.slow = decode_flagged<SlowNode>(reader.sized());
+    if (reader.left() > 0) meta.http = read_address(reader);
+    // The port 0 means none, so that a later version can append fields.
+    if (meta.http.port != 0 && meta.http.host.empty()) meta.http.host = meta.client.host;
   }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {

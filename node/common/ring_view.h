@@ -78,6 +78,8 @@ struct MemberMeta {
   RiskGaps risk_gaps = {};
   /// The nodes that this member finds slow. Empty without wire::slow_nodes_feature.
   std::vector<SlowNode> slow = {};
+  /// Where HTTP clients connect. The port is 0 if the member does not serve them.
+  Address http = {};
 
   bool operator==(const MemberMeta&) const = default;
 };

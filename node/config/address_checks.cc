@@ -25,7 +25,7 @@ struct Door {
   [[nodiscard]] std::string setting() const {
     return has_section() ? key + ".listen" : "listen." + key;
   }
-  [[nodiscard]] bool has_section() const { return key == "redis" || key == "s3"; }
+  [[nodiscard]] bool has_section() const { return key == "redis" || key == "s3" || key == "http"; }
   [[nodiscard]] bool is_for_nodes() const { return key == "peer" || key == "gossip"; }
 };
 
@@ -43,6 +43,9 @@ std::vector<Door> doors_of(const Config& config) {
     // This address is not announced to anybody, so it may be a wildcard.
     const Address unannounced{.host = "", .port = config.s3.listen->port};
     out.push_back({"s3", *config.s3.listen, unannounced});
+  }
+  if (config.http.listen) {
+    out.push_back({"http", *config.http.listen, told.http, said.http.has_value()});
   }
   return out;
 }
@@ -169,9 +172,12 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
   }
   // The advertised host names and the zone name must fit into the node's gossip metadata, which has
   // a size limit.
-  const std::size_t bytes = doors[0].announced.host.size() + doors[1].announced.host.size() +
-                            doors[3].announced.host.size() + announced(config).redis.host.size() +
-                            config.node.zone.size();
+  const Announced told = announced(config);
+  std::size_t bytes = told.client.host.size() + told.peer.host.size() + told.admin.host.size() +
+                      told.redis.host.size() + config.node.zone.size();
+  // The HTTP address is the last field, so the optional fields before it take room, too.
+  if (config.http.listen) bytes += 16;
+  if (told.http.host != told.client.host) bytes += told.http.host.size();
   if (bytes > limits::gossip_meta_bytes - 100) {
     out.push_back({"advertise", "host",
                    "the host names in the advertised addresses are too long; use shorter names or "

@@ -265,7 +265,8 @@ Announced announced(const Config& config) {
           .peer = address(said.peer, config.doors.peer),
           .gossip = address(said.gossip, config.doors.gossip),
           .admin = address(said.admin, config.doors.admin),
-          .redis = config.redis.listen ? address(said.redis, *config.redis.listen) : Address{}};
+          .redis = config.redis.listen ? address(said.redis, *config.redis.listen) : Address{},
+          .http = config.http.listen ? address(said.http, *config.http.listen) : Address{}};
 }
 
 transfer::AntiEntropyOptions options_of(const Config::AntiEntropy& config) {

@@ -56,6 +56,7 @@ struct Config {
     std::optional<Address> gossip;
     std::optional<Address> admin;
     std::optional<Address> redis;
+    std::optional<Address> http;
   } advertise;
   struct Redis {
     std::optional<Address> listen;
@@ -73,6 +74,10 @@ struct Config {
     std::vector<std::string> domains;
     std::uint32_t garbage_wait_seconds = ::coterie::limits::s3_garbage_wait_default.count();
   } s3;
+  struct Http {
+    std::optional<Address> listen;
+    std::vector<std::string> allowed_hosts;
+  } http;
   struct Admin {
     // Additional host names that a request to the admin door may use, such as "node1.example.org"
     // or "*.example.org".
@@ -96,7 +101,7 @@ struct Config {
     TlsMode mode = TlsMode::require;
     std::string public_certificate = {};
     std::string public_certificate_key = {};
-    std::vector<std::string> public_ports = {"redis", "s3", "admin"};
+    std::vector<std::string> public_ports = {"redis", "s3", "http", "admin"};
   } tls;
   struct Storage {
     std::string key_file;
@@ -179,6 +184,7 @@ struct Announced {
   Address admin;
   // The address for Redis clients. Its port is 0 if the node does not serve the Redis protocol.
   Address redis = {};
+  Address http = {};  ///< its port is 0 without http.listen
 };
 /// Returns the addresses to announce to other nodes and clients. For each door, this is the address
 /// in `advertise` if set, and otherwise the one in `doors`.

@@ -8,10 +8,10 @@ namespace {
 Result<std::vector<std::string>> public_port_names(const SettingValue& value) {
   auto names = host_names(value);
   const auto is_port = [](const std::string& name) {
-    return name == "redis" || name == "s3" || name == "admin";
+    return name == "redis" || name == "s3" || name == "http" || name == "admin";
   };
   if (names && !names->empty() && std::ranges::all_of(*names, is_port)) return names;
-  return should_be(R"(a list with one or more of "redis", "s3" and "admin")");
+  return should_be(R"(a list with one or more of "redis", "s3", "http" and "admin")");
 }
 
 void add_public_certificate_rows(std::vector<Setting>& out) {

@@ -169,6 +169,7 @@ void add_advertise(std::vector<Setting>& out) {
   door("admin", "The same for `cluster-admin` (`listen.admin`).", &Config::Advertise::admin);
   door("redis", "The same for clients of Redis Cluster (`redis.listen`).",
        &Config::Advertise::redis);
+  door("http", "The same for HTTP clients (`http.listen`).", &Config::Advertise::http);
 }
 
 Result<std::vector<std::string>> bucket_names(const SettingValue& value) {
@@ -266,6 +267,21 @@ void add_s3(std::vector<Setting>& out) {
        set_with(
            whole(1, 7 * 86400), [](Config & c) -> auto& { return c.s3.garbage_wait_seconds; }),
        [](const Config& c) { return std::to_string(c.s3.garbage_wait_seconds); }});
+}
+
+void add_http(std::vector<Setting>& out) {
+  out.push_back(
+      {"http", "listen", "host:port",
+       "The address at which the node serves its data to HTTP clients. If it is empty, the node "
+       "has no such port.",
+       set_with(
+           optional_address, [](Config & c) -> auto& { return c.http.listen; }),
+       [](const Config& c) { return quoted(c.http.listen ? c.http.listen->text() : ""); }});
+  out.push_back({"http", "allowed_hosts", "names",
+                 "Further host names of the HTTP port, as in `admin.allowed_hosts`.",
+                 set_with(
+                     host_names, [](Config & c) -> auto& { return c.http.allowed_hosts; }),
+                 [](const Config& c) { return list_of(c.http.allowed_hosts); }});
 }
 
 void add_admin(std::vector<Setting>& out) {
@@ -545,6 +561,7 @@ const std::vector<Setting>& all_settings() {
     add_redis(out);
     add_sentinel(out);
     add_s3(out);
+    add_http(out);
     add_admin(out);
     add_cluster(out);
     add_security_rows(out);

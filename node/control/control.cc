@@ -58,7 +58,8 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
                         .build = options.build,
                         .redis = own.redis,
                         .features = wire::own_features,
-                        .settings_hash = hash64(encode_settings(shared_settings_of(config)))};
+                        .settings_hash = hash64(encode_settings(shared_settings_of(config))),
+                        .http = own.http};
   gossip::Gossip::Options out;
   out.id = options.identity.node;
   out.address = own.gossip;

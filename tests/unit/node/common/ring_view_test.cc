@@ -52,6 +52,17 @@ TEST_CASE("what a later build adds behind is passed over") {
   CHECK(*decoded == full);
 }
 
+TEST_CASE("the HTTP address travels last, without a host that the client port has too") {
+  MemberMeta full = sample;
+  full.features = wire::own_features;
+  full.http = {.host = sample.client.host, .port = 8098};
+  CHECK(decode_meta(encode_meta(full)) == full);
+  const std::size_t short_size = encode_meta(full).size();
+  full.http.host = "balancer";
+  CHECK(decode_meta(encode_meta(full) + "more") == full);
+  CHECK(encode_meta(full).size() == short_size + 8);
+}
+
 TEST_CASE("copies that count to no quorum are known by their nodes") {
   RingView view;
   view.peers = {{.node = {.high = 0, .low = 1}}, {.node = {.high = 0, .low = 2}, .meta = sample}};
