@@ -1,7 +1,7 @@
 env_lib = static_library('coterie_env',
   'frame_reader.cc', 'hello.cc', 'names.cc',
   'posix/descriptors.cc', 'posix/file_descriptor.cc', 'posix/posix_file.cc', 'posix/secret_file.cc',
-  'posix/local_proof.cc', 'posix/paths.cc', 'posix/system.cc',
+  'posix/local_proof.cc', 'posix/network_cut.cc', 'posix/paths.cc', 'posix/system.cc',
   'tls/blocking_socket.cc', 'tls/tls.cc', 'tls/tls_checks.cc', 'tls/tls_context.cc',
   'tls/pem_content.cc', 'tls/public_certificate.cc', 'tls/tls_session.cc',
   'uv/look_up.cc', 'uv/uv_address.cc', 'uv/uv_byte_streams.cc', 'uv/uv_connection.cc',

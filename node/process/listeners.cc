@@ -32,7 +32,7 @@ Result<Address> to_listen_on(const std::string& setting, const Address& address)
 Listeners::Listeners(const Parts& parts)
     : parts_(parts),
       gossip_transport_(parts.loop, parts.lifecycle.control(),
-                        {.tls = tls_at("gossip", parts.tls)}),
+                        {.tls = tls_at("gossip", parts.tls), .cut = parts.cut}),
       early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
@@ -45,6 +45,7 @@ Result<void> Listeners::open(const Config::Doors& at) {
   auto datagrams = UvDatagrams::open(parts_.loop, *gossip_at, parts_.lifecycle.control());
   if (!datagrams) return std::unexpected(datagrams.error());
   datagrams_ = *std::move(datagrams);
+  datagrams_->obey(parts_.cut);
   const UvListener::Options for_nodes{.tls = tls_at("peer", parts_.tls), .is_for_nodes = true};
   auto gossip = UvListener::listen(
       parts_.loop, *gossip_at, [this](GreetedSocket socket) { on_gossip_hello(std::move(socket)); },

@@ -30,7 +30,8 @@ class Listeners {
     Lifecycle& lifecycle;
     ShardThreads& shards;
     Log& log;
-    std::shared_ptr<Tls> tls;  ///< null without TLS
+    std::shared_ptr<Tls> tls;               ///< null without TLS
+    std::shared_ptr<const NetworkCut> cut;  ///< null outside of local clusters
   };
 
   explicit Listeners(const Parts& parts);

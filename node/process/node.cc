@@ -1,10 +1,12 @@
 #include "node/process/node.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "base/env/posix/network_cut.h"
 #include "base/env/posix/system.h"
 #include "base/env/tls/tls.h"
 #include "base/env/version.h"
@@ -20,6 +22,13 @@ namespace coterie {
 namespace {
 
 constexpr auto status_patience = std::chrono::seconds(2);
+
+/// Returns null unless `cluster-admin local` has started this node.
+Result<std::shared_ptr<const NetworkCut>> open_network_cut(const Config& config) {
+  const char* path = std::getenv(network_cut_variable);
+  if (path == nullptr) return nullptr;
+  return NetworkCut::open(path, config.doors.gossip.port);
+}
 
 }  // namespace
 
@@ -54,6 +63,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   }
   auto tls = load_node_tls(config, &log);
   if (!tls) return std::unexpected(tls.error());
+  const auto cut = open_network_cut(config);
+  if (!cut) return std::unexpected(cut.error());
   warn_of_key_file(config, log);
   auto files = open_data_directory(config);
   if (!files) return std::unexpected(files.error());
@@ -88,7 +99,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
                                        .has_data = has_data,
                                        .host_name = is_node_name(host) ? host : ""},
                                       std::move(ports), log, *std::move(files), *std::move(lock),
-                                      *std::move(drives), *std::move(tls)));
+                                      *std::move(drives), *std::move(tls), *cut));
   node->shards_.set_memory(memory);
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
@@ -103,7 +114,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
 }
 
 Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-           DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls)
+           DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls,
+           const std::shared_ptr<const NetworkCut>& cut)
     : log_(log),
       files_(std::move(files)),
       lock_(std::move(lock)),
@@ -111,14 +123,15 @@ Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<Posi
       tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(drives_, std::move(ports), tls_at("peer", tls_), log),
+      shards_(drives_, std::move(ports), tls_at("peer", tls_), cut, log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       listeners_({.loop = loop_,
                   .worker = worker_,
                   .lifecycle = lifecycle_,
                   .shards = shards_,
                   .log = log_,
-                  .tls = tls_}) {}
+                  .tls = tls_,
+                  .cut = cut}) {}
 
 /// The shards use the Lifecycle object, so they must be stopped before it is destroyed.
 Node::~Node() {

@@ -140,7 +140,8 @@ class Node {
 
  private:
   Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-       DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls);
+       DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls,
+       const std::shared_ptr<const NetworkCut>& cut);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
   void collect_status(Duration patience, std::function<void(NodeStatus)> done);

@@ -153,8 +153,8 @@ Transport& ShardThread::connect(Shard& shard) {
   };
   for (const Port& port : options_.ports) shard.add(port.make_server(parts()));
   if (options_.prepare) options_.prepare(parts());
-  running_->transport =
-      std::make_unique<UvTransport>(loop_, shard, UvTransport::Options{.tls = options_.tls});
+  running_->transport = std::make_unique<UvTransport>(
+      loop_, shard, UvTransport::Options{.tls = options_.tls, .cut = options_.cut});
   return *running_->transport;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <thread>
 
+#include "base/env/posix/network_cut.h"
 #include "base/env/uv/uv_listener.h"
 #include "base/env/uv/uv_loop.h"
 #include "base/limits.h"
@@ -28,7 +29,8 @@ class ShardThread {
     std::uint64_t filter_bytes = 0;
     Ports ports = {};
     PrepareShard prepare = {};
-    std::shared_ptr<Tls> tls = {};  ///< the node's TLS context; null without TLS
+    std::shared_ptr<Tls> tls = {};               ///< the node's TLS context; null without TLS
+    std::shared_ptr<const NetworkCut> cut = {};  ///< null outside of local clusters
     /// The connection count at which the shard starts refusing clients. Peers are refused at twice
     /// this count.
     std::size_t connections = limits::connections_a_shard;

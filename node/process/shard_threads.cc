@@ -24,7 +24,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
           .filter_bytes = filter_bytes,
           .ports = ports_,
           .prepare = prepare_,
-          .tls = tls_},
+          .tls = tls_,
+          .cut = cut_},
       mesh, log_, std::move(opened)));
 }
 

@@ -15,8 +15,13 @@ namespace coterie {
 class ShardThreads final : public ShardLoops {
  public:
   /// `drives` must outlive this object.
-  ShardThreads(const Drives& drives, Ports ports, std::shared_ptr<Tls> tls, Log& log)
-      : drives_(drives), ports_(std::move(ports)), tls_(std::move(tls)), log_(log) {}
+  ShardThreads(const Drives& drives, Ports ports, std::shared_ptr<Tls> tls,
+               std::shared_ptr<const NetworkCut> cut, Log& log)
+      : drives_(drives),
+        ports_(std::move(ports)),
+        tls_(std::move(tls)),
+        cut_(std::move(cut)),
+        log_(log) {}
 
   void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
   [[nodiscard]] bool post(ShardIndex shard,
@@ -46,6 +51,7 @@ class ShardThreads final : public ShardLoops {
   PrepareShard prepare_;
   std::span<const registers::Function> functions_;
   std::shared_ptr<Tls> tls_;
+  std::shared_ptr<const NetworkCut> cut_;
   Log& log_;
   MemoryPlan memory_;
   const CompactionTurn compaction_turn_ = std::make_shared<std::atomic<bool>>(false);

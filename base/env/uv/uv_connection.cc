@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/env/posix/network_cut.h"
 #include "base/env/tls/tls.h"
 #include "base/env/uv/uv_address.h"
 #include "base/spare_buffers.h"
@@ -27,6 +28,7 @@ void Connection::dial(const Address& to, const wire::Hello& ours) {
   other_ = to;
   name_ = to.text();
   hello_ = wire::encode(ours);
+  if (crosses_cut()) return later([this] { fail(cut_error()); });
   limit(transport_.options_.connect_timeout, "it did not accept the connection in time");
   if (to_socket_address(to)) {
     untried_ = {to};
@@ -42,6 +44,16 @@ void Connection::dial(const Address& to, const wire::Hello& ours) {
     std::ranges::reverse(self->untried_);
     self->connect_next(Error{.code = ErrorCode::io, .message = "cannot connect"});
   });
+}
+
+bool Connection::crosses_cut() const {
+  const auto& cut = transport_.options_.cut;
+  return cut != nullptr && was_dialled_ && cut->separates(other_);
+}
+
+Error Connection::cut_error() const {
+  return {.code = state_ == State::connecting ? ErrorCode::io : ErrorCode::closed,
+          .message = "`cluster-admin local cut` has cut the network to " + name_};
 }
 
 void Connection::connect_next(const Error& last) {
@@ -150,6 +162,7 @@ void Connection::on_read(std::ptrdiff_t size) {
                "lost the connection to " + name_ + (is_cut ? " in the middle of a message" : "")));
     return;
   }
+  if (crosses_cut()) return fail(cut_error());
   transport_.counters_.bytes_in += static_cast<std::uint64_t>(size);
   reader_.filled(static_cast<std::size_t>(size));
   hand_out();
@@ -251,6 +264,7 @@ void Connection::mark_dirty() {
 void Connection::flush() {
   is_dirty_ = false;
   if (state_ != State::open || waiting_.empty() || !stream_->can_write()) return;
+  if (crosses_cut()) return later([this] { fail(cut_error()); });
   transport_.counters_.frames_out += waiting_frames_;
   transport_.counters_.bytes_out += waiting_bytes_;
   waiting_frames_ = 0;

@@ -93,6 +93,8 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
  private:
   enum class State : std::uint8_t { connecting, greeting, open, closed };
 
+  [[nodiscard]] bool crosses_cut() const;
+  [[nodiscard]] Error cut_error() const;
   void connect_next(const Error& last);
   void try_next_later();
   void greet();

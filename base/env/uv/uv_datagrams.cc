@@ -3,9 +3,11 @@
 #include <uv.h>
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/env/names.h"
+#include "base/env/posix/network_cut.h"
 #include "base/env/uv/uv_address.h"
 #include "base/env/uv/uv_resolver.h"
 
@@ -50,6 +52,7 @@ class UvDatagrams::Impl {
   }
 
   void send(const Address& to, BytesView packet) {
+    if (cut_ != nullptr && cut_->separates(to)) return;
     const auto where = socket_address(to);
     uv_buf_t buffer =
         uv_buf_init(const_cast<char*>(packet.data()), static_cast<unsigned>(packet.size()));
@@ -65,6 +68,7 @@ class UvDatagrams::Impl {
 
   Address address_;
   DatagramCounters counters_;
+  std::shared_ptr<const NetworkCut> cut_;
 
  private:
   struct Socket {
@@ -121,6 +125,9 @@ void UvDatagrams::send(const Address& to, BytesView packet) {
 }
 void UvDatagrams::doubt(const Address& address) {
   impl_->doubt(address);
+}
+void UvDatagrams::obey(std::shared_ptr<const NetworkCut> cut) {
+  impl_->cut_ = std::move(cut);
 }
 const Address& UvDatagrams::address() const {
   return impl_->address_;

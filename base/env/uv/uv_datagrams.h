@@ -9,6 +9,8 @@
 
 namespace coterie {
 
+class NetworkCut;
+
 struct DatagramCounters {
   std::uint64_t packets_in = 0;
   std::uint64_t packets_out = 0;
@@ -35,6 +37,8 @@ class UvDatagrams final : public Datagrams {
   /// Tries to send the packet. Drops it if `to` has a host name that is not resolved yet.
   void send(const Address& to, BytesView packet) override;
   void doubt(const Address& address) override;
+  /// From now on, drops the packets that would cross `cut`, which may be null.
+  void obey(std::shared_ptr<const NetworkCut> cut);
   /// Returns the bound address, including the port that the system chose if 0 was requested.
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] const DatagramCounters& counters() const;

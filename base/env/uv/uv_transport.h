@@ -12,6 +12,8 @@
 
 namespace coterie {
 
+class NetworkCut;
+
 namespace uv {
 class Connections;
 }
@@ -52,6 +54,9 @@ class UvTransport final : public Transport {
     std::size_t queue_bytes = limits::peer_queue_bytes;
     /// Makes the TLS sessions for the connections that the transport dials. Null without TLS.
     std::shared_ptr<Tls> tls = {};
+    /// A dialled connection fails as soon as it would carry a byte across this cut. The other node
+    /// does the same for the connections that it has dialled. Null outside of local clusters.
+    std::shared_ptr<const NetworkCut> cut = {};
   };
 
   UvTransport(UvLoop& loop, TransportHandler& handler, const Options& options);
