@@ -43,6 +43,7 @@ foreach name, options : {
   'links': {},
   'live_analysis': {},
   'local': {},
+  'local_cut': {},
   'lock_guard': {},
   'monitoring': {},
   'moving': {},

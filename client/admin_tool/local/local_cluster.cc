@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/env/posix/paths.h"
+#include "client/admin_tool/local/local_cut.h"
 #include "client/cli/profile.h"
 
 namespace coterie::admin_tool {
@@ -54,6 +55,7 @@ Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, 
   std::size_t count = local_nodes_most;
   while (count > 0 && !std::filesystem::exists(cluster.folder_of(count), error)) --count;
   while (cluster.nodes_.size() < count) cluster.read_next_node();
+  read_local_sides(cluster.directory_, cluster.nodes_);
   return cluster;
 }
 
@@ -97,6 +99,7 @@ Result<void> LocalCluster::erase() {
     if (error) return directory_failure(nodes_.back().directory, error);
   }
   std::filesystem::remove(directory_ / tool::local_profile_file, error);
+  std::filesystem::remove(directory_ / local_sides_file, error);
   // Remove the directory only if nothing but the marker file is left. If the user has other files
   // here, keep the marker too: a new cluster refuses a non-empty directory without one.
   if (std::distance(std::filesystem::directory_iterator(directory_, error), {}) == 1) {

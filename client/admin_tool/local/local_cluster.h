@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <span>
@@ -20,6 +21,7 @@ struct LocalNode {
   /// The node's settings, or why they cannot be read. Stopping the node does not need its settings.
   Result<LocalConfig> config;
   std::optional<LocalProcess> process;  ///< the node's process; nullopt if the node is not running
+  std::uint8_t side = 0;                ///< the node reaches only the nodes that have the same side
 
   [[nodiscard]] std::string name() const { return "node " + std::to_string(number); }
 };

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 #include "base/text/text.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/local/local_cluster.h"
+#include "client/admin_tool/local/local_cut.h"
 #include "client/admin_tool/local/local_readiness.h"
 #include "client/admin_tool/views/table.h"
 #include "client/cli/profile.h"
@@ -23,6 +25,7 @@ constexpr std::size_t usual_local_nodes = 3;
 struct LocalOptions {
   std::string action;
   std::string node;
+  std::string cut_off;  ///< for cut: the nodes and sites, in place of `node`
   std::string count;
   std::string sites;
   std::string directory = "coterie-local";
@@ -72,7 +75,9 @@ std::string local_mistake(const LocalOptions& own) {
   if (const auto sites = sites_of_nodes(own.sites); !sites)
     return "--sites: " + sites.error().message;
   if (own.action == "kill" && !has_node) return "name the node: cluster-admin local kill 3";
-  if (own.action == "delete" && has_node) return "local delete takes no NUMBER";
+  if ((own.action == "delete" || own.action == "heal") && has_node) {
+    return "local " + own.action + " takes no NUMBER";
+  }
   return "";
 }
 
@@ -96,6 +101,7 @@ void print_local_json(const std::filesystem::path& directory, std::span<const Lo
     addresses["s3"] = node.config->s3 ? Document(node.config->s3->text()) : Document();
     addresses["http"] = node.config->http ? Document(node.config->http->text()) : Document();
   }
+  out["cut"] = local_sides(nodes);
   std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
 }
 
@@ -110,6 +116,16 @@ bool is_found_by_tools(LocalCluster& cluster) {
   return found && std::ranges::any_of(cluster.nodes(), [&found](const LocalNode& node) {
            return node.config && node.config->client.text() == found->front();
          });
+}
+
+/// Returns a line that shows the sides of the cut, or an empty string if there is no cut.
+std::string cut_line(std::span<const LocalNode> nodes) {
+  std::string line;
+  for (const auto& side : local_sides(nodes)) {
+    line += line.empty() ? "the network is cut between the nodes" : " |";
+    for (const std::size_t number : side) line += " " + std::to_string(number);
+  }
+  return line.empty() ? "" : line + "; to end this: cluster-admin local heal\n";
 }
 
 void print_local_table(LocalCluster& cluster) {
@@ -136,8 +152,8 @@ void print_local_table(LocalCluster& cluster) {
       console = (config->has_tls ? "https://" : "http://") + config->admin.text() + "/";
     }
   }
-  std::printf("%s\nsettings, data and logs: %s\n", table.text(wants_color()).c_str(),
-              cluster.directory().c_str());
+  std::printf("%s\n%ssettings, data and logs: %s\n", table.text(wants_color()).c_str(),
+              cut_line(cluster.nodes()).c_str(), cluster.directory().c_str());
   if (console.empty()) return;
   std::printf("console: %s\n", console.c_str());
   if (is_found_by_tools(cluster)) return;
@@ -153,7 +169,8 @@ Result<void> start_and_wait(const Options& options, LocalCluster& cluster,
   for (auto& node : chosen) {
     if (!node.process) were_down.push_back(&node);
   }
-  auto started = start_local_nodes(chosen);
+  auto started = write_local_sides(cluster.directory(), cluster.nodes());
+  if (started) started = start_local_nodes(chosen);
   if (started) started = wait_for_local_nodes(options, cluster.nodes());
   if (!started && started.error().code != ErrorCode::unavailable) {
     for (auto* node : were_down) (void)end_local_nodes({node, 1}, SIGTERM);
@@ -174,6 +191,10 @@ Result<void> start_local_cluster(const Options& options, const LocalOptions& own
                 cluster.directory().string() + " has " + std::to_string(before) +
                     " nodes. Leave out --nodes, or begin anew after `cluster-admin local delete`");
   }
+  if (count > before && !local_sides(cluster.nodes()).empty()) {
+    return fail(ErrorCode::refused,
+                "a new node would be on no side of the cut; first run: cluster-admin local heal");
+  }
   if (auto grown = cluster.grow(count, own.wants_free_ports, sites); !grown) return grown;
   const auto nodes = cluster.nodes();
   if (auto started = start_and_wait(options, cluster, nodes); !started) return started;
@@ -191,6 +212,11 @@ Result<void> act_on_local_nodes(const Options& options, const LocalOptions& own,
                                 LocalCluster& cluster, std::span<LocalNode> chosen) {
   if (own.action == "status") return {};
   if (own.action == "delete") return cluster.erase();
+  if (own.action == "cut") return cut_local_cluster(cluster, own.cut_off);
+  if (own.action == "heal") {
+    if (auto healed = heal_local_cluster(cluster); !healed) return healed;
+    return wait_for_local_nodes(options, cluster.nodes());
+  }
   if (own.action == "kill") return end_local_nodes(chosen, SIGKILL);
   if (own.action == "stop") return end_local_nodes(chosen, SIGTERM);
   if (own.action == "restart") {
@@ -212,6 +238,7 @@ int report_missing_cluster(const Options& options, const LocalOptions& own, Erro
 
 int run_local(const Options& options, const LocalOptions& typed) {
   LocalOptions own = typed;
+  if (own.action == "cut") own.cut_off = std::exchange(own.node, "");
   if (own.node.starts_with("node") && own.node != "node") own.node.erase(0, 4);
   if (!options.node.empty()) {
     return usage_error(options, "local takes no --node. Did you mean --nodes, or a NUMBER?");
@@ -230,6 +257,9 @@ int run_local(const Options& options, const LocalOptions& typed) {
   }
   if (!own.node.empty()) chosen = chosen.subspan(local_number(own.node) - 1, 1);
   if (const auto done = act_on_local_nodes(options, own, *cluster, chosen); !done) {
+    if (own.action == "cut" && done.error().code == ErrorCode::invalid_argument) {
+      return usage_error(options, done.error().message);
+    }
     return complain(options, exit_degraded, done.error());
   }
   if (options.json) {
@@ -245,12 +275,14 @@ int run_local(const Options& options, const LocalOptions& typed) {
 }
 
 void declare_local(OptionList& list, LocalOptions& own) {
-  list.add(
-      "ACTION", own.action,
-      "kill ends a node like a crash; stop ends nodes cleanly; delete ends all nodes and "
-      "deletes their data",
-      {.is_required = true, .choices = {"start", "status", "kill", "restart", "stop", "delete"}});
-  list.add("NUMBER", own.node, "the node to act on, as 3 or node3; without it, all nodes");
+  list.add("ACTION", own.action,
+           "kill ends a node like a crash; stop ends nodes cleanly; delete ends all nodes and "
+           "deletes their data; cut separates sites or nodes until heal",
+           {.is_required = true,
+            .choices = {"start", "status", "kill", "restart", "stop", "delete", "cut", "heal"}});
+  list.add("NUMBER", own.node,
+           "the node to act on, as 3 or node3; without it, all nodes. cut takes the nodes or sites "
+           "of one side, as 1,2 or west; without them, it separates all sites");
   list.add("--nodes", own.count,
            "for start: the number of nodes; the default for a new cluster is 3");
   list.add(
@@ -275,6 +307,8 @@ Command local_command() {
   cluster-admin local start --sites east=3,west=3   nodes 1 to 3 in the east, 4 to 6 in the west
   cluster-admin local kill 3                  node 3 crashes
   cluster-admin local restart 3
+  cluster-admin local cut west                the west no longer reaches the other nodes
+  cluster-admin local heal
   cluster-admin local stop
   cluster-admin local start --free-ports --directory /tmp/test --json)",
        .seeks_node = false},

@@ -221,6 +221,8 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
   }
   LocalConfig config{.cluster = file["cluster"]["name"].value_or(""),
                      .has_tls = *file["tls"]["certificate"].value_or("") != '\0'};
+  const bool is_witness = file["node"]["witness"].value_or(false);
+  config.site = is_witness ? local_witness_site : file["node"]["site"].value_or("");
   for (const auto& [name, door] : local_doors) {
     // Earlier releases wrote the section [listen] under its old name.
     const char* section = file["doors"][name] ? "doors" : "listen";

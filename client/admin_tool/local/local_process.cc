@@ -13,6 +13,8 @@
 #include <system_error>
 #include <vector>
 
+#include "base/env/posix/network_cut.h"
+
 namespace coterie::admin_tool {
 namespace {
 
@@ -29,6 +31,10 @@ std::string node_program() {
   const auto beside =
       std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path() / node_program_name;
   return ::access(beside.c_str(), X_OK) == 0 ? beside.string() : node_program_name;
+}
+
+std::string cut_variable_prefix() {
+  return std::string(network_cut_variable) + "=";
 }
 
 /// Starts a node in `directory` and returns its pid.
@@ -48,10 +54,13 @@ Result<int> spawn_node(const std::filesystem::path& directory) {
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
   auto words = node_command_line();
   const std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
-  // A setting in a variable would replace that of each node's file, even its data directory.
-  std::vector<char*> variables;
+  auto cut = cut_variable_prefix() + (directory.parent_path() / local_sides_file).string();
+  std::vector<char*> variables{cut.data()};
   for (char** entry = environ; *entry != nullptr; ++entry) {
-    if (!std::string_view(*entry).starts_with("COTERIE__")) variables.push_back(*entry);
+    const std::string_view text = *entry;
+    // A setting in a variable would replace that of each node's file, even its data directory.
+    if (text.starts_with("COTERIE__") || text.starts_with(cut_variable_prefix())) continue;
+    variables.push_back(*entry);
   }
   variables.push_back(nullptr);
   pid_t id = 0;
@@ -102,6 +111,14 @@ std::optional<LocalProcess> LocalProcess::find(const std::filesystem::path& dire
   // The pid file outlives the node, so its pid may have been reused by another process.
   if (!process.handle_.is_open() || !is_node_in(id, directory)) return std::nullopt;
   return process;
+}
+
+bool LocalProcess::obeys_cuts() const {
+  std::ifstream file("/proc/" + std::to_string(id_) + "/environ");
+  for (std::string entry; std::getline(file, entry, '\0');) {
+    if (entry.starts_with(cut_variable_prefix())) return true;
+  }
+  return false;
 }
 
 void LocalProcess::send(int signal_number) const {

@@ -13,6 +13,8 @@ namespace coterie::admin_tool {
 inline constexpr const char* local_config_file = "node.toml";
 inline constexpr const char* local_log_file = "node.log";
 inline constexpr const char* local_process_file = "node.pid";
+/// The name of the file of sides (NetworkCut), which lies beside the nodes' directories.
+inline constexpr const char* local_sides_file = "sides";
 
 /// The process of one node of a local cluster. The object holds a pidfd, so its signals never reach
 /// a later process that has the same id.
@@ -24,6 +26,8 @@ class LocalProcess {
   [[nodiscard]] static std::optional<LocalProcess> find(const std::filesystem::path& directory);
 
   [[nodiscard]] int id() const { return id_; }
+  /// Returns false if the node was started by hand or by an earlier release.
+  [[nodiscard]] bool obeys_cuts() const;
   void send(int signal_number) const;
   /// Waits for the process to exit. Returns false if it is still running after the timeout
   /// `patience`.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <fstream>
 #include <string>
@@ -32,19 +33,21 @@ std::string why_node_ended(const LocalNode& node) {
          path.string() + " is:\n" + (shows_error ? error : last);
 }
 
-bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& door) {
-  return std::ranges::any_of(nodes, [&door](const LocalNode& node) {
-    return node.process && node.config && node.config->gossip.text() == door;
+bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& door,
+                           std::uint8_t side) {
+  return std::ranges::any_of(nodes, [&door, side](const LocalNode& node) {
+    return node.process && node.side == side && node.config && node.config->gossip.text() == door;
   });
 }
 
 /// Given a /v1/status document, returns why the cluster is not ready, or an empty string if it is.
-std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes) {
+std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes,
+                       std::uint8_t side) {
   bool do_all_run = true;
   for (const auto& other : status.at("nodes")) {
     if (!other.at("member").get<bool>()) continue;
     const auto door = other.at("addresses").at("gossip").get<std::string>();
-    const bool runs = runs_with_gossip_door(nodes, door);
+    const bool runs = runs_with_gossip_door(nodes, door, side);
     if (runs && other.at("state") != "alive") return "it does not see the node at " + door;
     do_all_run = do_all_run && runs;
   }
@@ -61,8 +64,9 @@ std::string unready_in(const nlohmann::ordered_json& status, std::span<const Loc
 }
 
 /// Returns why a running node is not ready, or an empty string.
-std::string why_unready(const Options& options, const LocalConfig& config,
+std::string why_unready(const Options& options, const LocalNode& asked_node,
                         std::span<const LocalNode> nodes) {
+  const LocalConfig& config = *asked_node.config;
   const auto health = fetch(options.access, config.admin, "/healthz");
   if (!health) return health.error().message;
   const auto asked = fetch(options.access, config.admin, "/v1/status");
@@ -80,7 +84,7 @@ std::string why_unready(const Options& options, const LocalConfig& config,
     // A node that has left the cluster no longer serves requests, so do not wait for it.
     if (node.at("self").get<bool>() && !node.at("member").get<bool>()) return "";
   }
-  return unhealthy.empty() ? unready_in(status, nodes) : unhealthy;
+  return unhealthy.empty() ? unready_in(status, nodes, asked_node.side) : unhealthy;
 }
 
 }  // namespace
@@ -94,7 +98,7 @@ Result<void> wait_for_local_nodes(const Options& options, std::span<const LocalN
       if (!node.process || !node.config) continue;
       if (node.process->ends_within({})) return fail(ErrorCode::refused, why_node_ended(node));
       if (!waits_for.empty()) continue;
-      const auto why = why_unready(options, *node.config, nodes);
+      const auto why = why_unready(options, node, nodes);
       if (!why.empty()) waits_for = node.name() + ": " + why;
     }
     if (waits_for.empty()) return {};

@@ -7,10 +7,11 @@
 
 namespace coterie::admin_tool {
 
-/// Waits until the running nodes serve requests and see each other. If all members are running,
-/// also waits until the cluster is healthy, so that the user can safely stop a node. Prints
-/// progress to standard error. Errors: `unavailable` after a one-minute timeout; `refused` if a
-/// node has exited (the message includes the last lines of its log).
+/// Waits until the running nodes serve requests and see the others on their side of any cut. If all
+/// members are running and there is no cut, also waits until the cluster is healthy, so that the
+/// user can safely stop a node. Prints progress to standard error. Errors: `unavailable` after a
+/// one-minute timeout; `refused` if a node has exited (the message includes the last lines of its
+/// log).
 [[nodiscard]] Result<void> wait_for_local_nodes(const Options& options,
                                                 std::span<const LocalNode> nodes);
 
