@@ -86,6 +86,10 @@ std::string_view name(ErrorCode code) {
       return "unauthenticated";
     case ErrorCode::forbidden:
       return "forbidden";
+    case ErrorCode::wrong_type:
+      return "wrong_type";
+    case ErrorCode::overflow:
+      return "overflow";
   }
   return "unnamed";
 }

@@ -67,8 +67,12 @@ enum class ErrorCode : std::uint8_t {
   unauthenticated = 24,
   /// The user's roles do not allow the request.
   forbidden = 25,
+  /// The key of a merging bucket holds a value of another type. Nothing was changed.
+  wrong_type = 26,
+  /// A counter of a merging bucket would leave the range of 64-bit numbers. Nothing was changed.
+  overflow = 27,
 };
-inline constexpr ErrorCode last_error_code = ErrorCode::forbidden;
+inline constexpr ErrorCode last_error_code = ErrorCode::overflow;
 
 /// Whether a failed request may have taken effect.
 enum class Executed : std::uint8_t { no, unknown };

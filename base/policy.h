@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 namespace coterie {
 
@@ -27,7 +28,13 @@ enum class BucketKind : std::uint8_t {
 enum class Resolver : std::uint8_t {
   siblings = 0,  ///< all values are kept until a client resolves them
   lww = 1,       ///< the value with the greatest (timestamp, dot) wins
+  merge = 2,     ///< keys are counters, sets, maps or texts, whose concurrent changes all count
 };
+
+[[nodiscard]] constexpr std::string_view name_of(Resolver resolver) {
+  if (resolver == Resolver::siblings) return "siblings";
+  return resolver == Resolver::lww ? "lww" : "merge";
+}
 
 /// Says in which sites a request needs a majority of the owners. A later value asks for more. The
 /// numeric values are part of the epoch's encoding.

@@ -102,6 +102,7 @@ struct Bucket {
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }
+  [[nodiscard]] bool is_merging() const { return resolver == Resolver::merge; }
   [[nodiscard]] bool is_system() const { return name == system_bucket_name; }
   /// Returns true for a bucket of the file store that has the settings which the store needs.
   [[nodiscard]] bool holds_files() const {
@@ -112,7 +113,7 @@ struct Bucket {
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }
   [[nodiscard]] std::uint32_t lowest_w() const { return least_w == 0 ? w : least_w; }
   [[nodiscard]] bool suits_redis() const {
-    return !is_system() && !holds_files() && (is_linearizable() || resolver == Resolver::lww);
+    return !is_system() && !holds_files() && (is_linearizable() || resolver != Resolver::siblings);
   }
   [[nodiscard]] bool has_redis_settings() const {
     return redis_database || redis_layout != RedisLayout::none;

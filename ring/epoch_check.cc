@@ -106,7 +106,8 @@ Result<void> check_redis_settings(const Bucket& bucket) {
     return wrong("only a linearizable bucket has a Redis layout");
   }
   if (bucket.has_redis_settings() && !bucket.suits_redis()) {
-    return wrong("a Redis database must be linearizable, or eventual with the resolver lww");
+    return wrong(
+        "a Redis database must be linearizable, or eventual with the resolver lww or merge");
   }
   if (bucket.redis_database.value_or(0) >= limits::buckets) {
     return wrong("the number of a Redis database must be below " + std::to_string(limits::buckets));

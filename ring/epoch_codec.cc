@@ -314,7 +314,7 @@ class Decoder {
     }
     if (kind > std::to_underlying(BucketKind::linearizable) ||
         durability > std::to_underlying(Durability::interval) ||
-        resolver > std::to_underlying(Resolver::lww)) {
+        resolver > std::to_underlying(Resolver::merge)) {
       return newer("a bucket's property");
     }
     bucket.kind = static_cast<BucketKind>(kind);

@@ -1,5 +1,6 @@
 #include "base/wire/backup.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -19,6 +20,11 @@ bool read_kind(ByteReader& reader, ItemKind kind) {
   return reader.u8() == std::to_underlying(kind);
 }
 
+bool has_types(const SiblingViews& siblings) {
+  return std::ranges::any_of(
+      siblings, [](const SiblingView& sibling) { return sibling.type != ValueType::text; });
+}
+
 }  // namespace
 
 Bytes begin_value(ItemKind kind) {
@@ -34,25 +40,31 @@ std::uint64_t item_hash(BytesView key, BytesView value) {
 }
 
 Bytes encode_siblings(const SiblingViews& siblings) {
-  Bytes out = begin_value(ItemKind::siblings);
+  const bool is_typed = has_types(siblings);
+  Bytes out = begin_value(is_typed ? ItemKind::typed_values : ItemKind::siblings);
   ByteWriter writer(out);
   for (const SiblingView& sibling : siblings) {
     writer.sized(sibling.value);
     writer.u64(sibling.timestamp.value);
     writer.varint(sibling.expires_ms);
+    if (is_typed) writer.u8(std::to_underlying(sibling.type));
   }
   return out;
 }
 
 Result<SiblingViews> decode_siblings(BytesView value) {
   ByteReader reader(value);
-  const bool is_kind = read_kind(reader, ItemKind::siblings);
+  const bool is_typed = has_kind(value, ItemKind::typed_values);
+  bool is_known = read_kind(reader, is_typed ? ItemKind::typed_values : ItemKind::siblings);
   SiblingViews out;
   while (reader.ok() && reader.left() > 0 && out.size() < limits::siblings_a_frame) {
     out.push_back(
         {.value = reader.sized(), .timestamp = {reader.u64()}, .expires_ms = reader.varint()});
+    if (is_typed) out.back().type = ValueType{reader.u8()};
+    is_known = is_known && out.back().type <= ValueType::map;
   }
-  return if_well_formed(is_kind && reader.finished(), std::move(out), "a list of siblings");
+  const bool is_sound = is_known && reader.finished() && is_typed == has_types(out);
+  return if_well_formed(is_sound, std::move(out), "a list of siblings");
 }
 
 Bytes encode(const RegisterHead& head) {
@@ -110,7 +122,7 @@ Bytes encode(const BackupScan& scan) {
   writer.varint(scan.buckets.size());
   for (const auto& bucket : scan.buckets) {
     writer.u32(bucket.id.value);
-    writer.u8(bucket.is_lww ? 1 : 0);
+    writer.u8(std::to_underlying(bucket.resolver));
   }
   for (const std::uint64_t hash : scan.known) writer.u64(hash);
   return out;
@@ -120,10 +132,11 @@ Result<BackupScan> decode_backup_scan(BytesView bytes) {
   ByteReader reader(bytes);
   BackupScan out{.from = reader.sized(), .to = reader.sized()};
   const std::uint64_t buckets = reader.varint();
-  const bool fits = buckets <= limits::buckets && out.from.size() <= limits::stored_key_bytes + 1 &&
-                    out.to.size() <= limits::stored_key_bytes + 1;
+  bool fits = buckets <= limits::buckets && out.from.size() <= limits::stored_key_bytes + 1 &&
+              out.to.size() <= limits::stored_key_bytes + 1;
   for (std::uint64_t i = 0; fits && i < buckets; ++i) {
-    out.buckets.push_back({.id = BucketId{reader.u32()}, .is_lww = reader.u8() != 0});
+    out.buckets.push_back({.id = BucketId{reader.u32()}, .resolver = Resolver{reader.u8()}});
+    fits = out.buckets.back().resolver <= Resolver::merge;
   }
   while (reader.left() > 0 && out.known.size() < limits::scan_page_records) {
     out.known.push_back(reader.u64());
@@ -194,16 +207,20 @@ Bytes encode(const RestoredSibling& sibling) {
   writer.u32(sibling.index);
   writer.u64(sibling.timestamp.value);
   writer.varint(sibling.expires_ms);
+  if (sibling.type != ValueType::text) writer.u8(std::to_underlying(sibling.type));
   return out;
 }
 
 Result<RestoredSibling> decode_restored_sibling(BytesView bytes) {
   ByteReader reader(bytes);
   const bool is_marked = reader.u8() == 0;
-  const RestoredSibling out{
+  RestoredSibling out{
       .index = reader.u32(), .timestamp = {reader.u64()}, .expires_ms = reader.varint()};
-  const bool fits =
-      out.index < limits::siblings_a_frame && out.timestamp.value <= limits::timestamp_most;
+  const bool has_type = reader.left() > 0;
+  if (has_type) out.type = ValueType{reader.u8()};
+  const bool fits = has_type == (out.type != ValueType::text) && out.type <= ValueType::map &&
+                    out.index < limits::siblings_a_frame &&
+                    out.timestamp.value <= limits::timestamp_most;
   return if_well_formed(is_marked && fits && reader.finished(), out, "the put of a restore");
 }
 

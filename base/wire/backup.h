@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/policy.h"
 #include "base/wire/messages.h"
 
 /// Messages for backup and restore. A backup is a sorted list of items, each with a key and a
@@ -21,6 +22,7 @@ enum class ItemKind : std::uint8_t {
   small_register = 2,  ///< a patch that adds all records of a register
   register_head = 3,   ///< a RegisterHead; the register's records follow as separate items
   register_record = 4,
+  typed_values = 5,  ///< like `siblings`, for a key of a merging bucket that is more than a text
 };
 [[nodiscard]] Bytes begin_value(ItemKind kind);
 [[nodiscard]] bool has_kind(BytesView value, ItemKind kind);
@@ -66,7 +68,7 @@ void append_step(Bytes& patch, const PatchStep& step);
 struct BackupScan {
   struct Bucket {
     BucketId id;
-    bool is_lww = false;
+    Resolver resolver = Resolver::siblings;
   };
   BytesView from;               ///< the stored key to begin at; empty for the partition's beginning
   BytesView to;                 ///< the range ends before this key; empty for the partition's end
@@ -114,6 +116,7 @@ struct RestoredSibling {
   std::uint32_t index = 0;  ///< the value's index among the siblings of its key
   Timestamp timestamp;
   std::uint64_t expires_ms = 0;
+  ValueType type = ValueType::text;
 };
 [[nodiscard]] Bytes encode(const RestoredSibling& sibling);
 [[nodiscard]] Result<RestoredSibling> decode_restored_sibling(BytesView bytes);

@@ -67,11 +67,14 @@ inline constexpr std::uint64_t slow_nodes_feature = 4194304;
 /// The node takes part in snapshots of the cluster.
 inline constexpr std::uint64_t snapshots_feature = 8388608;
 
+/// The program reads epochs that contain merging buckets, and knows their types.
+inline constexpr std::uint64_t merging_feature = 16777216;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
     transactions_feature | packing_feature | files_feature | feeds_feature | sites_feature |
-    write_windows_feature | slow_nodes_feature | snapshots_feature;
+    write_windows_feature | slow_nodes_feature | snapshots_feature | merging_feature;
 
 }  // namespace coterie::wire

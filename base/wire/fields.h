@@ -53,7 +53,10 @@ constexpr auto known_values(RecordState) {
   return std::pair(RecordState{}, RecordState::damaged);
 }
 constexpr auto known_values(Purging) {
-  return std::pair(Purging::erase, Purging::trim);
+  return std::pair(Purging::erase, Purging::fold);
+}
+constexpr auto known_values(ValueType) {
+  return std::pair(ValueType{}, ValueType::map);
 }
 constexpr auto known_values(NodeStanding) {
   return std::pair(NodeStanding::waiting, NodeStanding::former);

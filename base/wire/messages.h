@@ -100,10 +100,14 @@ struct Get {
   bool for_feed = false;
 };
 
+/// The type of a value. Only merging buckets have other values than texts (merging.h).
+enum class ValueType : std::uint8_t { text = 0, counter = 1, set = 2, map = 3 };
+
 struct SiblingView {
   BytesView value;
   Timestamp timestamp;
   std::uint64_t expires_ms = 0;  // wall-clock milliseconds since 1970; 0 means never
+  ValueType type = ValueType::text;
 };
 using SiblingViews = SmallVector<SiblingView, 1>;
 
@@ -146,6 +150,10 @@ struct Put {
   /// If not 0, this put replaces attempts that may have been executed up to this time. In a bucket
   /// that keeps siblings, their ids have the same `high` as this put's id, and a smaller `low`.
   std::uint64_t repeats_after_ms = 0;
+  bool is_change = false;  ///< `value` is an encoded merging::Change
+  /// An earlier attempt of this change is in doubt. A node that does not know `id` must not run it.
+  bool is_retry = false;
+  Quorum r = {};  ///< for the read with which a write to a merging bucket begins
 };
 
 struct PutReply {
@@ -158,6 +166,7 @@ struct PutReply {
   Evidence evidence;
   /// How many fallbacks hold the write in place of owners and count towards W.
   std::uint16_t stand_ins = 0;
+  BytesView outcomes = {};  ///< of a change; see merging::decode_outcomes()
 };
 
 /// Asks for one page of a partition's records, or of one partition key's records, in key order.
@@ -457,6 +466,10 @@ struct ReplicaRecordsReply {
 enum class Purging : std::uint8_t {
   erase = 1,  ///< erase the record; enough time has passed since it was deleted or expired
   trim = 2,   ///< remove actors that have no live value from the record's context
+  // The others are for merging buckets (storage/merging/tidying.h).
+  expire = 3,
+  seal = 4,
+  fold = 5,
 };
 
 struct PurgeEntry {
@@ -498,11 +511,17 @@ struct PurgeRaiseReply {
 struct PurgeApply {
   ReplicaScope scope;
   std::vector<PurgeEntry> entries;
+  /// If false, the copy only compares the entries of kind `fold`. A second message then folds them.
+  bool may_fold = false;
 };
 
 struct PurgeApplyReply {
   std::uint32_t purged = 0;
   std::uint32_t trimmed = 0;
+  /// The indexes of the compared entries that have not changed, and the copy's actor if there are
+  /// any.
+  std::vector<std::uint16_t> foldable = {};
+  ActorId actor = {};
 };
 
 /// Carries a node's gossip member table. Two nodes use this message to exchange their tables.

@@ -71,6 +71,7 @@ inline void time_to_live(const Put& put, Fields& fields) {
 
 inline void delete_has_no_value(const Put& put, Fields& fields) {
   fields.require(!put.is_delete || put.value.empty(), "a delete carries no value");
+  fields.require(!put.is_delete || !put.is_change, "a delete carries no change");
 }
 
 /// Lowers the number of records that a scan asks for to the size of one page.

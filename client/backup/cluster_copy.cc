@@ -91,7 +91,7 @@ class Copier {
   Result<Bytes> scan(PartitionId partition, BytesView from, const KnownItems::Next& known) {
     wire::BackupScan asked{.from = from, .to = known.end, .known = known.hashes};
     for (const Bucket& bucket : source_.buckets()) {
-      asked.buckets.push_back({.id = bucket.id, .is_lww = bucket.resolver == Resolver::lww});
+      asked.buckets.push_back({.id = bucket.id, .resolver = bucket.resolver});
     }
     copy_.pace.wait();
     return source_.scan(partition, asked);

@@ -53,6 +53,8 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::write_windows_feature, "write windows"},
     {wire::slow_nodes_feature, "slow nodes"},
     {wire::snapshots_feature, "snapshots"},
+    {wire::merging_feature, "buckets with the resolver merge",
+     [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::is_merging); }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

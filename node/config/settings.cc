@@ -194,7 +194,8 @@ void add_redis(std::vector<Setting>& out) {
        [](const Config& c) { return quoted(c.redis.listen ? c.redis.listen->text() : ""); }});
   out.push_back({"redis", "databases", "bucket names",
                  "The buckets of the Redis databases 0, 1, 2 and so on. Each must be linearizable, "
-                 "or eventual with the resolver `lww`. A bucket without a number gets it from this "
+                 "or eventual with the resolver `lww` or `merge`. A bucket without a number gets "
+                 "it from this "
                  "list, and keeps it. Write the same list on every node.",
                  set_with(
                      bucket_names, [](Config & c) -> auto& { return c.redis.databases; }),
@@ -612,12 +613,11 @@ const std::vector<BucketSetting>& bucket_settings() {
        }},
       {"resolver", "",
        "How concurrent writes to a key are resolved. \"siblings\" keeps all their values, \"lww\" "
-       "only the last one.",
-       choose<Resolver>({{"siblings", Resolver::siblings}, {"lww", Resolver::lww}},
-                        &Bucket::resolver),
-       [](const Bucket& b) {
-         return quoted(b.resolver == Resolver::siblings ? "siblings" : "lww");
-       }},
+       "only the last one. \"merge\" gives counters, sets and maps whose changes all count.",
+       choose<Resolver>(
+           {{"siblings", Resolver::siblings}, {"lww", Resolver::lww}, {"merge", Resolver::merge}},
+           &Bucket::resolver),
+       [](const Bucket& b) { return quoted(std::string(name_of(b.resolver))); }},
       {"time_to_live_s", "seconds",
        "The time after which a value expires, unless the put states its own time to live. With 0, "
        "values do not expire.",

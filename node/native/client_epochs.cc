@@ -81,6 +81,7 @@ EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
   }
   std::erase_if(contents.buckets, [&](const Bucket& bucket) {
     return bucket.is_system() || (bucket.is_staging() && !knows(wire::bucket_deletion_feature)) ||
+           (bucket.is_merging() && !knows(wire::merging_feature)) ||
            (bucket.is_linearizable() && !knows(wire::linearizable_buckets_feature));
   });
   return contents;
@@ -95,7 +96,7 @@ void ClientEpochs::set(std::shared_ptr<const Epoch> epoch) {
 
 const Bytes& ClientEpochs::encoded_for(std::uint64_t features) {
   features &= wire::linearizable_buckets_feature | wire::bucket_deletion_feature |
-              wire::feeds_feature | wire::sites_feature;
+              wire::feeds_feature | wire::sites_feature | wire::merging_feature;
   const auto [at, is_new] = encoded_.try_emplace(features);
   if (!is_new) return at->second;
   const auto shown = Epoch::make(as_known_to(features, epoch_->contents()));

@@ -24,7 +24,7 @@ void use_views(wire::Get& get, const auto& use) {
 
 void use_views(wire::Put& put, const auto& use) {
   auto& [id, key, context, value, is_delete, w, durability, time_to_live_ms, want_evidence,
-         forwarded, sloppy, not_after_ms, repeats_after_ms] = put;
+         forwarded, sloppy, not_after_ms, repeats_after_ms, is_change, is_retry, r] = put;
   use_views(key, use);
   use(context);
   use(value);
@@ -45,7 +45,7 @@ void use_views(wire::Apply& apply, const auto& use) {
 }
 
 void use_views(wire::SiblingViews& siblings, const auto& use) {
-  for (auto& [value, timestamp, expires_ms] : siblings) use(value);
+  for (auto& [value, timestamp, expires_ms, type] : siblings) use(value);
 }
 
 void use_views(wire::GetReply& reply, const auto& use) {
@@ -55,8 +55,9 @@ void use_views(wire::GetReply& reply, const auto& use) {
 }
 
 void use_views(wire::PutReply& reply, const auto& use) {
-  auto& [context, siblings, weak, evidence, stand_ins] = reply;
+  auto& [context, siblings, weak, evidence, stand_ins, outcomes] = reply;
   use(context);
+  use(outcomes);
 }
 
 void use_views(wire::ScanReply& reply, const auto& use) {

@@ -131,12 +131,13 @@ std::expected<Json, int> describe_cluster(const Options& options) {
 std::vector<Bucket> buckets_to_copy(const Json& description) {
   std::vector<Bucket> out;
   for (const auto& bucket : description.at("buckets")) {
-    out.push_back(
-        {.id = BucketId{bucket.at("id").get<std::uint32_t>()},
-         .name = bucket.at("name").get<std::string>(),
-         .kind = bucket.value("kind", "") == "linearizable" ? BucketKind::linearizable
-                                                            : BucketKind::eventual,
-         .resolver = bucket.at("resolver") == "lww" ? Resolver::lww : Resolver::siblings});
+    out.push_back({.id = BucketId{bucket.at("id").get<std::uint32_t>()},
+                   .name = bucket.at("name").get<std::string>(),
+                   .kind = bucket.value("kind", "") == "linearizable" ? BucketKind::linearizable
+                                                                      : BucketKind::eventual,
+                   .resolver = bucket.at("resolver") == "lww"     ? Resolver::lww
+                               : bucket.at("resolver") == "merge" ? Resolver::merge
+                                                                  : Resolver::siblings});
   }
   return out;
 }

@@ -251,9 +251,9 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            "within 100 ms)",
            {.choices = {"commit", "interval"}});
   list.add("--resolver", own.resolver,
-           "for create: what happens to concurrent values: siblings (all stay) or lww (the last "
-           "write wins)",
-           {.choices = {"siblings", "lww"}});
+           "for create: what happens to concurrent values: siblings (all stay), lww (the last "
+           "write wins) or merge (counters, sets and maps whose changes all count)",
+           {.choices = {"siblings", "lww", "merge"}});
   list.add("--compression", own.compression,
            "compress records on disk and between nodes: lz4 (less CPU), zstd (less space) or none",
            {.choices = {"none", "lz4", "zstd"}});

@@ -215,6 +215,9 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
       }
       const bool has_sites = bucket.has_site_quorums();
       if (auto fine = check_if(has_sites, *view, wire::sites_feature); !fine) return fine;
+      if (auto fine = check_if(bucket.is_merging(), *view, wire::merging_feature); !fine) {
+        return fine;
+      }
       const bool packs = bucket.compression != Compression::none;
       if (auto fine = check_if(packs, *view, wire::packing_feature); !fine) {
         if (!bucket.is_staging()) return fine;

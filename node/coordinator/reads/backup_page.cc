@@ -57,7 +57,7 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
       std::ranges::lower_bound(scan.buckets, parts->bucket, {}, &wire::BackupScan::Bucket::id);
   if (bucket == scan.buckets.end() || bucket->id != parts->bucket) return std::nullopt;
   if (!is_register(records.front())) {
-    return siblings_item(key, records, bucket->is_lww ? Resolver::lww : Resolver::siblings, now);
+    return siblings_item(key, records, bucket->resolver, now);
   }
   // Skip the B-tree pages of large registers, which are not backup items. Unlike the register
   // itself, they are stored under a non-empty sort key.

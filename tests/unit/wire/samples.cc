@@ -80,6 +80,20 @@ void add_client(std::vector<SampleFrame>& out) {
                                             .not_after_ms = 2000,
                                             .repeats_after_ms = 1000},
                                         envelope)});
+  out.push_back({"put_change", encode(Put{.id = {.high = 1, .low = 2},
+                                          .key = key(),
+                                          .value = "change",
+                                          .is_change = true,
+                                          .is_retry = true,
+                                          .r = {2}},
+                                      envelope)});
+  out.push_back({"put_reply_outcomes", encode(PutReply{.outcomes = "outcomes"}, envelope)});
+  out.push_back(
+      {"get_reply_typed",
+       encode(GetReply{.siblings = {{.value = "7", .type = ValueType::counter}}}, envelope)});
+  out.push_back({"purge_apply_fold", encode(PurgeApply{.may_fold = true}, envelope)});
+  out.push_back({"purge_apply_reply_fold",
+                 encode(PurgeApplyReply{.foldable = {0, 2}, .actor = ActorId{9}}, envelope)});
   out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
   const RingMember slow{
       .node = {.high = 1, .low = 2}, .client_address = {}, .peer_address = {}, .is_slow = true};
