@@ -8,6 +8,8 @@ storage_sources = files(
   'lmdb/environment.cc', 'lmdb/guard.cc', 'lmdb/lmdb_files.cc', 'lmdb/reader.cc',
   'log/committer.cc', 'log/log_batches.cc', 'log/log_format.cc', 'log/log_reader.cc',
   'log/log_writer.cc', 'log/segment_upkeep.cc',
+  'merging/changes.cc', 'merging/counts.cc', 'merging/draft.cc', 'merging/elements.cc',
+  'merging/tidying.cc', 'merging/values.cc',
   'overlay/arena.cc', 'overlay/entry_tree.cc', 'overlay/overlay.cc', 'overlay/overlay_memory.cc',
   'records/client_context.cc', 'records/key.cc', 'records/merkle_tree.cc', 'records/record.cc',
   'records/register.cc', 'records/version_vector.cc', 'records/versions.cc',
@@ -21,8 +23,8 @@ storage_sources = files(
 )
 storage_lib = static_library('coterie_storage', storage_sources,
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
-  dependencies: [base, packing, lmdb, openssl])
-storage = declare_dependency(link_with: storage_lib, include_directories: root, dependencies: [base, packing])
+  dependencies: [base, wire, packing, lmdb, openssl])
+storage = declare_dependency(link_with: storage_lib, include_directories: root, dependencies: [base, wire, packing])
 
 # Only tests and benchmarks link this library.
 storage_fakes = declare_dependency(dependencies: storage, link_with: static_library('coterie_storage_fakes',

@@ -20,5 +20,7 @@ inline constexpr std::size_t merging_visits = 100 * merging_entries;
 inline constexpr std::size_t remembered_outcome_bytes = 2U << 20;
 /// A purge folds a counter that has more chains. Each owner needs one, and a fold leaves one.
 inline constexpr std::size_t chains_a_counter = 12;
+/// A page of a purge reads the values of at most this many large keys, because the shard waits.
+inline constexpr std::size_t large_keys_a_purge_page = 4;
 
 }  // namespace coterie::limits

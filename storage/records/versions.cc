@@ -213,9 +213,12 @@ Timestamp greatest_timestamp(const Record& record) {
 }
 
 ClientContext context_after(const Record& after, const ClientContext& before, const Dot& dot,
-                            Timestamp timestamp) {
-  const bool hides_unseen = std::ranges::any_of(
-      after.siblings, [&](const Sibling& sibling) { return sibling.dot != dot; });
+                            Timestamp timestamp, Resolver resolver) {
+  const bool hides_unseen = std::ranges::any_of(after.siblings, [&](const Sibling& sibling) {
+    if (resolver != Resolver::merge) return sibling.dot != dot;
+    // Such a write makes several siblings, and no context decides about those of a counter.
+    return !sibling.is_delete && (sibling.dot.actor != dot.actor || sibling.timestamp != timestamp);
+  });
   return {.seen = hides_unseen ? before.seen : after.context,
           .greatest = std::max(before.greatest, timestamp)};
 }

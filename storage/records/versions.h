@@ -93,7 +93,8 @@ struct ClientContext {
 /// vector that covers an actor's third write also covers its second, which the client may not have
 /// seen. So the client's next put adds one more sibling, unless the client reads first.
 [[nodiscard]] ClientContext context_after(const Record& after, const ClientContext& before,
-                                          const Dot& dot, Timestamp timestamp);
+                                          const Dot& dot, Timestamp timestamp,
+                                          Resolver resolver = Resolver::siblings);
 
 [[nodiscard]] Bytes encode_context(BytesView key, const ClientContext& context);
 /// Decodes the context that a client sent for `key`. Empty input yields an empty context, as used

@@ -42,6 +42,7 @@ ARROWS = {
 
     "storage": (*SEAMS, "storage/records"),
     "storage/records": BASE,
+    "storage/merging": (*BASE, "storage/records"),
     "storage/log": (*SEAMS, *STORE),
     "storage/table": (*SEAMS, *STORE),
     "storage/runs": (*SEAMS, *STORE, "storage/table"),
@@ -70,7 +71,7 @@ ARROWS = {
     "node/control/orders": CONTROL,
     "node/control/recovery": CONTROL,
     "node/coordinator": (*RING, "storage/records", "node/coordinator/*"),
-    "node/coordinator/common": (*RING, "storage/records", "node/registers/*"),
+    "node/coordinator/common": (*RING, "storage/records", "storage/merging", "node/registers/*"),
     "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
                                       "node/registers", "node/replica"),
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
@@ -97,7 +98,7 @@ ARROWS = {
     "node/redis/server": REDIS,
     "node/registers": (*RING, "storage/records", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
-    "node/replica": (*RING, "storage/records"),
+    "node/replica": (*RING, "storage/records", "storage/merging"),
     "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
     "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index"),
     "node/s3/formats": BASE,
@@ -179,7 +180,8 @@ ONLY_HEADERS = {
 TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
-PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
+PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging",
+                "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.

@@ -59,6 +59,23 @@ void add_session(std::vector<SampleFrame>& out) {
                          envelope)});
 }
 
+void add_merging(std::vector<SampleFrame>& out) {
+  out.push_back({"put_change", encode(Put{.id = {.high = 1, .low = 2},
+                                          .key = key(),
+                                          .value = "change",
+                                          .is_change = true,
+                                          .is_retry = true,
+                                          .r = {2}},
+                                      envelope)});
+  out.push_back({"put_reply_outcomes", encode(PutReply{.outcomes = "outcomes"}, envelope)});
+  out.push_back(
+      {"get_reply_typed",
+       encode(GetReply{.siblings = {{.value = "7", .type = ValueType::counter}}}, envelope)});
+  out.push_back({"purge_apply_fold", encode(PurgeApply{.may_fold = true}, envelope)});
+  out.push_back({"purge_apply_reply_fold",
+                 encode(PurgeApplyReply{.foldable = {0, 2}, .actor = ActorId{9}}, envelope)});
+}
+
 void add_client(std::vector<SampleFrame>& out) {
   out.push_back(
       {"get", encode(Get{.key = key(), .r = Quorum{2}, .want_evidence = true, .forwarded = true},
@@ -80,20 +97,6 @@ void add_client(std::vector<SampleFrame>& out) {
                                             .not_after_ms = 2000,
                                             .repeats_after_ms = 1000},
                                         envelope)});
-  out.push_back({"put_change", encode(Put{.id = {.high = 1, .low = 2},
-                                          .key = key(),
-                                          .value = "change",
-                                          .is_change = true,
-                                          .is_retry = true,
-                                          .r = {2}},
-                                      envelope)});
-  out.push_back({"put_reply_outcomes", encode(PutReply{.outcomes = "outcomes"}, envelope)});
-  out.push_back(
-      {"get_reply_typed",
-       encode(GetReply{.siblings = {{.value = "7", .type = ValueType::counter}}}, envelope)});
-  out.push_back({"purge_apply_fold", encode(PurgeApply{.may_fold = true}, envelope)});
-  out.push_back({"purge_apply_reply_fold",
-                 encode(PurgeApplyReply{.foldable = {0, 2}, .actor = ActorId{9}}, envelope)});
   out.push_back({"ring_reply_clock", encode(RingReply{.clock_ms = 1000}, envelope)});
   const RingMember slow{
       .node = {.high = 1, .low = 2}, .client_address = {}, .peer_address = {}, .is_slow = true};
@@ -507,6 +510,7 @@ std::vector<SampleFrame> sample_frames() {
   std::vector<SampleFrame> out;
   add_session(out);
   add_client(out);
+  add_merging(out);
   add_ring(out);
   add_registers(out);
   add_replica(out);

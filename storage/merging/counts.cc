@@ -1,0 +1,58 @@
+#include "storage/merging/counts.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "base/wire/merging.h"
+
+namespace coterie::merging {
+
+Chains chains_in(const Cell& cell) {
+  Chains chains;
+  for (const Element& element : cell) {
+    if (element.kind != ElementKind::share && element.kind != ElementKind::cancel) continue;
+    const Tally tally = tally_of(element);
+    auto chain = std::ranges::lower_bound(chains, tally.chain, {}, &Chain::id);
+    if (chain == chains.end() || chain->id != tally.chain) {
+      const auto place = chain - chains.begin();
+      chains.insert(chain, Chain{.id = tally.chain});
+      chain = chains.begin() + place;
+    }
+    Tally& known = element.kind == ElementKind::share ? chain->share : chain->cancel;
+    if (tally.step <= known.step) continue;
+    known = tally;
+    if (element.kind == ElementKind::share) chain->written = element.sibling->timestamp;
+  }
+  for (const Element& element : cell) {
+    if (element.kind != ElementKind::seal) continue;
+    const std::vector<Dot> sealed = chains_of(element);
+    for (Chain& chain : chains) chain.is_sealed |= std::ranges::binary_search(sealed, chain.id);
+  }
+  return chains;
+}
+
+const Element* newest(const Cell& cell, ElementKind kind) {
+  const auto rank = [](const Element& element) {
+    return std::tuple(element.sibling->timestamp, element.sibling->dot);
+  };
+  const Element* out = nullptr;
+  for (const Element& element : cell) {
+    if (element.kind == kind && (out == nullptr || rank(element) > rank(*out))) out = &element;
+  }
+  return out;
+}
+
+std::optional<Total> count_of(const Cell& cell, const Chains& chains) {
+  if (std::ranges::none_of(chains, &Chain::is_live)) return std::nullopt;
+  const Element* text = newest(cell, ElementKind::text);
+  Total count = text == nullptr ? 0 : whole_number(text->body).value_or(0);
+  for (const Chain& chain : chains) count += chain.value();
+  return count;
+}
+
+std::int64_t saturated(Total count) {
+  return static_cast<std::int64_t>(std::clamp<Total>(count, INT64_MIN, INT64_MAX));
+}
+
+}  // namespace coterie::merging

@@ -1,0 +1,227 @@
+#include "storage/merging/draft.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "storage/records/versions.h"
+
+namespace coterie::merging {
+namespace {
+
+constexpr std::size_t searches_without_index = 24;
+
+}  // namespace
+
+Draft::Draft(const Record& record, const Author& author)
+    : before_(record), author_(author), next_(author.first) {
+  entries_.reserve(record.siblings.size() + 2);
+  for (const Sibling& sibling : record.siblings) take(sibling);
+  drop_cancelled_shares();
+  if (author.is_repetition) adopt_earlier_attempts();
+}
+
+std::size_t Draft::place_of(Scope scope) {
+  return std::min<std::size_t>(std::to_underlying(scope), 4);
+}
+
+void Draft::take(const Sibling& sibling) {
+  const Element element = element_of(sibling);
+  if (!index_.empty()) index_.emplace(element.slot, entries_.size());
+  entries_.push_back({.element = element});
+  Size& size = sizes_[place_of(element.slot.scope)];
+  ++size.elements;
+  size.values += element.is_value() ? 1U : 0U;
+  size.bytes += sibling.value.size();
+}
+
+/// A delete drops the shares that it sees. But it can also cancel the share of a concurrent fold.
+void Draft::drop_cancelled_shares() {
+  std::map<Dot, std::uint64_t> cancelled;
+  for (const Entry& entry : entries_) {
+    if (entry.element.kind != ElementKind::cancel) continue;
+    const Tally tally = tally_of(entry.element);
+    cancelled[tally.chain] = std::max(cancelled[tally.chain], tally.step);
+  }
+  if (cancelled.empty()) return;
+  for (const Entry& entry : entries_) {
+    if (entry.element.kind != ElementKind::share) continue;
+    const Tally tally = tally_of(entry.element);
+    const auto cancel = cancelled.find(tally.chain);
+    if (cancel != cancelled.end() && cancel->second >= tally.step) drop(entry.element);
+  }
+}
+
+/// The new context will overwrite what the earlier attempts have written, wherever it lies. But an
+/// attempt has also dropped old elements. So those of its elements that are here must stay.
+void Draft::adopt_earlier_attempts() {
+  for (std::size_t i = 0; i < before_.siblings.size(); ++i) {
+    const Element element = entries_[i].element;
+    const RequestId& request = element.sibling->request;
+    if (request.high != author_.request.high || request.low >= author_.request.low) continue;
+    if (request.is_zero() || entries_[i].is_dropped) continue;
+    drop(element);
+    add(element.slot, element.kind, element.body, element.sibling->expires_ms);
+  }
+}
+
+std::optional<ValueType> Draft::type() {
+  if (has_values(Scope::map)) return ValueType::map;
+  if (has_values(Scope::set)) return ValueType::set;
+  if (!has_values(Scope::key)) return std::nullopt;
+  return newest(cell({}), ElementKind::share) != nullptr ? ValueType::counter : ValueType::text;
+}
+
+std::uint64_t Draft::expires_ms() {
+  const Cell expiries = cell({.scope = Scope::expiry});
+  const Element* expiry = newest(expiries, ElementKind::expiry);
+  return expiry == nullptr ? 0 : expiry->sibling->expires_ms;
+}
+
+Cell Draft::cell(const Slot& slot) {
+  Cell out;
+  if (size(slot.scope).elements == 0) return out;
+  if (searches_++ < searches_without_index) {
+    for (const Entry& entry : entries_) {
+      if (!entry.is_dropped && entry.element.slot == slot) out.push_back(entry.element);
+    }
+    return out;
+  }
+  for (std::size_t i = index_.empty() ? 0 : entries_.size(); i < entries_.size(); ++i) {
+    index_.emplace(entries_[i].element.slot, i);
+  }
+  for (auto [at, end] = index_.equal_range(slot); at != end;) {
+    if (entries_[at->second].is_dropped) {
+      at = index_.erase(at);
+    } else {
+      out.push_back(entries_[at++->second].element);
+    }
+  }
+  return out;
+}
+
+void Draft::for_each_cell(Scope scope, const std::function<void(const Cell&)>& visit) {
+  if (size(scope).elements == 0) return;
+  visits_ += entries_.size();
+  std::vector<std::pair<BytesView, std::size_t>> order;
+  order.reserve(size(scope).elements);
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    const Slot& slot = entries_[i].element.slot;
+    if (!entries_[i].is_dropped && slot.scope == scope) order.emplace_back(slot.name, i);
+  }
+  std::ranges::sort(order);
+  for (std::size_t i = 0; i < order.size();) {
+    Cell same;
+    for (const BytesView name = order[i].first; i < order.size() && order[i].first == name; ++i) {
+      same.push_back(entries_[order[i].second].element);
+    }
+    visit(same);
+  }
+}
+
+void Draft::add(const Slot& slot, ElementKind kind, BytesView body, std::uint64_t expires_ms,
+                Timestamp timestamp) {
+  Added& added = added_.emplace_front();
+  added.value = encode_element(slot, kind, body);
+  added.sibling = {.dot = next_,
+                   .timestamp = timestamp,
+                   .expires_ms = expires_ms,
+                   .request = is_of_counter(kind) ? RequestId{} : author_.request,
+                   .is_delete = is_of_counter(kind),
+                   .value = added.value};
+  ++next_.sequence;
+  take(added.sibling);
+}
+
+void Draft::drop(const Element& element) {
+  const Sibling* old = before_.siblings.data();
+  const bool is_old = !std::less()(element.sibling, old) &&
+                      std::less()(element.sibling, old + before_.siblings.size());
+  const std::size_t place =
+      is_old ? static_cast<std::size_t>(element.sibling - old)
+             : before_.siblings.size() + (element.sibling->dot.sequence - author_.first.sequence);
+  entries_[place].is_dropped = true;
+  Size& size = sizes_[place_of(element.slot.scope)];
+  --size.elements;
+  size.values -= element.is_value() ? 1U : 0U;
+  size.bytes -= element.sibling->value.size();
+}
+
+void Draft::drop(const Cell& cell, ElementKind kind) {
+  for (const Element& element : cell) {
+    if (element.kind == kind) drop(element);
+  }
+}
+
+void Draft::cancel(const Cell& cell) {
+  if (newest(cell, ElementKind::share) == nullptr) return;
+  const Slot& slot = cell.front().slot;
+  // Old cancels get new dots, too. A concurrent fold drops the old ones, but their chains may go
+  // on.
+  drop(cell, ElementKind::share);
+  drop(cell, ElementKind::cancel);
+  if (is_planted("no cancels")) return;
+  for (const Chain& chain : chains_in(cell))
+    add(slot, ElementKind::cancel, encode_tally(chain.last()));
+  if (is_planted("delete ignores seals")) return;
+  for (const Element& seal : cell) {
+    if (seal.kind != ElementKind::seal) continue;
+    add(slot, ElementKind::cancel, encode_tally({.chain = seal.sibling->dot, .step = 1}));
+    drop(seal);
+  }
+}
+
+bool Draft::expire(std::uint64_t now_ms) {
+  const std::uint64_t end_ms = expires_ms();
+  if (end_ms == 0 || end_ms > now_ms) return drop_lone_expiry();
+  const auto is_later = [end_ms](const Element& element) {
+    return element.is_value() && element.sibling->timestamp.wall_ms() >= end_ms;
+  };
+  for (const Scope scope : {Scope::key, Scope::set, Scope::map}) {
+    for_each_cell(scope, [&](const Cell& same) {
+      // A counter stays or goes as a whole, because a fold does not keep the time of each share.
+      bool has_later_share = false;
+      for (const Element& element : same) {
+        if (element.kind == ElementKind::share) has_later_share |= is_later(element);
+        if (!is_of_counter(element.kind) && !is_later(element)) drop(element);
+      }
+      if (!has_later_share) cancel(same);
+    });
+  }
+  drop(cell({.scope = Scope::expiry}), ElementKind::expiry);
+  return true;
+}
+
+bool Draft::drop_lone_expiry() {
+  const bool has_value = has_values(Scope::key) || has_values(Scope::set) || has_values(Scope::map);
+  if (has_value || size(Scope::expiry).elements == 0) return false;
+  drop(cell({.scope = Scope::expiry}), ElementKind::expiry);
+  return true;
+}
+
+Dot Draft::last_dot() const {
+  return {.actor = next_.actor, .sequence = std::max(author_.first.sequence, next_.sequence - 1)};
+}
+
+Record Draft::record() const {
+  Record out{.context = before_.context, .optional_fields = before_.optional_fields};
+  out.context.add(last_dot());
+  if (author_.is_repetition) {
+    out.context.add(dot_of_attempt({.high = author_.request.high, .low = author_.request.low - 1}));
+  }
+  out.siblings.reserve(entries_.size());
+  const auto keep = [&](std::size_t from, std::size_t to) {
+    for (std::size_t i = from; i < to; ++i) {
+      if (!entries_[i].is_dropped) out.siblings.push_back(*entries_[i].element.sibling);
+    }
+  };
+  const auto& old = before_.siblings;
+  const auto lower = static_cast<std::size_t>(
+      std::ranges::lower_bound(old, author_.first, {}, &Sibling::dot) - old.begin());
+  keep(0, lower);
+  keep(old.size(), entries_.size());
+  keep(lower, old.size());
+  return out;
+}
+
+}  // namespace coterie::merging

@@ -1,0 +1,133 @@
+#include "storage/merging/tidying.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "base/codec.h"
+#include "base/hash.h"
+#include "base/wire/merging_limits.h"
+#include "storage/merging/draft.h"
+
+namespace coterie::merging {
+namespace {
+
+/// Seals and folds always use these two actors, so a busy counter's context does not grow.
+constexpr ActorId sealing_actor{0x7365616c73656173};
+constexpr ActorId folding_actor{0x666f6c64666f6c64};
+/// One round seals at most this many counters of a map. Their number is the low part of a dot.
+constexpr std::size_t seals_a_round = 4095;
+
+/// Two rounds may run at once under one generation. The digest keeps their dots apart.
+Dot first_dot(ActorId actor, Generation generation, std::uint64_t work) {
+  return {.actor = actor, .sequence = generation.value << 24 | (work & 4095) << 12 | 1};
+}
+
+bool needs_seal(const Chains& chains) {
+  return chains.size() > limits::chains_a_counter || !std::ranges::all_of(chains, &Chain::is_live);
+}
+
+Bytes listed(const Chains& chains) {
+  std::vector<Dot> ids;
+  for (const Chain& chain : chains) ids.push_back(chain.id);
+  return encode_chains(ids);
+}
+
+/// Visits the counters that a seal or a fold works on.
+void for_each_due(Draft& draft, wire::Purging what,
+                  const std::function<void(const Cell&, const Chains&)>& visit) {
+  std::size_t visited = 0;
+  for (const Scope scope : {Scope::key, Scope::map}) {
+    draft.for_each_cell(scope, [&](const Cell& cell) {
+      const Chains chains = chains_in(cell);
+      const bool is_due = what == wire::Purging::fold ? newest(cell, ElementKind::seal) != nullptr
+                                                      : needs_seal(chains);
+      if (is_due && visited++ < seals_a_round) visit(cell, chains);
+    });
+  }
+}
+
+/// Returns true for a seal, and for the shares and cancels of its chains.
+bool is_folded(const Element& element, const Chains& chains) {
+  if (element.kind == ElementKind::seal) return true;
+  if (!is_of_counter(element.kind)) return false;
+  return std::ranges::lower_bound(chains, tally_of(element).chain, {}, &Chain::id)->is_sealed;
+}
+
+/// Returns 0 if no counter needs this work.
+std::uint64_t digest_of_work(Draft& draft, wire::Purging what) {
+  Bytes subject;
+  ByteWriter writer(subject);
+  for_each_due(draft, what, [&](const Cell& cell, const Chains& chains) {
+    if (what == wire::Purging::seal) {
+      return writer.sized(encode_element(cell.front().slot, ElementKind::seal, listed(chains)));
+    }
+    for (const Element& element : cell) {
+      if (!is_folded(element, chains)) continue;
+      writer.u64(element.sibling->dot.actor.value);
+      writer.varint(element.sibling->dot.sequence);
+      writer.sized(element.sibling->value);
+    }
+  });
+  return subject.empty() ? 0 : std::max<std::uint64_t>(1, hash64(subject));
+}
+
+void fold(Draft& draft, const Cell& cell, const Chains& chains) {
+  Tally sum{.chain = newest(cell, ElementKind::seal)->sibling->dot};
+  Timestamp latest;
+  for (const Chain& chain : chains) {
+    if (!chain.is_sealed || !chain.is_live()) continue;
+    sum.step = 1;
+    sum.total += chain.value();
+    latest = std::max(latest, chain.written);
+  }
+  for (const Element& element : cell) {
+    if (is_folded(element, chains)) draft.drop(element);
+  }
+  if (sum.step != 0) draft.add(cell.front().slot, ElementKind::share, encode_tally(sum), 0, latest);
+}
+
+}  // namespace
+
+std::optional<Due> due(const Record& record, std::uint64_t expired_ms) {
+  Draft draft(record);
+  if (draft.expire(expired_ms)) return Due{.what = wire::Purging::expire, .digest = digest(record)};
+  for (const auto what : {wire::Purging::fold, wire::Purging::seal}) {
+    const std::uint64_t work = digest_of_work(draft, what);
+    if (work != 0) return Due{.what = what, .digest = work};
+  }
+  return std::nullopt;
+}
+
+bool may_be_due(const Record& outline, std::uint64_t expired_ms) {
+  std::set<ActorId> counting;
+  for (const Sibling& sibling : outline.siblings) {
+    if (sibling.expires_ms != 0 && sibling.expires_ms <= expired_ms) return true;
+    if (!sibling.is_delete) continue;
+    if (sibling.timestamp == Timestamp{}) return true;  // a cancel or a seal
+    counting.insert(sibling.dot.actor);
+  }
+  return counting.size() > limits::chains_a_counter;
+}
+
+std::optional<Bytes> tidied(BytesView key, const Record& record, const Due& work,
+                            Generation generation) {
+  const Dot first =
+      work.what == wire::Purging::expire
+          ? Dot{.actor = ActorId{work.digest}, .sequence = 1}
+          : first_dot(work.what == wire::Purging::seal ? sealing_actor : folding_actor, generation,
+                      work.digest);
+  if (record.context.covers(first)) return std::nullopt;
+  Draft draft(record, {.first = first});
+  if (work.what == wire::Purging::expire) {
+    draft.expire(UINT64_MAX);
+  } else {
+    for_each_due(draft, work.what, [&](const Cell& cell, const Chains& chains) {
+      if (work.what == wire::Purging::fold) return fold(draft, cell, chains);
+      draft.add(cell.front().slot, ElementKind::seal, listed(chains));
+    });
+  }
+  return encode_record(key, draft.record());
+}
+
+}  // namespace coterie::merging
