@@ -1,17 +1,35 @@
 #include "node/replica/purge.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/limits.h"
+#include "base/planted.h"
 #include "node/replica/register_votes.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
+namespace {
+
+std::uint64_t long_before(WallTime now) {
+  return static_cast<std::uint64_t>(
+      (now - limits::expired_before_purge).time_since_epoch().count());
+}
+
+bool is_merging_outline(const Record& record, Resolver resolver) {
+  return resolver == Resolver::merge && !record.siblings.empty() &&
+         record.siblings.front().value.empty();
+}
+
+}  // namespace
+
 std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, WallTime now) {
-  const auto long_ago =
-      static_cast<std::uint64_t>((now - limits::expired_before_purge).time_since_epoch().count());
+  const auto long_ago = long_before(now);
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   const bool shows_nothing = std::ranges::all_of(record.siblings, [&](const Sibling& sibling) {
+    // An element is dropped by a write, or it could come back from an owner that misses the purge.
+    if (resolver == Resolver::merge)
+      return is_planted("erase cancels") && sibling.is_delete && sibling.timestamp == Timestamp{};
     // Until this node's clock has reached the delete, only the tombstone stops a late put.
     const bool is_removed =
         resolver == Resolver::lww && sibling.is_delete && sibling.timestamp.wall_ms() <= now_ms;
@@ -26,6 +44,20 @@ std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, 
   return std::nullopt;
 }
 
+std::optional<merging::Due> purge_for(const Record& record, Resolver resolver, WallTime now) {
+  const auto what = purgeable(record, resolver, now);
+  if (resolver == Resolver::merge && what != wire::Purging::erase &&
+      !is_merging_outline(record, resolver)) {
+    if (const auto due = merging::due(record, long_before(now))) return due;
+  }
+  if (!what) return std::nullopt;
+  return merging::Due{.what = *what, .digest = digest(record)};
+}
+
+bool needs_values(const Record& record, Resolver resolver, WallTime now) {
+  return is_merging_outline(record, resolver) && merging::may_be_due(record, long_before(now));
+}
+
 std::optional<wire::Purging> purgeable(const Register& value, Generation generation, WallTime now,
                                        std::uint64_t revision_base) {
   return may_erase(value, generation, now, revision_base) ? std::optional(wire::Purging::erase)
@@ -34,7 +66,7 @@ std::optional<wire::Purging> purgeable(const Register& value, Generation generat
 
 Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
                      Resolver resolver, WallTime now, Generation generation,
-                     std::uint64_t revision_base) {
+                     std::uint64_t revision_base, bool may_fold) {
   if (!local) return Purged{};
   if (is_register(*local)) {
     const auto value = decode_register(entry.key, *local);
@@ -49,17 +81,22 @@ Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> loc
   }
   const auto record = decode_record(entry.key, *local);
   if (!record) return std::unexpected(record.error());
-  if (digest(*record) != entry.digest) return Purged{};
-  if (purgeable(*record, resolver, now) != entry.what) return Purged{};
-  Purged out{.old_leaf_hash = leaf_hash(entry.key, entry.digest)};
+  const merging::Due work{.what = entry.what, .digest = entry.digest};
+  if (purge_for(*record, resolver, now) != work) return Purged{};
+  if (entry.what == wire::Purging::fold && !may_fold)
+    return Purged{.outcome = PurgeOutcome::foldable};
+  Purged out{.old_leaf_hash = leaf_hash(entry.key, digest_of_encoded(*local))};
   if (entry.what == wire::Purging::erase) {
     out.outcome = PurgeOutcome::erase;
     return out;
   }
-  const Record kept = trimmed(*record);
+  auto kept = entry.what == wire::Purging::trim
+                  ? encode_record(entry.key, trimmed(*record))
+                  : merging::tidied(entry.key, *record, work, generation);
+  if (!kept) return Purged{};
   out.outcome = PurgeOutcome::rewrite;
-  out.record = encode_record(entry.key, kept);
-  out.new_leaf_hash = leaf_hash(entry.key, digest(kept));
+  out.record = *std::move(kept);
+  out.new_leaf_hash = leaf_hash(entry.key, digest_of_encoded(out.record));
   return out;
 }
 

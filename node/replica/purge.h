@@ -8,6 +8,7 @@
 #include "base/instant.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
+#include "storage/merging/tidying.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 
@@ -23,7 +24,19 @@ namespace coterie::replica {
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver,
                                                      WallTime now);
 
-enum class PurgeOutcome : std::uint8_t { unchanged, erase, rewrite };
+/// Like purgeable(), with the digest that all owners must agree on. In a merging bucket, this also
+/// finds the work of storage/merging/tidying.h, for which `record` must not be an outline.
+[[nodiscard]] std::optional<merging::Due> purge_for(const Record& record, Resolver resolver,
+                                                    WallTime now);
+/// Returns true if `record` is an outline, and purge_for() may depend on its values.
+[[nodiscard]] bool needs_values(const Record& record, Resolver resolver, WallTime now);
+
+enum class PurgeOutcome : std::uint8_t {
+  unchanged,
+  erase,
+  rewrite,
+  foldable,  ///< the record is unchanged, and would have been folded with `may_fold`
+};
 
 struct Purged {
   PurgeOutcome outcome = PurgeOutcome::unchanged;
@@ -36,7 +49,7 @@ struct Purged {
 /// chosen for the purge. Errors: corrupt, unsupported_version (of the local record).
 [[nodiscard]] Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
                                    Resolver resolver, WallTime now, Generation generation = {},
-                                   std::uint64_t revision_base = 0);
+                                   std::uint64_t revision_base = 0, bool may_fold = false);
 /// Returns what a purge may do to a register (register_votes.h), or nullopt if the register must
 /// stay as it is. `generation` is the generation that all owners would have after the purge.
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Register& value, Generation generation,

@@ -391,7 +391,10 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::PurgeApply& message
                                                  const Envelope& envelope) {
   const auto done = parts_.replicas.purges().apply(message, parts_.clock.wall_now());
   if (!done) return std::unexpected(done.error());
-  const wire::PurgeApplyReply reply{.purged = done->purged, .trimmed = done->trimmed};
+  const wire::PurgeApplyReply reply{.purged = done->purged,
+                                    .trimmed = done->trimmed,
+                                    .foldable = done->compared.foldable,
+                                    .actor = done->compared.actor};
   return Answer{.rests = done->rests, .frame = wire::encode(reply, envelope)};
 }
 

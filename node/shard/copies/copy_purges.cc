@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/merging_limits.h"
 #include "node/replica/purge.h"
 #include "node/shard/copies/key_bucket.h"
 #include "storage/records/key.h"
@@ -52,8 +53,14 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
   // The purge will raise this copy's generation to at least `next`.
   const Generation next{copy.generation().value + 1};
   std::size_t seen = 0;
+  std::vector<Bytes> large;  // keys of merging buckets whose outlines are not enough
+  const auto consider = [&](BytesView key, const Record& record, Resolver resolver) {
+    if (const auto due = replica::purge_for(record, resolver, now)) {
+      out.listing.entries.push_back({.key = Bytes(key), .digest = due->digest, .what = due->what});
+    }
+  };
   const auto visit = [&](BytesView key, BytesView value) {
-    if (++seen > limits::scan_page_records) {
+    if (++seen > limits::scan_page_records || large.size() == limits::large_keys_a_purge_page) {
       out.listing.reach = key;
       return false;
     }
@@ -72,10 +79,11 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     // A bucket that this node does not know was created in a newer epoch. Skip its records, because
     // purging depends on the bucket's settings.
     const auto* bucket = bucket_of(epoch, key);
-    const auto what =
-        bucket != nullptr ? replica::purgeable(*record, bucket->resolver, now) : std::nullopt;
-    if (what) {
-      out.listing.entries.push_back({.key = Bytes(key), .digest = digest(*record), .what = *what});
+    if (bucket == nullptr) return true;
+    if (replica::needs_values(*record, bucket->resolver, now)) {
+      large.emplace_back(key);
+    } else {
+      consider(key, *record, bucket->resolver);
     }
     return true;
   };
@@ -84,6 +92,12 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
       !scanned) {
     return std::unexpected(scanned.error());
   }
+  for (const Bytes& key : large) {
+    const auto stored = store_.get(Space::records, key);
+    if (!stored || !*stored) continue;
+    if (const auto record = decode_record(key, **stored)) consider(key, *record, Resolver::merge);
+  }
+  std::ranges::sort(out.listing.entries, {}, &transfer::PurgeEntry::key);
   return out;
 }
 
@@ -105,8 +119,13 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
     if (!stored) return std::unexpected(stored.error());
     auto done = replica::purge(entry, *stored ? std::optional<BytesView>(**stored) : std::nullopt,
                                resolver_of(held_.epoch(), entry.key), now, message.scope.generation,
-                               revision_base_of(held_.epoch(), entry.key));
+                               revision_base_of(held_.epoch(), entry.key), message.may_fold);
     if (!done || done->outcome == replica::PurgeOutcome::unchanged) continue;
+    if (done->outcome == replica::PurgeOutcome::foldable) {
+      out.compared.foldable.push_back(static_cast<std::uint16_t>(&entry - message.entries.data()));
+      out.compared.actor = copy.actor();
+      continue;
+    }
     const bool is_erased = done->outcome == replica::PurgeOutcome::erase;
     Write write{.space = Space::records,
                 .key = Bytes(entry.key),

@@ -44,11 +44,13 @@ class CopyPurges {
   struct Applied {
     std::uint32_t purged = 0;
     std::uint32_t trimmed = 0;
+    transfer::PurgeCompared compared;
     RestsOn rests;
   };
   /// Purges the records that the message lists, except those that have changed since they were
   /// listed. Each record is either erased or trimmed. Trimming shortens the record's context by
-  /// removing the actors that no longer have a value in it.
+  /// removing the actors that no longer have a value in it. A record of a merging bucket may be
+  /// tidied instead, which counts as trimming.
   [[nodiscard]] Result<Applied> apply(const wire::PurgeApply& message, WallTime now);
 
  private:

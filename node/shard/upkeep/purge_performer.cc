@@ -24,8 +24,8 @@ Result<Generation> raised_of(const wire::PurgeRaiseReply& reply) {
   return reply.generation;
 }
 
-Result<void> applied_of(const wire::PurgeApplyReply& /*its counts are the owner's own*/) {
-  return {};
+Result<transfer::PurgeCompared> applied_of(const wire::PurgeApplyReply& reply) {
+  return transfer::PurgeCompared{.foldable = reply.foldable, .actor = reply.actor};
 }
 
 }  // namespace
@@ -88,8 +88,10 @@ void PurgePerformer::raise(NodeId owner, PartitionId partition, const Raise& to,
 }
 
 void PurgePerformer::apply(NodeId owner, PartitionId partition, Generation generation,
-                           std::span<const transfer::PurgeEntry> entries, Done<void> done) {
-  wire::PurgeApply message{.scope = scope(partition, generation), .entries = {}};
+                           std::span<const transfer::PurgeEntry> entries, bool may_fold,
+                           Done<transfer::PurgeCompared> done) {
+  wire::PurgeApply message{
+      .scope = scope(partition, generation), .entries = {}, .may_fold = may_fold};
   message.entries.reserve(entries.size());
   for (const auto& entry : entries) {
     message.entries.push_back({.key = entry.key, .digest = entry.digest, .what = entry.what});
@@ -97,7 +99,10 @@ void PurgePerformer::apply(NodeId owner, PartitionId partition, Generation gener
   if (owner != parts_.self) return ask(owner, message, std::move(done), applied_of);
   const auto purged = parts_.replicas.purges().apply(message, parts_.clock.wall_now());
   if (!purged) return done(std::unexpected(purged.error()));
-  parts_.gate.call(purged->rests.position, [done = std::move(done)]() mutable { done({}); });
+  parts_.gate.call(purged->rests.position,
+                   [compared = purged->compared, done = std::move(done)]() mutable {
+                     done(std::move(compared));
+                   });
 }
 
 WallTime PurgePerformer::wall_now() const {

@@ -36,7 +36,8 @@ class PurgePerformer final : public transfer::PurgePort {
             Done<transfer::PurgeListing> done) override;
   void raise(NodeId owner, PartitionId partition, const Raise& to, Done<Generation> done) override;
   void apply(NodeId owner, PartitionId partition, Generation generation,
-             std::span<const transfer::PurgeEntry> entries, Done<void> done) override;
+             std::span<const transfer::PurgeEntry> entries, bool may_fold,
+             Done<transfer::PurgeCompared> done) override;
   [[nodiscard]] bool is_alive(NodeId node) const override;
   [[nodiscard]] WallTime wall_now() const override;
 

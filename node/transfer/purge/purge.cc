@@ -224,11 +224,13 @@ void Purge::ask(const PurgeRound::Question& question) {
                            });
                          });
     case PurgeRound::Step::apply:
+    case PurgeRound::Step::fold:
       return port_.apply(owner, partition_, round_->generation(), round_->batch(),
-                         [answered, id](Result<void> applied) {
+                         round_->step() == PurgeRound::Step::fold,
+                         [answered, id](Result<PurgeCompared> applied) {
                            answered([&](PurgeRound& round) {
                              if (!applied) return round.on_failed(id, applied.error());
-                             round.on_applied(id);
+                             round.on_applied(id, *applied);
                            });
                          });
     case PurgeRound::Step::done:

@@ -40,7 +40,8 @@ class PurgePort {
   virtual void raise(NodeId owner, PartitionId partition, const Raise& to,
                      Done<Generation> done) = 0;
   virtual void apply(NodeId owner, PartitionId partition, Generation generation,
-                     std::span<const PurgeEntry> entries, Done<void> done) = 0;
+                     std::span<const PurgeEntry> entries, bool may_fold,
+                     Done<PurgeCompared> done) = 0;
   [[nodiscard]] virtual bool is_alive(NodeId node) const = 0;
   /// Returns the wall-clock time. The purge uses it to report since when an absent node has blocked
   /// purges.

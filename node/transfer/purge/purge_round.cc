@@ -60,8 +60,17 @@ void PurgeRound::on_raised(std::uint64_t id, Generation generation) {
   advance();
 }
 
-void PurgeRound::on_applied(std::uint64_t id) {
-  if (take(id)) advance();
+void PurgeRound::on_applied(std::uint64_t id, const PurgeCompared& compared) {
+  const auto owner = take(id);
+  if (!owner) return;
+  // An owner that has restarted may have passed a late addition on, and then lost it.
+  const bool is_same_copy = compared.actor == actor(*owner) || is_planted("fold after restart");
+  if (!is_planted("fold compares once")) {
+    std::erase_if(foldable_, [&](std::uint16_t entry) {
+      return !is_same_copy || !std::ranges::binary_search(compared.foldable, entry);
+    });
+  }
+  advance();
 }
 
 void PurgeRound::on_failed(std::uint64_t id, const Error& error) {
@@ -75,7 +84,8 @@ void PurgeRound::on_failed(std::uint64_t id, const Error& error) {
   }
   // An owner has failed while the purge was being applied. The other owners may still purge the
   // records already selected, because all owners have raised their generation. Then the round ends.
-  if (step_ == Step::apply) {
+  if (step_ == Step::apply || step_ == Step::fold) {
+    foldable_.clear();
     reach_.clear();
     return advance();
   }
@@ -95,6 +105,8 @@ void PurgeRound::advance() {
     return ask(Step::clear);
   } else if (step_ == Step::raise || step_ == Step::clear) {
     return ask(Step::apply);
+  } else if (step_ == Step::apply && keep_foldable()) {
+    return ask(Step::fold);
   }
   if (reach_.empty()) {
     step_ = reason_.empty() ? Step::done : Step::abandoned;
@@ -102,6 +114,15 @@ void PurgeRound::advance() {
   }
   from_ = reach_;
   ask(Step::list);
+}
+
+/// Reduces the batch to the entries that may be folded. Returns false if there are none.
+bool PurgeRound::keep_foldable() {
+  std::vector<PurgeEntry> kept;
+  for (const std::uint16_t entry : std::exchange(foldable_, {})) kept.push_back(batch_[entry]);
+  if (kept.empty()) return false;
+  batch_ = std::move(kept);
+  return true;
 }
 
 /// Selects the records to purge: those that all owners have listed with the same content. The lists
@@ -147,6 +168,8 @@ void PurgeRound::compare() {
   for (const PurgeEntry& entry : first->entries) {
     const auto found = listed.find(entry.key);
     if (found == listed.end() || found->second.alike != asked) continue;
+    if (entry.what == wire::Purging::fold)
+      foldable_.push_back(static_cast<std::uint16_t>(batch_.size()));
     batch_.push_back(entry);
     listed.erase(found);
   }

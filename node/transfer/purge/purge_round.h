@@ -31,6 +31,13 @@ struct PurgeListing {
   ActorId actor;          // the actor that the owner's copy had when it made the list
 };
 
+/// An owner's answer in the step `apply`.
+struct PurgeCompared {
+  /// The indexes of the batch's entries of kind `fold` that have not changed.
+  std::vector<std::uint16_t> foldable;
+  ActorId actor;
+};
+
 /// Coordinates the erasing of one partition's tombstones and expired values (docs/architecture.md,
 /// Deletes and expiry). It handles the records in batches, with three steps per batch:
 /// 1. All N owners list the records that could be purged, and report their copy's generation.
@@ -56,11 +63,15 @@ struct PurgeListing {
 /// If a bystander refuses an owner's record for this reason, that owner was restored to an older
 /// state.
 ///
+/// The counters of merging buckets need a fourth step, `fold`. It is for those that no owner found
+/// changed in step 3, after which no old message can bring a further addition to their sealed
+/// chains.
+///
 /// This class does no I/O. It is copyable, because the state explorer (tests/explore) needs that.
 /// It ignores duplicate replies, and replies to requests of an earlier step.
 class PurgeRound {
  public:
-  enum class Step : std::uint8_t { list, raise, clear, apply, done, abandoned };
+  enum class Step : std::uint8_t { list, raise, clear, apply, fold, done, abandoned };
   struct Question {
     std::uint64_t id = 0;
     /// The index of the node to ask. The owners come first, then the other members. Those members
@@ -77,7 +88,8 @@ class PurgeRound {
   /// Returns the key at which the owners must start listing their records. Valid while step() is
   /// `list`.
   [[nodiscard]] const Bytes& from() const { return from_; }
-  /// Returns the generation of this purge. Valid while step() is `raise`, `clear` or `apply`.
+  /// Returns the generation of this purge. Valid while step() is `raise`, `clear`, `apply` or
+  /// `fold`.
   [[nodiscard]] Generation generation() const { return generation_; }
   /// Returns the generation of the last purge that any owner has applied. An owner whose generation
   /// is lower has been restored to an older state. In the step `raise`, such an owner must reply
@@ -88,13 +100,14 @@ class PurgeRound {
   [[nodiscard]] ActorId actor(std::size_t owner) const {
     return owner < owners_ ? listings_[owner].actor : ActorId{};
   }
-  /// For the step `apply`: returns the records to purge, which all owners have listed with the same
-  /// content.
+  /// For the steps `apply` and `fold`: returns the records to purge, which all owners have listed
+  /// with the same content.
   [[nodiscard]] const std::vector<PurgeEntry>& batch() const { return batch_; }
+  [[nodiscard]] const std::vector<std::uint16_t>& foldable() const { return foldable_; }
 
   void on_listed(std::uint64_t id, PurgeListing listing);
   void on_raised(std::uint64_t id, Generation generation);
-  void on_applied(std::uint64_t id);
+  void on_applied(std::uint64_t id, const PurgeCompared& compared = {});
   void on_failed(std::uint64_t id, const Error& error);
 
   /// Returns the index of the node that made the purge fail; reason() says why. Valid once step()
@@ -111,6 +124,7 @@ class PurgeRound {
   void ask(Step step);
   void advance();
   void compare();
+  [[nodiscard]] bool keep_foldable();
 
   Step step_ = Step::list;
   std::size_t owners_;
@@ -128,6 +142,8 @@ class PurgeRound {
   Generation purged_;
   bool is_one_behind_ = false;
   std::vector<PurgeEntry> batch_;
+  // The indexes of the entries to fold that no owner has found changed so far.
+  std::vector<std::uint16_t> foldable_;
   std::size_t blamed_ = 0;
   std::string reason_;
   std::uint64_t unequal_ = 0;

@@ -11,7 +11,8 @@ namespace {
 struct SilentOwners final : PurgePort {
   void list(NodeId, PartitionId, BytesView, Done<PurgeListing>) override {}
   void raise(NodeId, PartitionId, const Raise&, Done<Generation>) override {}
-  void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, Done<void>) override {}
+  void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, bool,
+             Done<PurgeCompared>) override {}
   bool is_alive(NodeId) const override { return true; }
   WallTime wall_now() const override { return {}; }
 };
@@ -22,7 +23,8 @@ TEST_CASE("the pause after a pass grows with the pages that had nothing to purge
       done(PurgeListing{.reach = from.size() < 100 ? Bytes(from) + "k" : Bytes()});
     }
     void raise(NodeId, PartitionId, const Raise&, Done<Generation>) override {}
-    void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, Done<void>) override {}
+    void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, bool,
+               Done<PurgeCompared>) override {}
     bool is_alive(NodeId) const override { return true; }
     WallTime wall_now() const override { return {}; }
   } owners;
