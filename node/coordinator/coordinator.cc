@@ -24,17 +24,18 @@ Coordinator::Coordinator(NodeId self, LocalReplica& local, Outbox& outbox, const
     : parts_{.self = self, .local = local, .outbox = outbox, .options = options},
       puts_(parts_),
       gets_(parts_),
+      merging_puts_(parts_, puts_, gets_),
       scans_(parts_),
       applies_(parts_) {}
 
 void Coordinator::put(const Request& request, BytesView key, const wire::Put& put, const Now& now) {
-  puts_.start({.client = request.client,
-               .deadline = request.deadline,
-               .bucket = request.bucket,
-               .placement = request.placement,
-               .key = key,
-               .put = put},
-              now);
+  const Puts::Start start{.client = request.client,
+                          .deadline = request.deadline,
+                          .bucket = request.bucket,
+                          .placement = request.placement,
+                          .key = key,
+                          .put = put};
+  request.bucket.is_merging() ? merging_puts_.start(start, now) : puts_.start(start, now);
 }
 
 bool Coordinator::remembers(RequestId id, const Now& now) {

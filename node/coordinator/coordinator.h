@@ -13,6 +13,7 @@
 #include "node/coordinator/common/parts.h"
 #include "node/coordinator/common/placement.h"
 #include "node/coordinator/linearizable/applies.h"
+#include "node/coordinator/merging_puts.h"
 #include "node/coordinator/reads/gets.h"
 #include "node/coordinator/reads/scans.h"
 #include "node/coordinator/writes/puts.h"
@@ -152,6 +153,7 @@ class Coordinator {
   Parts parts_;
   Puts puts_;
   Gets gets_;
+  MergingPuts merging_puts_;
   Scans scans_;
   Applies applies_;
 };

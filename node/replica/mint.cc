@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "base/wire/backup.h"
 #include "base/wire/write_window.h"
+#include "node/replica/merging_mint.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -71,6 +72,14 @@ Result<ClientContext> replaced_by(const MintRequest& request, BytesView key) {
   return context;
 }
 
+Result<Minted> with_hashes(Result<Minted> minted, BytesView key, std::optional<BytesView> local) {
+  if (!minted) return minted;
+  minted->digest = digest_of_encoded(minted->record);
+  minted->old_leaf_hash = local ? leaf_hash(key, digest_of_encoded(*local)) : 0;
+  minted->new_leaf_hash = leaf_hash(key, minted->digest);
+  return minted;
+}
+
 /// Adds a sibling from a backup. Its dot depends only on its index among the siblings, so retrying
 /// the put, even at another owner, creates no duplicate.
 Result<Minted> restore(BytesView key, std::optional<BytesView> local, const MintRequest& request) {
@@ -82,6 +91,9 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
   }
   const Result<Record> before = local ? decode_record(key, *local) : Record{};
   if (!before) return fail(ErrorCode::corrupt, before.error().message);
+  if (request.resolver == Resolver::merge) {
+    return with_hashes(restore_value(key, *before, request.value, *origin), key, local);
+  }
   const Sibling sibling{.dot = {.actor = ActorId{origin->index + 1U}, .sequence = 1},
                         .timestamp = origin->timestamp,
                         .expires_ms = origin->expires_ms,
@@ -99,7 +111,7 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
 }  // namespace
 
 bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
-  if (request.is_restore) return false;
+  if (request.is_restore || request.resolver == Resolver::merge) return false;
   const Result<ClientContext> context = decode_context(key, request.context);
   const Result<Record> before = decode_record(key, local);
   if (!context || !before) return false;
@@ -120,7 +132,7 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     Result<Record> decoded = decode_record(key, *local);
     if (!decoded) return fail(ErrorCode::corrupt, decoded.error().message);
     before = std::move(*decoded);
-    if (!request.id.is_zero()) {
+    if (!request.id.is_zero() && !request.is_change) {
       const auto same = std::ranges::find(before.siblings, request.id, &Sibling::request);
       if (same != before.siblings.end()) return known(key, before, *context, *same);
     }
@@ -133,12 +145,15 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
   }
 
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
-  const Timestamp timestamp = request.resolver == Resolver::lww && !is_planted("lww loser")
+  const Timestamp timestamp = request.resolver != Resolver::siblings && !is_planted("lww loser")
                                   ? clock.make_above(request.now, floor)
                                   : clock.make(request.now);
   if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
       !in_time && !is_planted("late attempt")) {
     return std::unexpected(in_time.error());
+  }
+  if (request.resolver == Resolver::merge) {
+    return with_hashes(mint_change(copy, key, before, request, timestamp), key, local);
   }
   const Dot dot = copy.next_dot();
   const Result<Record> after = apply(before, *context, request, dot, timestamp);
@@ -148,10 +163,7 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                 .dot = dot,
                 .timestamp = timestamp,
                 .siblings = count_of(*after)};
-  minted.digest = digest_of_encoded(minted.record);
-  minted.old_leaf_hash = local ? leaf_hash(key, digest_of_encoded(*local)) : 0;
-  minted.new_leaf_hash = leaf_hash(key, minted.digest);
-  return minted;
+  return with_hashes(std::move(minted), key, local);
 }
 
 }  // namespace coterie::replica

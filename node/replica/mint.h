@@ -31,6 +31,10 @@ struct MintRequest {
   bool is_restore = false;
   std::uint64_t not_after_ms = 0;      ///< as in wire::Put
   std::uint64_t repeats_after_ms = 0;  ///< as in wire::Put
+  // These fields are for merging buckets, which ignore `expires_ms`.
+  bool is_change = false;
+  std::uint64_t time_to_live_ms = 0;
+  std::uint64_t default_time_to_live_ms = 0;
 };
 
 struct Minted {
@@ -53,6 +57,7 @@ struct Minted {
   /// True if this is a retry of a request that already got a dot, here or at another owner. `dot`
   /// is then the original dot.
   bool is_known = false;
+  Bytes outcomes = {};  ///< of a change in a merging bucket
 };
 
 /// Returns true if mint() would keep none of the values of `local`. Its outline is then enough.
@@ -64,6 +69,7 @@ struct Minted {
 /// nothing and give the copy a new actor.
 /// Errors:
 /// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
+/// - wrong_type, overflow: only in a merging bucket.
 /// - expired: the put has missed its window (base/wire/write_window.h).
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.

@@ -17,10 +17,22 @@ namespace coterie::service {
   return range;
 }
 
+/// An older program takes a merging bucket for one with siblings, and would copy its elements.
+[[nodiscard]] inline Result<void> check_resolvers(const wire::BackupScan& scan,
+                                                  const Epoch& epoch) {
+  for (const auto& wanted : scan.buckets) {
+    const Bucket* bucket = epoch.bucket(wanted.id);
+    if (bucket == nullptr || bucket->is_merging() == (wanted.resolver == Resolver::merge)) continue;
+    return fail(ErrorCode::refused, "this cluster has merging buckets; use a newer cluster-admin");
+  }
+  return {};
+}
+
 /// Returns the key range that a backup scan covers. Errors: corrupt, unknown_bucket.
 [[nodiscard]] inline Result<KeyRange> backup_range(const wire::Scan& scan, const Epoch& epoch) {
   const auto asked = wire::decode_backup_scan(scan.backup);
   if (!asked) return std::unexpected(asked.error());
+  if (auto known = check_resolvers(*asked, epoch); !known) return std::unexpected(known.error());
   for (const auto& wanted : asked->buckets) {
     const Bucket* bucket = epoch.bucket(wanted.id);
     if (bucket != nullptr && bucket->holds_files() && bucket->is_linearizable()) {

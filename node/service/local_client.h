@@ -48,7 +48,7 @@ class LocalClient {
   virtual ~LocalClient() = default;
   virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
   // get(), put() and scan() copy the request, so the caller need not keep it alive. put() also
-  // assigns a request id.
+  // assigns a request id. A change that is not merging::is_repeatable() is executed at most once.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
   virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;

@@ -9,6 +9,7 @@
 #include "base/spare_buffers.h"
 #include "base/transaction_limits.h"
 #include "base/wire/codec.h"
+#include "base/wire/merging.h"
 #include "base/wire/stretched.h"
 #include "node/service/local_client_limits.h"
 
@@ -46,6 +47,13 @@ BucketId bucket_asked_by(const AnyRequest& request) {
     }
   };
   return std::visit(bucket, request);
+}
+
+bool runs_only_once(const AnyRequest& request) {
+  const auto* put = std::get_if<wire::Put>(&request);
+  if (put == nullptr || !put->is_change) return false;
+  const auto change = merging::decode_change(put->value);
+  return !change || !merging::is_repeatable(*change);
 }
 
 Error no_room_for(const Bytes& what) {
@@ -96,6 +104,7 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
   Pending& pending = *pending_.find(*id);
   pending.call = std::move(call);
   pending.plain = std::move(plain);
+  pending.runs_once = pending.plain && runs_only_once(pending.plain->request());
   pending.then = [typed = std::move(then)](Result<AnyReply> reply) mutable {
     if (!reply) return typed(std::unexpected(reply.error()));
     auto* fitting = std::get_if<Reply>(&*reply);
@@ -191,22 +200,23 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   const Instant now = parts_.turns.began();
   const Duration age = now - pending.began;
   // The first attempts have short timeouts, so that time is left to retry if an owner hangs.
+  const Duration left = stretched(limits::local_retry_time) - age;
   const Duration patience =
-      call.until_revision != 0
-          ? limits::local_watch_time
-          : std::max<Duration>(stretched(limits::local_try_time),
-                               std::min<Duration>(age, stretched(limits::local_retry_time) - age));
+      call.until_revision != 0 ? limits::local_watch_time
+                               : std::max<Duration>(stretched(limits::local_try_time),
+                                                    pending.runs_once ? left : std::min(age, left));
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
-  const Service::Call from{.protocol = protocol_,
-                           .connection = ConnectionId{id},
-                           .request_id = id,
-                           .deadline_ms = whole_ms(patience + extra_time_of(call)),
-                           .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
-                                                                        : call.arguments.size()),
-                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
-                           .may_be_guest = pending.may_be_guest,
-                           .is_repeatable = pending.tries <= limits::local_put_moves};
+  const Service::Call from{
+      .protocol = protocol_,
+      .connection = ConnectionId{id},
+      .request_id = id,
+      .deadline_ms = whole_ms(patience + extra_time_of(call)),
+      .bytes =
+          wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
+      .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
+      .may_be_guest = pending.may_be_guest,
+      .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,
@@ -222,13 +232,13 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
     return parts_.service.serve(from, request);
   }
   AnyRequest request = pending.plain->request();
-  if (auto* write = std::get_if<wire::Put>(&request)) name_attempt(*write, pending);
+  if (auto* write = std::get_if<wire::Put>(&request)) name_attempt(*write, pending, patience);
   std::visit([&](const auto& typed) { parts_.service.serve(from, typed); }, request);
 }
 
 /// Gives an attempt of a put its id and its window. The id is new, because a retry may go to any
 /// owner, and only the owner that received the earlier attempt knows that attempt's id.
-void RetryingClient::name_attempt(wire::Put& put, Pending& pending) const {
+void RetryingClient::name_attempt(wire::Put& put, Pending& pending, Duration patience) const {
   put.id.low = pending.tries;
   WriteWindow& window = pending.window;
   // A block of a file never changes, and the sweep erases one that arrives after its file is gone.
@@ -236,7 +246,9 @@ void RetryingClient::name_attempt(wire::Put& put, Pending& pending) const {
   put.repeats_after_ms = window.abandoned_ms();
   put.not_after_ms = window.open(
       parts_.clock.now(), parts_.service.wall_now(),
-      limits::local_put_window + std::ssize(put.value) * limits::local_put_window_a_byte);
+      pending.runs_once
+          ? patience
+          : limits::local_put_window + std::ssize(put.value) * limits::local_put_window_a_byte);
 }
 
 void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id, Answer&& answer) {
@@ -270,6 +282,10 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   Duration pause =
       std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
   if (executed(error.code) == Executed::unknown) {
+    if (pending.runs_once) {
+      error.code = ErrorCode::unknown_outcome;
+      return finish(id, std::unexpected(std::move(error)));
+    }
     if (pending.plain) pause = std::max(pause, pending.window.abandon() - now);
     pending.may_have_run = !pending.call.only_reads;
     if (pending.call.only_reads) error.code = ErrorCode::unavailable;

@@ -72,6 +72,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
+    bool runs_once = false;     // a change that no second attempt can replace
     bool may_be_guest = false;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
@@ -91,7 +92,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void try_once(std::uint64_t id);
   void try_after_pause(std::uint64_t id);
   void serve(std::uint64_t id, Pending& pending);
-  void name_attempt(wire::Put& put, Pending& pending) const;
+  void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
   [[nodiscard]] Instant& guest_pause_of(const Call& call);
   void deliver();
   void on_error(std::uint64_t id, Error error);

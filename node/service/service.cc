@@ -12,6 +12,7 @@
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/errands.h"
 #include "node/service/backup_range.h"
+#include "node/service/put_checks.h"
 #include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
 
@@ -160,11 +161,8 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   auto place = find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
   if (!place) return refuse(in, place.error());
   place->asked.is_put = true;
-  if (put.value.size() > options_.value_bytes) {
-    return refuse(in, {.code = ErrorCode::too_large,
-                       .message = "the value has " + std::to_string(put.value.size()) +
-                                  " bytes; the limit (limits.value_bytes) is " +
-                                  std::to_string(options_.value_bytes)});
+  if (auto fits = check_put(put, *place->bucket, options_.value_bytes); !fits) {
+    return refuse(in, fits.error());
   }
   if (!is_ours(in, *place, put)) return;
   auto key = stored_key(place->token, put.key);
@@ -176,7 +174,8 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   if (!client) return;
   if (!is_at_hand(in, *key)) {
     // A put without a context may keep the old values as siblings.
-    const Detail detail = put.context.empty() ? Detail::whole : Detail::outline;
+    const bool needs_values = put.context.empty() || place->bucket->is_merging();
+    const Detail detail = needs_values ? Detail::whole : Detail::outline;
     return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
   ++counters_.puts;

@@ -37,6 +37,7 @@ struct LocalMinted {
   Timestamp timestamp;
   std::uint16_t siblings = 0;
   bool is_durable = false;
+  Bytes outcomes = {};  ///< of a change in a merging bucket
 };
 
 struct LocalMerged {
@@ -63,6 +64,12 @@ struct LocalScan {
   bool is_durable = false;
 };
 
+/// What the read before a write to a merging bucket has found on other nodes.
+struct SeenRecord {
+  BytesView record;       ///< empty if they have nothing that this node lacks
+  Generation generation;  ///< the lowest under which a part of the record was read
+};
+
 /// A put, with everything needed to mint its dot.
 struct LocalPut {
   BytesView key;
@@ -78,6 +85,8 @@ struct LocalPut {
   /// node is a fallback.
   std::uint8_t owners = 0;
   bool is_restore = false;  ///< true if the put restores a backup's value into a staging bucket
+  std::uint64_t default_time_to_live_ms = 0;  ///< the bucket's; used only if it merges
+  SeenRecord seen = {};                       ///< is merged into the local record first
 };
 
 /// The coordinator's interface to the copies on this node. Its implementations are in

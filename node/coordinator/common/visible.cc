@@ -3,15 +3,19 @@
 #include <algorithm>
 #include <tuple>
 
+#include "storage/merging/values.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 
 namespace {
 
+std::uint64_t ms_of(WallTime now) {
+  return static_cast<std::uint64_t>(now.time_since_epoch().count());
+}
+
 bool is_seen(const Sibling& sibling, WallTime now) {
-  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
-  return !sibling.is_delete && (sibling.expires_ms == 0 || sibling.expires_ms > now_ms);
+  return !sibling.is_delete && (sibling.expires_ms == 0 || sibling.expires_ms > ms_of(now));
 }
 
 wire::SiblingView view(const Sibling& sibling) {
@@ -20,9 +24,10 @@ wire::SiblingView view(const Sibling& sibling) {
 
 }  // namespace
 
-wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now) {
+wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now, Bytes& room) {
   wire::SiblingViews seen;
   if (record.siblings.empty()) return seen;
+  if (resolver == Resolver::merge) return merging::shown_value(record, ms_of(now), room);
   if (resolver == Resolver::lww) {
     const auto winner = std::ranges::max_element(record.siblings, {}, [](const Sibling& sibling) {
       return std::tuple(sibling.timestamp, sibling.dot);
@@ -35,6 +40,12 @@ wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now
     if (is_seen(sibling, now)) seen.push_back(view(sibling));
   }
   return seen;
+}
+
+wire::SiblingViews backed_up(const Record& record, Resolver resolver, WallTime now,
+                             std::deque<Bytes>& room) {
+  if (resolver == Resolver::merge) return merging::all_values(record, ms_of(now), room);
+  return visible(record, resolver, now, room.emplace_back());
 }
 
 Bytes context_of(BytesView key, const Record& record) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <vector>
+#include <deque>
 
 #include "base/instant.h"
 #include "base/policy.h"
@@ -11,8 +11,14 @@ namespace coterie::coordinator {
 
 /// Returns the values of a record that a client sees at `now`. Deleted and expired values are left
 /// out. In an lww bucket, only the newest value counts: if it was deleted or has expired, the
-/// client sees nothing. The result points to the values in `record`.
-[[nodiscard]] wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now);
+/// client sees nothing. The result points to the values in `record`, or for a merging bucket into
+/// `room`.
+[[nodiscard]] wire::SiblingViews visible(const Record& record, Resolver resolver, WallTime now,
+                                         Bytes& room);
+
+/// Like visible(), with the values of a merging bucket that a value of another type hides.
+[[nodiscard]] wire::SiblingViews backed_up(const Record& record, Resolver resolver, WallTime now,
+                                           std::deque<Bytes>& room);
 
 /// Returns the context that a client gets with a record. With it, the client's next put replaces
 /// what the client has seen.

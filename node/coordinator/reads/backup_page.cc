@@ -26,7 +26,8 @@ ItemValue siblings_item(BytesView key, std::span<const BytesView> records, Resol
     if (auto fits = admits_sync(merged, *record); !fits) return std::unexpected(fits.error());
     if (merged != *record) merged = sync(merged, *record, resolver);
   }
-  const auto siblings = visible(merged, resolver, now);
+  std::deque<Bytes> room;
+  const auto siblings = backed_up(merged, resolver, now, room);
   if (siblings.empty()) return std::nullopt;
   return wire::encode_siblings(siblings);
 }

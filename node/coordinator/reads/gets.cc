@@ -76,10 +76,11 @@ transition::Places Gets::Operation::hoped_for() const {
 }
 
 void Gets::start(const Start& start, const Now& now) {
-  ++parts_.counters.gets;
+  if (start.follower == nullptr) ++parts_.counters.gets;
   const auto refuse = [&](const Error& error) {
     ++parts_.counters.failed;
     parts_.outbox.fail(start.client, error);
+    if (start.follower != nullptr) start.follower->on_read_failed(start.follower_id);
   };
   const Owners owners = owners_of(start.placement, parts_.self);
   if (owners.self == owners.total) {
@@ -115,6 +116,8 @@ void Gets::start(const Start& start, const Now& now) {
   operation.resolver = start.bucket.resolver;
   operation.durability = start.bucket.durability;
   operation.wants_evidence = start.get.want_evidence;
+  operation.follower = start.follower;
+  operation.follower_id = start.follower_id;
   parts_.hedges.earn();
   advance(*id, operation, now);
   // If the read has already finished, as most do with R = 1, it needs no timers.
@@ -229,7 +232,8 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
   } else {
     take_record(operation, answer, {.digest = local->digest, .record = local->record});
   }
-  if (answer.read == Read::answered && !local->is_durable) answer.read = Read::durable;
+  const bool must_wait = !local->is_durable && operation.follower == nullptr;
+  if (answer.read == Read::answered && must_wait) answer.read = Read::durable;
 }
 
 void Gets::take_digest(Operation& operation, Answer& answer, std::uint64_t digest) {
@@ -393,13 +397,14 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
   Record record;
   wire::GetReply reply{.weak = operation.is_weak};
   Bytes context;
+  Bytes shown;
   if (!operation.result.record.empty()) {
     Result<Record> decoded = decode_checked_record(operation.result.record);
     if (!decoded) return fail(id, operation, ErrorCode::internal, decoded.error().message);
     record = std::move(*decoded);
     context = context_of(operation.key, record);
     reply.context = context;
-    reply.siblings = visible(record, operation.resolver, now.wall);
+    reply.siblings = visible(record, operation.resolver, now.wall, shown);
   }
   if (operation.is_for_feed) reply.digest = operation.result.digest;
   reply.stand_ins = operation.stand_ins(operation.settled());
@@ -421,12 +426,22 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
   release(id, operation);
 }
 
+void Gets::hand_over(std::uint64_t id, Operation& operation, const Now& now) {
+  SeenRecord seen{.generation = operation.generation};
+  const Answer& own = operation.answers[operation.owners.self];
+  if (!own.is_settled || own.digest != operation.result.digest)
+    seen.record = operation.result.record;
+  operation.follower->on_read(operation.follower_id, seen, now);
+  release(id, operation);
+}
+
 void Gets::fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why) {
   ++parts_.counters.failed;
   const Answering answering(parts_, operation.waits);
   parts_.outbox.fail(operation.client,
                      request_error(code, std::string(why),
                                    code == ErrorCode::unavailable ? unavailable_retry_ms : 0));
+  if (operation.follower != nullptr) operation.follower->on_read_failed(operation.follower_id);
   release(id, operation);
 }
 
@@ -547,6 +562,7 @@ void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
 /// Begins read repair. By now the records of R owners have been merged into the read's result.
 void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) {
   if (mixes_purges(operation)) return restart(id, operation, now);
+  if (operation.follower != nullptr) return hand_over(id, operation, now);
   operation.is_repairing = true;
   for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
     const Answer& answer = operation.answers[owner];

@@ -29,6 +29,18 @@ class Gets {
  public:
   explicit Gets(Parts& parts) : parts_(parts) {}
 
+  /// Takes the result of a read in place of a client, to write the key next. Such a read repairs
+  /// nothing, because the write sends the whole record.
+  class Follower {
+   public:
+    virtual void on_read(std::uint64_t id, const SeenRecord& seen, const Now& now) = 0;
+    /// The client has got the read's error.
+    virtual void on_read_failed(std::uint64_t id) = 0;
+
+   protected:
+    ~Follower() = default;
+  };
+
   struct Start {
     ClientHandle client;
     Instant deadline;
@@ -36,6 +48,8 @@ class Gets {
     const Placement& placement;
     BytesView key;
     const wire::Get& get;
+    Follower* follower = nullptr;
+    std::uint64_t follower_id = 0;
   };
   void start(const Start& start, const Now& now);
 
@@ -90,6 +104,8 @@ class Gets {
     std::uint8_t w = 0;
     Durability durability = Durability::commit;
     bool wants_evidence = false;
+    Follower* follower = nullptr;
+    std::uint64_t follower_id = 0;
   };
 
   struct Operation : Asked, ReadPlan {
@@ -144,6 +160,7 @@ class Gets {
   [[nodiscard]] static bool may_replace_damaged(const Operation& operation);
   void repair_rest(std::uint64_t id, Operation& operation);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
+  void hand_over(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
   void note_generations(Operation& operation, Answer& answer, Generation generation,
                         Generation purged);

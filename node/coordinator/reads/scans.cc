@@ -553,9 +553,11 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
       operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
   Record record;
   if (!merge_key(operation, merged.last, record)) return false;
+  Bytes unused;
+  Bytes& shown = operation.resolver == Resolver::merge ? merged.contexts.emplace_back() : unused;
   wire::ScanEntry entry{.partition_key = parts.partition_key,
                         .sort_key = parts.sort_key,
-                        .siblings = visible(record, operation.resolver, now.wall)};
+                        .siblings = visible(record, operation.resolver, now.wall, shown)};
   if (is_unsettled) {
     entry.siblings = {};
   } else {

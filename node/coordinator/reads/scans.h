@@ -101,7 +101,8 @@ class Scans {
     [[nodiscard]] transition::Places hoped_for() const;
   };
 
-  /// The page that the client gets. The contexts of `entries` point into `contexts`.
+  /// The page that the client gets. The contexts of `entries`, and the values of a merging bucket,
+  /// point into `contexts`.
   struct Merged {
     std::vector<wire::ScanEntry> entries;
     std::deque<Bytes> contexts;

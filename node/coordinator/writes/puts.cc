@@ -10,21 +10,25 @@
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
+#include "node/coordinator/writes/put_errors.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 
 namespace {
 
-constexpr std::uint32_t hints_full_retry_ms = 1000;
+using put_errors::not_executed;
+using put_errors::unavailable;
+using put_errors::unknown;
 
 /// Returns the context for the reply to a retried put whose first attempt minted `dot`. The result
 /// is empty if the context in the client's request cannot be decoded.
-Bytes context_again(BytesView key, BytesView handed_in, const Record& record, const Dot& dot,
+Bytes context_again(const Puts::Start& start, const Record& record, const Dot& dot,
                     Timestamp timestamp) {
-  const Result<ClientContext> before = decode_context(key, handed_in);
-  if (!before) return {};
-  return encode_context(key, context_after(record, *before, dot, timestamp));
+  const Result<ClientContext> before = decode_context(start.key, start.put.context);
+  if (!before || start.put.is_change) return {};
+  return encode_context(start.key,
+                        context_after(record, *before, dot, timestamp, start.bucket.resolver));
 }
 
 Durability durability_of(const wire::Put& put, const Bucket& bucket) {
@@ -49,44 +53,12 @@ std::uint64_t expiry_of(const wire::Put& put, const Bucket& bucket, WallTime now
   return static_cast<std::uint64_t>(now.time_since_epoch().count()) + std::min(ttl_ms, most);
 }
 
-Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
-  if (placement.are_hints_full) {
-    return {
-        .code = ErrorCode::hints_full,
-        .message =
-            "owners are away, and the fallbacks have no room for more hints; nothing was executed",
-        .retry_after_ms = hints_full_retry_ms};
-  }
-  std::string needed = needed_in_words("W", w.of_old, w.sites);
-  if (owners.is_resizing() && w.sites == SiteQuorum::none)
-    needed += " of the old and " + std::to_string(w.of_new) + " of the new";
-  return {.code = ErrorCode::unavailable,
-          .message =
-              in_reach_in_words(placement, owners) + ", but " + needed + "; nothing was executed",
-          .retry_after_ms = unavailable_retry_ms};
-}
-
-/// Converts an error from the local copy into one that tells the client that the put was not
-/// executed. Error codes such as `io` and `closed` would wrongly imply that the outcome is unknown.
-Error not_executed(Error error) {
-  if (executed(error.code) == Executed::no) return error;
-  return {.code = ErrorCode::unavailable,
-          .message = "this node cannot store the write (" + error.message +
-                     "); nothing was executed; ask another owner",
-          .retry_after_ms = unavailable_retry_ms};
-}
-
-Error unknown(std::string_view why) {
-  return {.code = ErrorCode::unknown_outcome,
-          .message = "the write may or may not have been executed: " + std::string(why) +
-                     "; try again with the same request id, or read the key"};
-}
-
 }  // namespace
 
 void Puts::Operation::reset() {
   PutVotes::reset();
   clients.clear();
+  recycle(outcomes);
   sent_again.fill(0);
   stale = 0;
   relayed = 0;
@@ -154,7 +126,9 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
        .now = now.wall,
        .intended = owners.nodes[0],
        .owners = operations_.find(*id)->owners_needed,
-       .is_restore = start.bucket.is_staging()},
+       .is_restore = start.bucket.is_staging(),
+       .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
+       .seen = start.seen},
       make_tag({.operation = *id, .kind = Kind::put, .owner = owners.self}));
   if (!minted) {
     operations_.release(*id);
@@ -168,12 +142,14 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
                  .operation = *id,
                  .until = now.time + limits::request_id_memory,
                  .siblings = minted->siblings});
+    if (start.put.is_change) outcomes_.add(start.put.id, minted->outcomes);
   }
   Operation& operation = *operations_.find(*id);
   // The put may wait a long time for slow owners. Copy the context rather than move it, so that the
   // put does not hold on to an oversized buffer.
   operation.context.assign(minted->context);
   give_back(std::move(minted->context));
+  operation.outcomes = std::move(minted->outcomes);
   operation.siblings = minted->siblings;
   operation.dot = minted->dot;
   replicate(*id,
@@ -232,9 +208,14 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
 /// what it has seen.
 void Puts::send_again(const Start& start, const Owners& owners, Needed w,
                       RequestMemory::Entry& known, const Now& now) {
+  const Bytes* outcomes = start.put.is_change ? outcomes_.find(start.put.id) : nullptr;
+  if (start.put.is_change && outcomes == nullptr) {
+    return refuse(start.client, unknown("this node has forgotten its outcome"));
+  }
   const std::optional<std::uint64_t> id = begin(start, owners, w, now);
   if (!id) return refuse(start.client, unknown("this node has too many operations in progress"));
   Operation& operation = *operations_.find(*id);
+  if (outcomes != nullptr) operation.outcomes = *outcomes;
   const Result<LocalRead> local = parts_.local.read(
       {.partition = start.placement.partition, .configuration = start.placement.configuration},
       start.key, operation.durability,
@@ -245,8 +226,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
   operation.siblings = known.siblings;
   operation.dot = known.dot;
   if (is_here) {
-    operation.context =
-        context_again(start.key, start.put.context, *record, known.dot, known.timestamp);
+    operation.context = context_again(start, *record, known.dot, known.timestamp);
+  }
+  if (is_here && !start.bucket.is_merging()) {
     operation.siblings =
         static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
   }
@@ -547,8 +529,10 @@ void Puts::answer(Operation& operation) {
 }
 
 void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak) {
-  wire::PutReply reply{
-      .context = operation.context, .siblings = operation.siblings, .weak = is_weak};
+  wire::PutReply reply{.context = operation.context,
+                       .siblings = operation.siblings,
+                       .weak = is_weak,
+                       .outcomes = operation.outcomes};
   if (is_weak) ++parts_.counters.weak;
   reply.stand_ins = std::max(operation.stand_ins(), operation.stand_ins_known);
   if (operation.wants_evidence) {
@@ -670,6 +654,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
       owners.self = owners.total;
     }
     again.context = std::move(operation.context);
+    again.outcomes = std::move(operation.outcomes);
     again.clients = std::move(operation.clients);
     again.configuration = later.placement.configuration;
     renew_w(again, owners);
@@ -726,6 +711,7 @@ void Puts::drop(std::uint64_t id, Operation& operation) {
     }
   }
   recycle(operation.context);
+  recycle(operation.outcomes);
   operations_.release(id);
 }
 
@@ -773,6 +759,7 @@ void Puts::finish(std::uint64_t id, Operation& operation) {
     if (entry != nullptr && entry->operation == id) entry->operation = 0;
   }
   recycle(operation.context);
+  recycle(operation.outcomes);
   operations_.release(id);
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/writes/outcome_memory.h"
 #include "node/coordinator/writes/put_votes.h"
 #include "node/coordinator/writes/request_memory.h"
 #include "ring/bucket.h"
@@ -25,6 +26,7 @@ class Puts {
     const Placement& placement;
     BytesView key;
     const wire::Put& put;
+    SeenRecord seen = {};
   };
   void start(const Start& start, const Now& now);
   [[nodiscard]] bool remembers(RequestId id, Instant now) {
@@ -79,7 +81,8 @@ class Puts {
   };
 
   struct Operation : Asked, PutVotes {
-    Bytes context;  // the context that the client gets with the reply
+    Bytes context;   // the context that the client gets with the reply
+    Bytes outcomes;  // of a change in a merging bucket
     std::vector<ClientHandle> clients;
     // The put waits for slow owners until this time or `deadline`, whichever is later.
     Instant until;
@@ -152,6 +155,7 @@ class Puts {
   Parts& parts_;
   Slab<Operation> operations_;
   RequestMemory memory_;
+  OutcomeMemory outcomes_;
   // Puts that have replied to their clients but are still waiting for some owners, oldest first.
   std::deque<std::uint64_t> waiting_;
 };

@@ -88,7 +88,10 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .minted_before = minted_before,
           .is_restore = put.is_restore,
           .not_after_ms = put.put.not_after_ms,
-          .repeats_after_ms = put.put.repeats_after_ms};
+          .repeats_after_ms = put.put.repeats_after_ms,
+          .is_change = put.put.is_change,
+          .time_to_live_ms = put.put.time_to_live_ms,
+          .default_time_to_live_ms = put.default_time_to_live_ms};
 }
 
 Result<void> check_backlog(const Store& store) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "node/replica/merge.h"
 #include "node/replica/mint.h"
 #include "node/replica/read.h"
 #include "node/shard/copies/key_bucket.h"
@@ -117,19 +118,28 @@ Result<coordinator::LocalMinted> FallbackCopies::mint(const wire::ReplicaScope& 
   auto& copy = **found;
   const auto held = hints_.find(scope.partition, put.key);
   if (!held) return std::unexpected(held.error());
-  const auto local = held->record.empty() ? std::nullopt : std::optional<BytesView>(held->record);
-  if (held->is_damaged || (local && names_later_dot(copy, put.key, *local))) {
+  auto local = held->record.empty() ? std::nullopt : std::optional<BytesView>(held->record);
+  Generation generation = copy.generation();
+  if (local) generation = std::min(generation, held->generation);
+  // A sloppy read promises nothing. So the write does without a result that it cannot use.
+  const auto seen = put.seen.record.empty() || put.seen.generation < copy.purged()
+                        ? replica::Merged{}
+                        : replica::merge(copy, put.key, local, put.seen.record, {put.resolver})
+                              .value_or(replica::Merged{});
+  if (seen.outcome != replica::MergeOutcome::unchanged) {
+    local = seen.outcome == replica::MergeOutcome::take_merged ? BytesView(seen.record)
+                                                               : put.seen.record;
+    generation = std::min(generation, put.seen.generation);
+  }
+  if (held->is_damaged || seen.forgot_own_dot ||
+      (local && names_later_dot(copy, put.key, *local))) {
     redraw(scope.partition);
   }
   auto minted = replica::mint(copy, hybrid_clock_, put.key, local, mint_request(put, 0));
   if (!minted) return std::unexpected(minted.error());
-  Generation generation = copy.generation();
-  if (local) generation = std::min(generation, held->generation);
   LogPosition position = held->rests_on;
-  if (minted->is_known) {
-    minted_ = held->record;
-  } else {
-    minted_ = std::move(minted->record);
+  minted_ = minted->is_known ? Bytes(*local) : std::move(minted->record);
+  if (!minted->is_known || seen.outcome != replica::MergeOutcome::unchanged) {
     const auto kept = hints_.keep({.target = put.intended,
                                    .partition = scope.partition,
                                    .key = put.key,
@@ -152,7 +162,8 @@ Result<coordinator::LocalMinted> FallbackCopies::mint(const wire::ReplicaScope& 
       .dot = minted->dot,
       .timestamp = minted->timestamp,
       .siblings = minted->siblings,
-      .is_durable = gate_.durable_or_vote(position, put.durability, tag)};
+      .is_durable = gate_.durable_or_vote(position, put.durability, tag),
+      .outcomes = std::move(minted->outcomes)};
 }
 
 Result<coordinator::LocalMerged> FallbackCopies::merge(const wire::ReplicaScope&, BytesView,

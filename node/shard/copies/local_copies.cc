@@ -22,8 +22,12 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   const auto found = held_.find(scope, replica::Use::mint);
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
+  if (put.resolver == Resolver::merge) {
+    if (auto taken = take_seen(copy, put); !taken) return std::unexpected(taken.error());
+  }
   const auto request = mint_request(put, minted_keys_.sequence(put.key, copy.actor()));
-  auto stored = store_.read_outline(put.key);
+  auto stored = put.resolver == Resolver::merge ? store_.read(Space::records, put.key)
+                                                : store_.read_outline(put.key);
   if (stored && stored->is_outline && !replica::replaces_all(put.key, *stored->value, request)) {
     stored = store_.read(Space::records, put.key);
   }
@@ -61,7 +65,21 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
       .dot = minted->dot,
       .timestamp = minted->timestamp,
       .siblings = minted->siblings,
-      .is_durable = gate_.durable_or_vote(position, put.durability, tag)};
+      .is_durable = gate_.durable_or_vote(position, put.durability, tag),
+      .outcomes = std::move(minted->outcomes)};
+}
+
+/// Time has passed since the put's read began, so its bucket or its record may be gone.
+Result<void> LocalCopies::take_seen(replica::PartitionCopy& copy,
+                                    const coordinator::LocalPut& put) {
+  if (is_of_deleted_bucket(held_.epoch(), put.key)) return bucket_is_deleted();
+  if (put.seen.record.empty()) return {};
+  if (put.seen.generation < copy.purged()) {
+    return fail(ErrorCode::unavailable, "a purge has interrupted the write; nothing was executed");
+  }
+  const auto taken = take(copy, put.seen.generation, put.key, put.seen.record, put.resolver, false);
+  if (!taken) return std::unexpected(taken.error());
+  return {};
 }
 
 Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation generation,

@@ -94,6 +94,7 @@ class LocalCopies final : public coordinator::LocalReplica {
   /// read.
   Result<LogPosition> take(replica::PartitionCopy& copy, Generation generation, BytesView key,
                            BytesView record, Resolver resolver, bool replaces_damaged);
+  Result<void> take_seen(replica::PartitionCopy& copy, const coordinator::LocalPut& put);
   Result<CopyPage> page(replica::PartitionCopy& copy, BytesView from, BytesView to,
                         std::uint32_t limit_records);
 

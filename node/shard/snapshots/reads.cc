@@ -30,6 +30,8 @@ Result<KeyRange> range_asked(const Kept& kept, const wire::SnapshotRead& request
   for (const auto& bucket : scan->buckets) {
     if (!kept.has(bucket.id)) return outside;
   }
+  if (auto known = service::check_resolvers(*scan, epoch); !known)
+    return std::unexpected(known.error());
   return service::within(range_of(request.partition, epoch.partitions()), *scan);
 }
 

@@ -1,0 +1,78 @@
+#include "node/replica/merging_mint.h"
+
+#include <utility>
+
+#include "storage/merging/changes.h"
+#include "storage/records/versions.h"
+
+namespace coterie::replica {
+namespace {
+
+Result<merging::Change> change_of(const MintRequest& request) {
+  if (request.is_change) return merging::decode_change(request.value);
+  const auto verb = request.is_delete ? merging::Verb::remove_key : merging::Verb::set_text;
+  return merging::Change{.operations = {{.verb = verb, .text = request.value}},
+                         .only_seen = request.is_delete};
+}
+
+}  // namespace
+
+Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& before,
+                           const MintRequest& request, Timestamp timestamp) {
+  const auto change = change_of(request);
+  if (!change) return std::unexpected(change.error());
+  const auto context = decode_context(key, request.context);
+  if (!context) return std::unexpected(context.error());
+  const bool is_repeatable = merging::is_repeatable(*change);
+  if (request.repeats_after_ms != 0 && !is_repeatable) {
+    return fail(ErrorCode::invalid_argument,
+                "this change cannot replace an earlier attempt; send it with is_retry instead");
+  }
+  const Dot first = copy.next_dot();
+  if (auto fits = admits_remove(before, {}, first); !fits) return std::unexpected(fits.error());
+  merging::Draft draft(before,
+                       {.first = first,
+                        .timestamp = timestamp,
+                        .request = is_repeatable ? request.id : RequestId{},
+                        .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1});
+  const bool is_plain_put = !request.is_change && !request.is_delete;
+  auto outcomes = merging::run(draft, *change,
+                               {.now_ms = timestamp.wall_ms(),
+                                .seen = context->seen,
+                                .time_to_live_ms = request.is_delete ? 0 : request.time_to_live_ms,
+                                .default_time_to_live_ms = request.default_time_to_live_ms,
+                                .replaces_expiry = is_plain_put});
+  if (!outcomes) return std::unexpected(outcomes.error());
+  const Dot last = draft.last_dot();
+  while (copy.last_sequence() < last.sequence) (void)copy.next_dot();
+  const Record after = draft.record();
+  Minted minted{.record = encode_record(key, after),
+                .dot = last,
+                .timestamp = timestamp,
+                .siblings = static_cast<std::uint16_t>(draft.type() ? 1 : 0)};
+  if (request.is_change) {
+    minted.outcomes = *std::move(outcomes);
+  } else {
+    minted.context =
+        encode_context(key, context_after(after, *context, last, timestamp, Resolver::merge));
+  }
+  return minted;
+}
+
+Result<Minted> restore_value(BytesView key, const Record& before, BytesView value,
+                             const wire::RestoredSibling& origin) {
+  auto operations = merging::operations_for(origin.type, value);
+  if (!operations) return fail(ErrorCode::invalid_argument, operations.error().message);
+  const Record none{};
+  merging::Draft draft(none, {.first = {.actor = ActorId{origin.index + 1U}, .sequence = 1},
+                              .timestamp = origin.timestamp});
+  const auto done = merging::run(draft, {.operations = *std::move(operations)},
+                                 {.time_to_live_ms = origin.expires_ms, .has_limits = false});
+  if (!done) return std::unexpected(done.error());
+  return Minted{.record = encode_record(key, sync(before, draft.record(), Resolver::merge)),
+                .dot = draft.last_dot(),
+                .timestamp = origin.timestamp,
+                .siblings = 1};
+}
+
+}  // namespace coterie::replica
