@@ -31,6 +31,7 @@ fuzz_targets = [
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],
   ['manifest', [storage]],
+  ['merging', [storage]],
   ['packing', [packing, wire, declare_dependency(sources: files('../../node/peers/bundles.cc'))]],
   ['record', [storage]],
   ['redis', [redis]],
