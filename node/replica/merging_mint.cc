@@ -36,12 +36,13 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
                         .request = is_repeatable ? request.id : RequestId{},
                         .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1});
   const bool is_plain_put = !request.is_change && !request.is_delete;
-  auto outcomes = merging::run(draft, *change,
-                               {.now_ms = timestamp.wall_ms(),
-                                .seen = context->seen,
-                                .time_to_live_ms = request.is_delete ? 0 : request.time_to_live_ms,
-                                .default_time_to_live_ms = request.default_time_to_live_ms,
-                                .replaces_expiry = is_plain_put});
+  auto outcomes =
+      merging::run(draft, *change,
+                   {.now_ms = static_cast<std::uint64_t>(request.now.time_since_epoch().count()),
+                    .seen = context->seen,
+                    .time_to_live_ms = request.is_delete ? 0 : request.time_to_live_ms,
+                    .default_time_to_live_ms = request.default_time_to_live_ms,
+                    .replaces_expiry = is_plain_put});
   if (!outcomes) return std::unexpected(outcomes.error());
   const Dot last = draft.last_dot();
   while (copy.last_sequence() < last.sequence) (void)copy.next_dot();

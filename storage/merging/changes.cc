@@ -100,6 +100,9 @@ class Operations {
       set_expiry(settings_.now_ms + settings_.default_time_to_live_ms);
     } else if (lacks_expiry && has_set_text_) {
       set_expiry(0);  // otherwise the expiry of an older, concurrent text would end this one
+    } else if (const std::uint64_t end_ms = draft_.expires_ms();
+               end_ms != 0 && end_ms <= draft_.timestamp().wall_ms()) {
+      set_expiry(end_ms);  // the timestamp is ahead, and must not let this write outlive the expiry
     }
   }
 

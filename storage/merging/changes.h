@@ -7,8 +7,6 @@
 namespace coterie::merging {
 
 struct ChangeSettings {
-  /// The time at which expiries are judged and from which they count. It must not lie before the
-  /// draft's timestamp, or an element could outlive an expiry that it has seen.
   std::uint64_t now_ms = 0;
   /// What the client has seen. Used if the change has `only_seen`.
   VersionVector seen = {};

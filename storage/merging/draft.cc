@@ -174,8 +174,11 @@ void Draft::cancel(const Cell& cell) {
 bool Draft::expire(std::uint64_t now_ms) {
   const std::uint64_t end_ms = expires_ms();
   if (end_ms == 0 || end_ms > now_ms) return drop_lone_expiry();
-  const auto is_later = [end_ms](const Element& element) {
-    return element.is_value() && element.sibling->timestamp.wall_ms() >= end_ms;
+  const Cell expiries = cell({.scope = Scope::expiry});
+  const Timestamp set_at = newest(expiries, ElementKind::expiry)->sibling->timestamp;
+  const auto is_later = [&](const Element& element) {
+    const Timestamp written = element.sibling->timestamp;
+    return element.is_value() && written.wall_ms() >= end_ms && written > set_at;
   };
   for (const Scope scope : {Scope::key, Scope::set, Scope::map}) {
     for_each_cell(scope, [&](const Cell& same) {
@@ -188,7 +191,7 @@ bool Draft::expire(std::uint64_t now_ms) {
       if (!has_later_share) cancel(same);
     });
   }
-  drop(cell({.scope = Scope::expiry}), ElementKind::expiry);
+  drop(expiries, ElementKind::expiry);
   return true;
 }
 

@@ -16,8 +16,8 @@ namespace coterie::merging {
 
 /// What the new elements of a draft are stamped with.
 struct Author {
-  Dot first;  ///< the dot of the first new element; the others follow it
-  Timestamp timestamp = {};
+  Dot first;                 ///< the dot of the first new element; the others follow it
+  Timestamp timestamp = {};  ///< must exceed all timestamps in the record
   /// If not zero, a later attempt of this request can replace the new texts and expiries.
   RequestId request = {};
   /// If true, the draft replaces the earlier attempts of `request` (Put::repeats_after_ms).
@@ -50,6 +50,7 @@ class Draft {
   };
   [[nodiscard]] const Size& size(Scope scope) const { return sizes_[place_of(scope)]; }
 
+  [[nodiscard]] Timestamp timestamp() const { return author_.timestamp; }
   [[nodiscard]] Dot next_dot() const { return next_; }
   void add(const Slot& slot, ElementKind kind, BytesView body, std::uint64_t expires_ms = 0) {
     const bool is_timeless = kind == ElementKind::cancel || kind == ElementKind::seal;

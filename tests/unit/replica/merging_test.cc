@@ -270,6 +270,22 @@ TEST_CASE("an expiry of one side does not end what the other side wrote after it
   CHECK(b.value() == "set late");
 }
 
+TEST_CASE("timestamps from the future make a key expire neither early nor late") {
+  Owner owner;
+  REQUIRE(owner.change({member("before"), expire_in(1000)}));
+  owner.clock.make(owner.now + 1h);
+  REQUIRE(owner.change({member("ahead")}));
+  CHECK(owner.value() == "set ahead before");
+  CHECK(owner.time_to_live_ms() == 1000);
+  Owner other(2);
+  other.take(owner);
+  REQUIRE(other.change({expire_in(2000)}));
+  owner.now += 1s;
+  other.now += 2s;
+  CHECK(owner.value() == "none");
+  CHECK(other.value() == "none");
+}
+
 TEST_CASE("a repeated put replaces its first attempt, wherever that lies") {
   for (const bool has_arrived : {false, true}) {
     Owner a(1);
