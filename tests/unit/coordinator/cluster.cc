@@ -66,6 +66,7 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
   if (const auto ok = check_scope(&copy, scope, replica::Use::mint); !ok) {
     return std::unexpected(ok.error());
   }
+  if (!put.seen.record.empty()) REQUIRE(merge_here(put.key, put.seen.record, false));
   Result<replica::Minted> minted = replica::mint(copy, clock_, put.key, record(put.key),
                                                  {.id = put.put.id,
                                                   .context = put.put.context,
@@ -73,7 +74,8 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
                                                   .is_delete = put.put.is_delete,
                                                   .expires_ms = put.expires_ms,
                                                   .resolver = put.resolver,
-                                                  .now = put.now});
+                                                  .now = put.now,
+                                                  .is_change = put.put.is_change});
   if (!minted) return std::unexpected(minted.error());
   if (!minted->is_known) {
     records[Bytes(put.key)] = minted->record;
@@ -87,7 +89,8 @@ Result<LocalMinted> Node::mint(const wire::ReplicaScope& scope, const LocalPut& 
                      .dot = minted->dot,
                      .timestamp = minted->timestamp,
                      .siblings = minted->siblings,
-                     .is_durable = vote(put.durability, tag)};
+                     .is_durable = vote(put.durability, tag),
+                     .outcomes = minted->outcomes};
 }
 
 Result<void> Node::merge_here(BytesView key, BytesView record, bool is_repair) {
@@ -209,6 +212,7 @@ void Node::reply(ClientHandle client, const wire::PutReply& reply) {
   ++answer.times;
   answer.context = reply.context;
   answer.siblings = reply.siblings;
+  answer.result = reply.outcomes;
   answer.is_weak = reply.weak;
   answer.stand_ins = reply.stand_ins;
   answer.evidence = reply.evidence;
@@ -433,7 +437,9 @@ std::uint64_t Cluster::put(std::size_t at, BytesView key, BytesView value,
                               .w = {options.w},
                               .durability = options.durability,
                               .time_to_live_ms = options.time_to_live_ms,
-                              .want_evidence = options.want_evidence},
+                              .want_evidence = options.want_evidence,
+                              .is_change = options.is_change,
+                              .is_retry = options.is_retry},
                     now);
   });
 }

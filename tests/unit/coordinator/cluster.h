@@ -113,7 +113,7 @@ struct ClientAnswer {
   std::vector<ScanRow> rows;
   Bytes cursor;
   std::uint64_t revision = 0;
-  Bytes result;  // of an apply
+  Bytes result;  // of an apply, or the outcomes of a change
 
   [[nodiscard]] bool is_ok() const { return times > 0 && !error; }
   [[nodiscard]] std::optional<ErrorCode> code() const {
@@ -243,6 +243,8 @@ struct PutOptions {
   std::uint64_t time_to_live_ms = 0;
   bool want_evidence = false;
   Duration deadline = std::chrono::seconds(1);
+  bool is_change = false;
+  bool is_retry = false;
 };
 
 struct ApplyOptions {
