@@ -67,6 +67,13 @@ Result<void> validate(const Options& options) {
   return {};
 }
 
+Result<std::int64_t> sum_of_outcomes(const Result<PutResult>& changed) {
+  if (!changed) return std::unexpected(changed.error());
+  std::int64_t sum = 0;
+  for (const ChangeOutcome& outcome : changed->outcomes) sum += outcome.number;
+  return sum;
+}
+
 }  // namespace
 
 class Client::Impl {
@@ -234,6 +241,79 @@ Result<PutResult> Client::write(Write write, const PutOptions& options) {
   return impl_->wait<PutResult>([&write, &options](ClientCore& core, Callback<PutResult> done) {
     core.write(std::move(write), options, std::move(done));
   });
+}
+
+Result<PutResult> Client::change(const Key& key, const ValueChange& change,
+                                 const PutOptions& options) {
+  return write(change.of(key), options);
+}
+
+void Client::change(Key key, const ValueChange& change, PutOptions options,
+                    Callback<PutResult> done) {
+  write(change.of(std::move(key)), options, std::move(done));
+}
+
+Result<std::int64_t> Client::add(const Key& key, std::int64_t amount, const PutOptions& options) {
+  return sum_of_outcomes(change(key, ValueChange().add(amount), options));
+}
+
+Result<std::int64_t> Client::add_members(const Key& key, const SetMembers& members,
+                                         const PutOptions& options) {
+  ValueChange all;
+  for (const Bytes& member : members) all.add_member(member);
+  return sum_of_outcomes(change(key, all, options));
+}
+
+Result<std::int64_t> Client::remove_members(const Key& key, const SetMembers& members,
+                                            const PutOptions& options) {
+  ValueChange all;
+  for (const Bytes& member : members) all.remove_member(member);
+  return sum_of_outcomes(change(key, all, options));
+}
+
+Result<std::int64_t> Client::set_fields(const Key& key, const std::map<Bytes, Bytes>& texts,
+                                        const PutOptions& options) {
+  ValueChange all;
+  for (const auto& [name, text] : texts) all.set_field(name, text);
+  return sum_of_outcomes(change(key, all, options));
+}
+
+Result<std::int64_t> Client::add_to_field(const Key& key, BytesView name, std::int64_t amount,
+                                          const PutOptions& options) {
+  return sum_of_outcomes(change(key, ValueChange().add_to_field(name, amount), options));
+}
+
+Result<std::int64_t> Client::remove_fields(const Key& key, const std::set<Bytes>& names,
+                                           const PutOptions& options) {
+  ValueChange all;
+  for (const Bytes& name : names) all.remove_field(name);
+  return sum_of_outcomes(change(key, all, options));
+}
+
+Result<void> Client::expire(const Key& key, std::chrono::milliseconds time,
+                            const PutOptions& options) {
+  const auto found = sum_of_outcomes(change(key, ValueChange().expire_in(time), options));
+  if (!found) return std::unexpected(found.error());
+  if (*found == 0) return fail(ErrorCode::not_found, "the key has no value");
+  return {};
+}
+
+Result<std::int64_t> Client::get_count(const Key& key, const GetOptions& options) {
+  const auto read = get(key, options);
+  if (!read) return std::unexpected(read.error());
+  return count_of(read->siblings);
+}
+
+Result<SetMembers> Client::get_members(const Key& key, const GetOptions& options) {
+  const auto read = get(key, options);
+  if (!read) return std::unexpected(read.error());
+  return members_of(read->siblings);
+}
+
+Result<MapFields> Client::get_fields(const Key& key, const GetOptions& options) {
+  const auto read = get(key, options);
+  if (!read) return std::unexpected(read.error());
+  return fields_of(read->siblings);
 }
 
 Result<ScanPage> Client::scan(const Range& range, const Cursor& cursor,
@@ -442,6 +522,13 @@ std::vector<std::string> Client::buckets() const {
       if (!bucket.is_staging()) names.push_back(bucket.name);
     }
     return names;
+  });
+}
+
+bool Client::is_merging(const std::string& bucket) const {
+  return impl_->look([&bucket](const ClientCore& core) {
+    const Bucket* found = core.epoch()->bucket(bucket);
+    return found != nullptr && found->is_merging();
   });
 }
 

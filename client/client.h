@@ -3,7 +3,9 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -20,6 +22,7 @@
 #include "client/options.h"
 #include "client/requests.h"
 #include "client/results.h"
+#include "client/values.h"
 
 namespace coterie::client {
 
@@ -90,11 +93,40 @@ class Client final {
   [[nodiscard]] Result<Applied> transact(const Transaction& transaction,
                                          const ApplyOptions& options = {});
 
+  /// Changes a key of a merging bucket; PutResult::outcomes has the results. The change is executed
+  /// at most once. After `wrong_type`, `overflow` or `too_large`, nothing has changed.
+  /// PutOptions::time_to_live gives the key a new expiry.
+  [[nodiscard]] Result<PutResult> change(const Key& key, const ValueChange& change,
+                                         const PutOptions& options = {});
+  // Short forms of change(). The additions return the new count. The calls for members and fields
+  // return how many were new, or were removed.
+  [[nodiscard]] Result<std::int64_t> add(const Key& key, std::int64_t amount,
+                                         const PutOptions& options = {});
+  [[nodiscard]] Result<std::int64_t> add_members(const Key& key, const SetMembers& members,
+                                                 const PutOptions& options = {});
+  [[nodiscard]] Result<std::int64_t> remove_members(const Key& key, const SetMembers& members,
+                                                    const PutOptions& options = {});
+  [[nodiscard]] Result<std::int64_t> set_fields(const Key& key, const std::map<Bytes, Bytes>& texts,
+                                                const PutOptions& options = {});
+  [[nodiscard]] Result<std::int64_t> add_to_field(const Key& key, BytesView name,
+                                                  std::int64_t amount,
+                                                  const PutOptions& options = {});
+  [[nodiscard]] Result<std::int64_t> remove_fields(const Key& key, const std::set<Bytes>& names,
+                                                   const PutOptions& options = {});
+  /// Lets a key of a merging bucket expire after `time`. Errors: `not_found` if it has no value.
+  [[nodiscard]] Result<void> expire(const Key& key, std::chrono::milliseconds time,
+                                    const PutOptions& options = {});
+  // Short forms of get() with count_of(), members_of() or fields_of().
+  [[nodiscard]] Result<std::int64_t> get_count(const Key& key, const GetOptions& options = {});
+  [[nodiscard]] Result<SetMembers> get_members(const Key& key, const GetOptions& options = {});
+  [[nodiscard]] Result<MapFields> get_fields(const Key& key, const GetOptions& options = {});
+
   // Asynchronous versions of the blocking calls above. They return immediately and pass the result
   // to the callback `done` later.
 
   void get(Key key, GetOptions options, Callback<GetResult> done);
   void write(Write write, PutOptions options, Callback<PutResult> done);
+  void change(Key key, const ValueChange& change, PutOptions options, Callback<PutResult> done);
   void get_many(std::vector<Key> keys, GetOptions options,
                 std::move_only_function<void(std::vector<Result<GetResult>>)> done);
   void write_many(std::vector<Write> writes, PutOptions options,
@@ -119,6 +151,8 @@ class Client final {
   [[nodiscard]] bool can_replace_in_doubt() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;
+  /// Returns true if the client knows this bucket, and it has the resolver `merge`.
+  [[nodiscard]] bool is_merging(const std::string& bucket) const;
   /// A node that serves Redis clients, with the addresses that it advertises.
   struct RedisNode {
     std::string id;  ///< in hexadecimal digits

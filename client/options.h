@@ -103,7 +103,7 @@ struct GetOptions {
   Quorum r{};
   Sloppy sloppy = Sloppy::bucket_default;
   /// Merges the values if the key has several. The client writes the result back, and returns it as
-  /// if it had been read.
+  /// if it had been read. It is never called for a merging bucket, whose keys have one value.
   Resolver resolver{};
 };
 
@@ -117,8 +117,12 @@ struct PutOptions {
   /// Set this on all writes that you repeat yourself after `unknown_outcome`. If such a write ends
   /// in doubt, this client's next such write of the key takes its place, so that the first can
   /// never come back. That next write waits about two seconds before its deadline begins.
-  /// See also Client::can_replace_in_doubt().
+  /// See also Client::can_replace_in_doubt(). A ValueChange with this option is refused if it
+  /// writes a counter, a member or a field, or has a condition.
   bool replaces_in_doubt = false;
+  /// A write to a merging bucket begins with a read, which has this quorum. Without it, the read
+  /// has the bucket's R, or follows `w` if that is `local` or below the bucket's W.
+  Quorum r{};
 };
 
 struct ScanOptions {

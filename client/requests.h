@@ -33,6 +33,7 @@ struct Write {
   Bytes value{};
   Context context{};
   bool is_delete = false;
+  bool is_change = false;  ///< true for the result of ValueChange::of()
 };
 
 /// The records that a scan reads: either those of one partition key, ordered by sort key, or a

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hlc.h"
+#include "base/wire/merging.h"
 
 namespace coterie::client {
 
@@ -44,18 +46,27 @@ class Context {
   Bytes bytes_;
 };
 
-/// One of the concurrent values of a key.
+/// Only the keys of merging buckets have other types than `text`.
+using ValueType = wire::ValueType;
+
+/// One of the concurrent values of a key. A key of a merging bucket has at most one.
 struct Sibling {
+  /// A text, or a count in decimal digits. For a set or a map, use decode_value() of values.h.
   Bytes value{};
   Timestamp timestamp{};
   /// When the value expires, in milliseconds since 1970. 0 means never.
   std::uint64_t expires_ms = 0;
+  ValueType type = ValueType::text;
 
+  /// Returns true for a set or a map.
+  [[nodiscard]] bool is_collection() const {
+    return type == ValueType::set || type == ValueType::map;
+  }
   bool operator==(const Sibling&) const = default;
 };
 
 /// Returns the value if there is exactly one. Errors: `not_found` if there is none,
-/// `too_many_siblings` if there are several.
+/// `too_many_siblings` if there are several, `wrong_type` if it is a set or a map.
 [[nodiscard]] Result<Bytes> one_value(std::span<const Sibling> siblings);
 
 struct GetResult {
@@ -77,18 +88,27 @@ struct GetResult {
 
   [[nodiscard]] bool is_found() const { return !siblings.empty(); }
   /// Returns the value of the key. Errors: `not_found` if the key has no value, `too_many_siblings`
-  /// if it has several. Set GetOptions::resolver to merge them.
+  /// if it has several. Set GetOptions::resolver to merge them. A set or a map gives `wrong_type`.
   [[nodiscard]] Result<Bytes> one_value() const { return client::one_value(siblings); }
   /// Returns the value of the key, or `if_absent` if it has none. This is convenient for
-  /// read-modify-write. The only error is `too_many_siblings`.
+  /// read-modify-write. The only errors are `too_many_siblings` and `wrong_type`.
   [[nodiscard]] Result<Bytes> one_value_or(Bytes if_absent) const {
     return is_found() ? one_value() : std::move(if_absent);
   }
-  /// Returns a pointer to the value, or nullptr if the key has no value or several values. The
-  /// pointer is valid for the lifetime of this result.
+  /// Returns a pointer to the value, or nullptr if the key has no value, several values, a set or a
+  /// map. The pointer is valid for the lifetime of this result.
   [[nodiscard]] const Bytes* value() const {
-    return siblings.size() == 1 ? &siblings.front().value : nullptr;
+    const bool has_one = siblings.size() == 1 && !siblings.front().is_collection();
+    return has_one ? &siblings.front().value : nullptr;
   }
+};
+
+/// The result of one operation of a ValueChange.
+struct ChangeOutcome {
+  std::int64_t number = 0;
+  std::optional<Sibling> value{};  ///< only for a read of a key that has a value
+  /// Always `none`, unless the change has a merging::Verb::step.
+  merging::Failure failure = merging::Failure::none;
 };
 
 struct PutResult {
@@ -108,6 +128,8 @@ struct PutResult {
   std::uint64_t revision = 0;
   /// The site that took the write, if that is not the client's own.
   std::string other_site{};
+  /// For a ValueChange: one outcome for each operation. `context` is then empty.
+  std::vector<ChangeOutcome> outcomes{};
 };
 
 struct ScanRecord {

@@ -515,6 +515,10 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
     finish(*call, unknown_bucket(bucket_of(call->request), epoch));
     return std::nullopt;
   }
+  if (auto suits = check_bucket(call->request, *bucket); !suits) {
+    finish(*call, std::move(suits.error()));
+    return std::nullopt;
+  }
   call->state = Call::State::sent;
   call->sent = now;
   call->current = try_id;
@@ -544,7 +548,7 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   };
   if (is_plain || !bucket.is_linearizable()) {
     return encode(call.request, bucket.id, envelope,
-                  {call.is_write() ? window() : 0, call.window.abandoned_ms()});
+                  {call.is_write() ? window() : 0, call.window.abandoned_ms(), call.is_in_doubt});
   }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
   if (!call.is_write()) {

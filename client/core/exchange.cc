@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"
+#include "base/wire/merging.h"
 
 namespace coterie::client {
 namespace {
@@ -40,7 +41,22 @@ Result<void> validate(Quorum quorum) {
                   ", or Quorum::quorum, all, local or each, not " + std::to_string(count));
 }
 
-Result<void> validate(const Write& write) {
+Result<void> validate_change(const WriteCall& call) {
+  const auto change = merging::decode_change(call.write.value);
+  if (!change) return std::unexpected(change.error());
+  if (change->operations.empty()) {
+    return fail(ErrorCode::invalid_argument, "a change needs at least one operation");
+  }
+  if (call.options.replaces_in_doubt && !merging::is_repeatable(*change)) {
+    return fail(ErrorCode::invalid_argument,
+                "replaces_in_doubt does not work for a change that writes a counter, a member or a "
+                "field, or has a condition");
+  }
+  return {};
+}
+
+Result<void> validate(const WriteCall& call) {
+  const Write& write = call.write;
   if (write.value.size() > limits::value_bytes_most) {
     return fail(ErrorCode::too_large,
                 "the value has " + std::to_string(write.value.size()) + " bytes; at most " +
@@ -53,7 +69,9 @@ Result<void> validate(const Write& write) {
   if (write.is_delete && !write.value.empty()) {
     return fail(ErrorCode::invalid_argument, "a delete must have no value");
   }
-  return validate(write.key);
+  if (auto fine = validate(call.options.r); !fine) return fine;
+  if (auto fine = validate(write.key); !fine || !write.is_change) return fine;
+  return validate_change(call);
 }
 
 Result<void> validate(const ScanCall& scan) {
@@ -187,13 +205,17 @@ Result<Reply> read_applied(const Call::Request& request, BytesView body) {
   return out;
 }
 
+Sibling own(const wire::SiblingView& view) {
+  return {.value = Bytes(view.value),
+          .timestamp = view.timestamp,
+          .expires_ms = view.expires_ms,
+          .type = view.type};
+}
+
 std::vector<Sibling> own(const wire::SiblingViews& views) {
   std::vector<Sibling> out;
   out.reserve(views.size());
-  for (const auto& view : views) {
-    out.push_back(
-        {.value = Bytes(view.value), .timestamp = view.timestamp, .expires_ms = view.expires_ms});
-  }
+  for (const auto& view : views) out.push_back(own(view));
   return out;
 }
 
@@ -210,13 +232,23 @@ Result<Reply> read_get(BytesView body) {
                    .stand_ins = reply->stand_ins};
 }
 
-Result<Reply> read_put(BytesView body) {
+Result<Reply> read_put(const Write& write, BytesView body) {
   const auto reply = wire::decode<wire::PutReply>(body);
   if (!reply) return std::unexpected(reply.error());
-  return PutResult{.context = own(reply->context),
-                   .siblings = reply->siblings,
-                   .is_weak = reply->weak,
-                   .stand_ins = reply->stand_ins};
+  PutResult out{.context = own(reply->context),
+                .siblings = reply->siblings,
+                .is_weak = reply->weak,
+                .stand_ins = reply->stand_ins};
+  if (!write.is_change) return out;
+  const auto outcomes = merging::decode_outcomes(reply->outcomes);
+  if (!outcomes || outcomes->size() != merging::decode_change(write.value)->operations.size()) {
+    return fail(ErrorCode::corrupt, "the outcomes do not fit the change");
+  }
+  for (const auto& [failure, number, value] : *outcomes) {
+    out.outcomes.push_back({.number = number, .failure = failure});
+    if (value) out.outcomes.back().value = own(*value);
+  }
+  return out;
 }
 
 Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions) {
@@ -340,7 +372,7 @@ Result<void> validate(const Call::Request& request) {
                  request);
   if (!quorum) return quorum;
   return std::visit(Visitor{[](const GetCall& get) { return validate(get.key); },
-                            [](const WriteCall& write) { return validate(write.write); },
+                            [](const WriteCall& write) { return validate(write); },
                             [](const ScanCall& scan) { return validate(scan); },
                             [](const BackupCall&) { return Result<void>(); },
                             [](const FrameCall&) { return Result<void>(); },
@@ -348,8 +380,17 @@ Result<void> validate(const Call::Request& request) {
                     request);
 }
 
+Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
+  const auto* call = std::get_if<WriteCall>(&request);
+  if (call == nullptr || !call->write.is_change || bucket.is_merging()) return {};
+  return fail(ErrorCode::invalid_argument,
+              "the bucket \"" + bucket.name +
+                  "\" does not merge; counters, sets and maps need one "
+                  "from `cluster-admin bucket create NAME --resolver merge`");
+}
+
 Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
-             const PutTimes& times) {
+             const PutAttempt& attempt) {
   return std::visit(
       Visitor{[&](const GetCall& get) {
                 return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
@@ -370,8 +411,11 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                               .durability = call.options.durability,
                               .time_to_live_ms = static_cast<std::uint64_t>(time_to_live),
                               .sloppy = call.options.sloppy,
-                              .not_after_ms = times.not_after_ms,
-                              .repeats_after_ms = times.repeats_after_ms},
+                              .not_after_ms = attempt.not_after_ms,
+                              .repeats_after_ms = attempt.repeats_after_ms,
+                              .is_change = call.write.is_change,
+                              .is_retry = call.write.is_change && attempt.is_retry,
+                              .r = call.options.r},
                     envelope);
               },
               [&](const ScanCall& scan) {
@@ -467,7 +511,7 @@ Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesVie
     return read_get(body);
   }
   if (kind == wire::Kind::put_reply && std::holds_alternative<WriteCall>(request)) {
-    return read_put(body);
+    return read_put(std::get<WriteCall>(request).write, body);
   }
   if (const auto* scan = std::get_if<ScanCall>(&request);
       kind == wire::Kind::scan_reply && scan != nullptr) {

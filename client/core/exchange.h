@@ -23,13 +23,17 @@ namespace coterie::client {
 /// Runs the checks on a request that do not need a node, such as the size limits for key, value and
 /// context.
 [[nodiscard]] Result<void> validate(const Call::Request& request);
+/// Refuses a change for a bucket that does not merge. A node of an older release would store the
+/// encoded change as a value.
+[[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
 /// The fields of wire::Put that differ between its attempts.
-struct PutTimes {
+struct PutAttempt {
   std::uint64_t not_after_ms = 0;
   std::uint64_t repeats_after_ms = 0;
+  bool is_retry = false;  ///< true if an earlier attempt is in doubt
 };
 [[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
-                           const wire::Envelope& envelope, const PutTimes& times = {});
+                           const wire::Envelope& envelope, const PutAttempt& attempt = {});
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {

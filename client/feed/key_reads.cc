@@ -187,7 +187,7 @@ FeedEvent event_of(PartitionId partition, const wire::ScanEntry& entry) {
                 .sort_key = Bytes(entry.sort_key),
                 .context = Context::from_bytes(Bytes(entry.context))};
   for (const wire::SiblingView& one : entry.siblings) {
-    out.values.push_back({Bytes(one.value), one.timestamp, one.expires_ms});
+    out.values.push_back({Bytes(one.value), one.timestamp, one.expires_ms, one.type});
   }
   return out;
 }

@@ -36,6 +36,7 @@ PROMISED = """
     /usr/include/coterie/client/client.h
     /usr/include/coterie/election.h
     /usr/include/coterie/lock.h
+    /usr/include/coterie/values.h
     /usr/lib/cmake/coterie/coterie-config-version.cmake
     /usr/lib/cmake/coterie/coterie-config.cmake
     /usr/lib/libcoterie.a
