@@ -16,7 +16,10 @@ bool holds_no_data(BytesView key, BytesView record) {
     return contents && !contents->accepted.is_none() && records_in(*contents) == 0;
   }
   const auto decoded = decode_record(key, record);
-  return decoded && std::ranges::all_of(decoded->siblings, &Sibling::is_delete);
+  // The shares of a counter have `is_delete`, too. Unlike its cancels, they have a timestamp.
+  return decoded && std::ranges::all_of(decoded->siblings, [](const Sibling& sibling) {
+           return sibling.is_delete && (sibling.value.empty() || sibling.timestamp == Timestamp{});
+         });
 }
 
 }  // namespace

@@ -26,7 +26,8 @@ unit_node = executable('unit_node',
   'shard/shard_sites_test.cc', 'shard/snapshots_test.cc', 'shard/waiting_requests_test.cc',
   'shard/copies/copy_change_test.cc', 'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
-  'shard/copies/local_copies_test.cc', 'shard/copies/vote_pauses_test.cc',
+  'shard/copies/local_copies_test.cc', 'shard/copies/merging_copies_test.cc',
+  'shard/copies/vote_pauses_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, packing, sim_env, storage_fakes])
 test('unit node', unit_node, suite: 'unit')

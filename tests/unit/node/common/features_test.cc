@@ -40,6 +40,8 @@ TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
   next.buckets[0].feed.keep = std::chrono::hours(1);
   carry_feeds({}, next);
   also_needs(wire::feeds_feature);
+  next.buckets.push_back({.id = BucketId{90}, .name = "carts", .resolver = Resolver::merge});
+  also_needs(wire::merging_feature);
   next = epoch_of_two_sites()->contents();
   used = 0;
   also_needs(wire::sites_feature);

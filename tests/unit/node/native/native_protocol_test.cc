@@ -68,6 +68,16 @@ TEST_CASE(
   CHECK(epoch_sent_to(world, newer_client) == without);
 }
 
+TEST_CASE("clients that do not know merging buckets get the epoch without them") {
+  EpochContents contents = sample_epoch()->contents();
+  const std::size_t others = contents.buckets.size();
+  contents.buckets.push_back({.id = BucketId{90}, .name = "carts", .resolver = Resolver::merge});
+  ClientEpochs epochs;
+  epochs.set(std::make_shared<const Epoch>(Epoch::make(contents).value()));
+  CHECK(decode_epoch(epochs.encoded_for(~wire::merging_feature))->buckets().size() == others);
+  CHECK(decode_epoch(epochs.encoded_for(wire::own_features))->buckets().size() == others + 1);
+}
+
 TEST_CASE("clients that do not know sites get at most seven owners, and no local buckets") {
   BirthInput input{.cluster = {.high = 1, .low = 2}, .partitions = 16, .replicas = 3};
   for (std::uint64_t i = 0; i < 9; ++i) {
