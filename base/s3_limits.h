@@ -32,11 +32,6 @@ inline constexpr std::size_t s3_block_bytes = 1U << 20;
 inline constexpr std::size_t s3_inline_bytes = 8U << 10;
 /// The total size of an object's metadata and other stored headers.
 inline constexpr std::size_t s3_metadata_bytes = 8U << 10;
-/// The request line and the headers of a request.
-inline constexpr std::size_t s3_head_bytes = 32U << 10;
-/// A connection reads this much of a body before the request has a slot. The fields of a form must
-/// fit into it, too.
-inline constexpr std::size_t s3_early_body_bytes = 32U << 10;
 /// Larger bodies are hashed on a worker thread. For a smaller one, the detour would cost more.
 inline constexpr std::size_t s3_loop_hash_bytes = 8U << 10;
 inline constexpr unsigned s3_hash_threads_a_shard = 2;
@@ -55,11 +50,6 @@ inline constexpr std::chrono::seconds s3_slot_wait{20};
 inline constexpr std::size_t s3_blocks_a_shard = 64;
 inline constexpr std::size_t s3_blocks_a_request = 4;
 
-/// A connection is closed if it is idle, or does not read a block of its answer, for this long.
-inline constexpr std::chrono::seconds s3_idle_time{120};
-/// Within this time, a client must send all headers of a request, or s3_progress_bytes of its body.
-inline constexpr std::chrono::seconds s3_request_time{30};
-inline constexpr std::size_t s3_progress_bytes = 16U << 10;
 /// A copy that takes longer sends a space at this interval, so that its client keeps waiting.
 inline constexpr std::chrono::seconds s3_copy_pulse{10};
 /// The first request waits this long for the two buckets of the file store to be created.

@@ -80,4 +80,5 @@ node = declare_dependency(link_with: [node_lib, control_lib], include_directorie
 subdir('accounts')
 subdir('admin')
 subdir('redis')
+subdir('http')
 subdir('s3')

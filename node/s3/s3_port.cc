@@ -7,9 +7,10 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
+#include "node/http/server.h"
 #include "node/process/node.h"
 #include "node/s3/index/function.h"
-#include "node/s3/server/server.h"
+#include "node/s3/server/connection.h"
 #include "node/s3/store/collector.h"
 #include "node/s3/store/sweep.h"
 #include "node/shard/shard.h"
@@ -84,7 +85,11 @@ class ShardFiles final : public PortServer {
                                .random = Random(parts.seed),
                                .opener = {store_, view, creation_on(node, parts.mailbox)},
                                .memory = parts.shard.options().memory});
-    server_ = std::make_unique<Server>(*context_);
+    server_ = std::make_unique<http::Server>(
+        http::Loop{parts.shard.clock(), parts.timers, parts.streams},
+        [this](ConnectionId id, const StreamEnds& ends) {
+          return std::make_unique<Connection>(*context_, id, ends.theirs);
+        });
   }
 
   void drain() override {
@@ -109,7 +114,7 @@ class ShardFiles final : public PortServer {
   // These three are null without s3.listen.
   std::unique_ptr<Worker> hasher_;
   std::unique_ptr<Context> context_;
-  std::unique_ptr<Server> server_;
+  std::unique_ptr<http::Server> server_;
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "node/http/limits.h"
 #include "node/s3/formats/body.h"
 #include "node/s3/formats/form.h"
 #include "node/s3/formats/http.h"
@@ -69,7 +70,7 @@ Bytes transcript_of(BytesView input, std::size_t piece_bytes) {
   Bytes out;
   ByteWriter writer(out);
   const auto note = [&writer](const auto&... each) { (write_field(writer, each), ...); };
-  HttpReader reader;
+  http::Reader reader;
   Request request;
   Bytes body;
   for (std::size_t at = 0; at < input.size(); at += piece_bytes) {
@@ -77,8 +78,8 @@ Bytes transcript_of(BytesView input, std::size_t piece_bytes) {
     while (true) {
       const auto event = reader.read(piece, body);
       if (!event) return out;
-      if (*event == HttpReader::Event::nothing) break;
-      if (*event == HttpReader::Event::head) {
+      if (*event == http::Reader::Event::nothing) break;
+      if (*event == http::Reader::Event::head) {
         request = reader.take_request();
         note(request.method, request.raw_path, request.query, request.headers, request.body_bytes,
              request.is_chunked, request.keeps_alive);
@@ -101,7 +102,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace coterie;
   // A head that is just too large may be noticed or not, depending on the pieces.
   const BytesView input =
-      BytesView(reinterpret_cast<const char*>(data), size).substr(0, limits::s3_head_bytes);
+      BytesView(reinterpret_cast<const char*>(data), size).substr(0, limits::http_head_bytes);
   s3::check_date(input);
   check(s3::transcript_of(input, input.size()) == s3::transcript_of(input, size % 13 + 1),
         "the result does not depend on how the input is cut");

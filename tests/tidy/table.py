@@ -12,7 +12,7 @@ CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
          "node/control/*", "node/process", "node/service/activity", "node/shard", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
-S3 = (*NODE, "node/accounts", "node/config", "node/s3/*", "node/service")
+S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
@@ -80,6 +80,7 @@ ARROWS = {
     "node/feed": (*SEAMS, "ring/*", "redis_formats", *STORE),
     "node/first_start": (*NODE, "node/accounts", "node/config", "node/process", "node/s3",
                          "node/s3/index", "node/shard"),
+    "node/http": (*SEAMS, "node/common"),
     "node/native": (*SHARD, "node/accounts", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/lmdb", "storage/runs",
@@ -101,7 +102,7 @@ ARROWS = {
     "node/replica": (*RING, "storage/records", "storage/merging"),
     "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
     "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index"),
-    "node/s3/formats": BASE,
+    "node/s3/formats": (*BASE, "node/http"),
     "node/s3/handlers": S3,
     "node/s3/index": (*RING, "node/registers", "node/s3/formats"),
     "node/s3/server": S3,
@@ -172,6 +173,7 @@ ONLY_HEADERS = {
                       "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/shard/copies", "node/coordinator/reads"): ("backup_page.h",),
+    ("node/s3/formats", "node/http"): ("message.h", "text.h"),
     ("node/common", "storage/values"): ("cipher.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
@@ -186,7 +188,7 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
-              "node/shard/snapshots/register_read")
+              "node/shard/snapshots/register_read", "node/http/message", "node/http/text")
 
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800

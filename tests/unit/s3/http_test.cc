@@ -7,7 +7,7 @@ namespace {
 
 TEST_CASE("a header loses its control bytes, and keeps those above 127") {
   Bytes out;
-  append_headers(out, {{"Name", "a\r\n\x7f\x80\xff"}});
+  http::append_headers(out, {{"Name", "a\r\n\x7f\x80\xff"}});
   CHECK(out == "Name: a   \x80\xff\r\n");
 }
 

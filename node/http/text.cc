@@ -1,9 +1,9 @@
-#include "node/s3/formats/text.h"
+#include "node/http/text.h"
 
 #include <algorithm>
 #include <chrono>
 
-namespace coterie::s3 {
+namespace coterie::http {
 namespace {
 
 constexpr std::string_view month_names = "JanFebMarAprMayJunJulAugSepOctNovDec";
@@ -123,4 +123,4 @@ std::optional<std::uint64_t> parse_date(std::string_view text) {
   return std::nullopt;
 }
 
-}  // namespace coterie::s3
+}  // namespace coterie::http

@@ -1,18 +1,20 @@
-#include "node/s3/server/server.h"
+#include "node/http/server.h"
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
-namespace coterie::s3 {
+namespace coterie::http {
 
-Server::Server(Context& context)
-    : context_(context),
-      second_(context.store.clock, context.store.timers, [this] { on_second(); }) {}
+Server::Server(const Loop& loop, Open open)
+    : clock_(loop.clock),
+      open_(std::move(open)),
+      second_(loop.clock, loop.timers, [this] { on_second(); }) {}
 
 void Server::on_open(ConnectionId id, const StreamEnds& ends) {
-  auto& connection = connections_[id] = std::make_unique<Connection>(context_, id, ends.theirs);
+  auto& connection = connections_[id] = open_(id, ends);
   if (is_draining_) connection->drain();
-  second_.set(context_.store.clock.now() + std::chrono::seconds(1));
+  second_.set(clock_.now() + std::chrono::seconds(1));
 }
 
 void Server::on_closed(ConnectionId id) {
@@ -22,7 +24,7 @@ void Server::on_closed(ConnectionId id) {
 
 void Server::on_second() {
   for (const auto& [id, connection] : connections_) connection->on_second();
-  if (!connections_.empty()) second_.set(context_.store.clock.now() + std::chrono::seconds(1));
+  if (!connections_.empty()) second_.set(clock_.now() + std::chrono::seconds(1));
 }
 
 void Server::drain() {
@@ -35,4 +37,4 @@ bool Server::is_drained() const {
                              [](const auto& each) { return each.second->is_closed(); });
 }
 
-}  // namespace coterie::s3
+}  // namespace coterie::http

@@ -1,17 +1,20 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 
 #include "base/env/byte_streams.h"
-#include "node/s3/server/connection.h"
+#include "node/http/connection.h"
 
-namespace coterie::s3 {
+namespace coterie::http {
 
-/// The S3 connections of one shard.
+/// The connections of one port on one shard.
 class Server {
  public:
-  explicit Server(Context& context);
+  using Open = std::function<std::unique_ptr<Connection>(ConnectionId, const StreamEnds&)>;
+
+  Server(const Loop& loop, Open open);
 
   /// Closes each connection after its current request.
   void drain();
@@ -26,10 +29,11 @@ class Server {
  private:
   void on_second();
 
-  Context& context_;
+  const Clock& clock_;
+  Open open_;
   std::map<ConnectionId, std::unique_ptr<Connection>> connections_;
   bool is_draining_ = false;
   Alarm second_;
 };
 
-}  // namespace coterie::s3
+}  // namespace coterie::http
