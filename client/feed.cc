@@ -8,29 +8,16 @@
 #include "base/wire/feed_limits.h"
 #include "client/core/core_access.h"
 #include "client/feed/reader.h"
+#include "client/feed/reader_names.h"
 
 namespace coterie::client {
 namespace {
 
-Result<void> check_reader_name(const std::string& name) {
-  const auto is_plain = [](char letter) { return letter > ' ' && letter < 127 && letter != '/'; };
-  if (name.size() <= limits::feed_reader_name_bytes && std::ranges::all_of(name, is_plain)) {
-    return {};
-  }
-  return fail(ErrorCode::invalid_argument, "the name of a reader has at most " +
-                                               std::to_string(limits::feed_reader_name_bytes) +
-                                               " visible ASCII characters, and no /");
-}
-
 /// The cursor of a named reader is a record in the bucket of all cursors.
 Key key_of_cursor(const FeedOptions& options) {
-  Key key{.bucket = std::string(cursor_bucket_name),
+  return {.bucket = std::string(cursor_bucket_name),
           .partition_key = options.bucket,
-          .sort_key = options.name};
-  if (options.parts > 1) {
-    key.sort_key += "/" + std::to_string(options.part) + "of" + std::to_string(options.parts);
-  }
-  return key;
+          .sort_key = feed::name_of_part(options.name, options.part, options.parts)};
 }
 
 std::unexpected<Error> about_cursors(Error error) {
@@ -77,13 +64,15 @@ FeedReader& FeedReader::operator=(FeedReader&& other) noexcept = default;
 FeedReader::~FeedReader() = default;
 
 Result<FeedReader> FeedReader::open(Client& client, FeedOptions options) {
-  if (auto fine = check_reader_name(options.name); !fine) return std::unexpected(fine.error());
+  if (auto fine = feed::check_reader_name(options.name); !fine)
+    return std::unexpected(fine.error());
   std::unique_ptr<State> state(new State{.client = client, .options = std::move(options)});
   if (!state->options.name.empty()) {
     if (auto loaded = state->load_cursor(); !loaded) return std::unexpected(loaded.error());
   }
   const auto opened = CoreAccess::wait(client, [&state](ClientCore& core, Callback<bool> done) {
-    state->reader = std::make_unique<feed::Reader>(core, state->options, Random(random_bits()));
+    state->reader = std::make_unique<feed::Reader>(feed::cluster_of(core), state->options,
+                                                   Random(random_bits()));
     state->reader->open([&state, done = std::move(done)](Result<bool> result) mutable {
       state->partitions = state->reader->partitions();
       done(std::move(result));

@@ -65,7 +65,7 @@ bool NotePolls::take_stock() {
   };
   const auto is_covered = [this](const auto& node) { return is_passed(node) && !node.is_missing; };
   if (!std::ranges::all_of(cursor_.nodes, is_done) ||
-      !has_all_notes(cursor_, *work_.core().epoch(), is_covered)) {
+      !has_all_notes(cursor_, work_.cluster().epoch(), is_covered)) {
     return false;
   }
   end_round();
@@ -84,7 +84,7 @@ void NotePolls::end_round() {
       node.is_missing = node.is_missing && any_shard(node, refills);
     }
   }
-  settle(cursor_, *work_.core().epoch());
+  settle(cursor_, work_.cluster().epoch());
   is_urgent_ = is_start;
   begin_round();
 }
@@ -135,7 +135,7 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
                      bool sets_goal) {
   // Under a newer epoch, members that the reader does not know may have notes.
   const bool knows_more = reply.epoch > cursor_.epoch;
-  if (knows_more) work_.core().seek_ring(reply.epoch);
+  if (knows_more) work_.cluster().seek_ring(reply.epoch);
   FeedCursor::Node& node = *node_of(target);
   const bool was_refilled = std::exchange(source.is_refilled, !reply.is_refilling);
   const bool tells_loss = reply.has_lost || (reply.has_skipped && !is_planted("unseen gap"));
@@ -162,14 +162,14 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
 bool NotePolls::is_stuck() const {
   if (!trouble()) return false;
   FeedCursor fresh = cursor_;
-  settle(fresh, *work_.core().epoch());
-  return has_all_notes(fresh, *work_.core().epoch(),
+  settle(fresh, work_.cluster().epoch());
+  return has_all_notes(fresh, work_.cluster().epoch(),
                        [this](const auto& node) { return !is_failing(node); });
 }
 
 std::optional<Error> NotePolls::trouble() const {
   const auto works = [this](const auto& node) { return !is_failing(node) && !node.is_missing; };
-  if (has_all_notes(cursor_, *work_.core().epoch(), works)) return std::nullopt;
+  if (has_all_notes(cursor_, work_.cluster().epoch(), works)) return std::nullopt;
   Error out{.code = ErrorCode::unavailable, .message = "too few nodes serve the feed"};
   for (const auto& [target, source] : sources_) {
     if (!source.tries.last_error) continue;

@@ -13,7 +13,7 @@ using Phase = FeedCursor::Phase;
 /// The state of a reader from its start or a gap until the next gap.
 struct Reader::Pass {
   Pass(Reader& reader, const Bucket& bucket, FeedCursor from)
-      : cursor(std::move(from)), work(reader.core_, bucket, [&reader] { reader.wake({}); }) {}
+      : cursor(std::move(from)), work(*reader.cluster_, bucket, [&reader] { reader.wake({}); }) {}
 
   FeedCursor cursor;
   Work work;
@@ -30,30 +30,30 @@ struct Reader::Pass {
   std::uint32_t last_looks = 0;
 };
 
-Reader::Reader(ClientCore& core, FeedOptions options, Random random)
-    : core_(core), options_(std::move(options)), random_(random) {}
+Reader::Reader(std::unique_ptr<Cluster> cluster, FeedOptions options, Random random)
+    : cluster_(std::move(cluster)), options_(std::move(options)), random_(random) {}
 
 Reader::~Reader() {
-  core_.environment().timers.cancel(timer_);
+  cluster_->timers().cancel(timer_);
 }
 
 void Reader::open(Callback<bool> done) {
   opened_ = std::move(done);
-  until_ = core_.environment().clock.now() + core_.deadline() + limits::feed_ring_patience;
+  until_ = cluster_->clock().now() + cluster_->deadline() + limits::feed_ring_patience;
   wake({});
 }
 
 void Reader::next(std::chrono::milliseconds at_most, Callback<FeedPage> done) {
   waiting_ = std::move(done);
-  until_ = core_.environment().clock.now() +
+  until_ = cluster_->clock().now() +
            std::min<std::chrono::milliseconds>(at_most, std::chrono::days(365));
   wake({});
 }
 
 void Reader::wake(Duration after) {
-  const Instant at = core_.environment().clock.now() + after;
+  const Instant at = cluster_->clock().now() + after;
   if (timer_at_ <= at) return;
-  Timers& timers = core_.environment().timers;
+  Timers& timers = cluster_->timers();
   timers.cancel(timer_);
   timer_at_ = at;
   timer_ = timers.start(after, [this] {
@@ -65,7 +65,7 @@ void Reader::wake(Duration after) {
 void Reader::look() {
   if (!opened_ && !waiting_) return;
   const auto advanced = advance();
-  const Instant now = core_.environment().clock.now();
+  const Instant now = cluster_->clock().now();
   const bool has_ring = pass_ != nullptr && !doubts_ring_since_;
   if (opened_) {
     if (!advanced) return std::exchange(opened_, nullptr)(std::unexpected(advanced.error()));
@@ -100,7 +100,7 @@ Result<void> Reader::advance() {
 
 /// Returns null while the client's ring may be outdated.
 Result<const Bucket*> Reader::find_bucket() {
-  const Epoch& epoch = *core_.epoch();
+  const Epoch& epoch = cluster_->epoch();
   const Bucket* bucket = epoch.bucket(options_.bucket);
   const bool is_old = pass_ != nullptr && pass_->cursor.cluster == epoch.cluster() &&
                       pass_->cursor.epoch > epoch.number();
@@ -108,13 +108,13 @@ Result<const Bucket*> Reader::find_bucket() {
     doubts_ring_since_.reset();
     return bucket;
   }
-  const Instant now = core_.environment().clock.now();
+  const Instant now = cluster_->clock().now();
   if (!doubts_ring_since_) doubts_ring_since_ = now;
   // A bucket or feed that is missing from a fresh ring is most likely a mistake, so say it soon.
   const Duration patience =
       is_old ? Duration(limits::feed_ring_patience) : Duration(limits::feed_ring_look_pause);
   if (now < *doubts_ring_since_ + patience) {
-    core_.seek_ring(is_old ? pass_->cursor.epoch : epoch.number());
+    cluster_->seek_ring(is_old ? pass_->cursor.epoch : epoch.number());
     return nullptr;
   }
   if (bucket == nullptr) {
@@ -130,7 +130,7 @@ Result<const Bucket*> Reader::find_bucket() {
 }
 
 Result<void> Reader::begin(const Bucket& bucket) {
-  const std::uint64_t all = core_.epoch()->partitions();
+  const std::uint64_t all = cluster_->epoch().partitions();
   if (options_.part == 0 || options_.part > options_.parts || options_.parts > all) {
     return fail(ErrorCode::invalid_argument,
                 "a reader's part is from 1 to the number of parts, and there are at most " +
@@ -152,7 +152,7 @@ Result<void> Reader::begin(const Bucket& bucket) {
   }
   const bool has_other_part = cursor->first_partition != partitions_.first.value ||
                               cursor->end_partition != partitions_.second.value;
-  if (has_other_part && cursor->cluster == core_.epoch()->cluster()) {
+  if (has_other_part && cursor->cluster == cluster_->epoch().cluster()) {
     return fail(ErrorCode::invalid_argument,
                 "the cursor belongs to another part of the bucket; a reader keeps its part for as "
                 "long as it keeps its cursor");
@@ -166,7 +166,7 @@ Result<void> Reader::begin(const Bucket& bucket) {
 }
 
 void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
-  const Epoch& epoch = *core_.epoch();
+  const Epoch& epoch = cluster_->epoch();
   FeedCursor cursor{.bucket = bucket.name,
                     .cluster = epoch.cluster(),
                     .bucket_id = bucket.id,
@@ -186,16 +186,13 @@ void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
 }
 
 void Reader::follow_ring(const Bucket& bucket) {
-  const Epoch& epoch = *core_.epoch();
-  const Instant now = core_.environment().clock.now();
+  const Epoch& epoch = cluster_->epoch();
+  const Instant now = cluster_->clock().now();
   const bool is_new_epoch = pass_->cursor.epoch != epoch.number();
   if (!pass_->polls.take_news_of_loss() && !is_new_epoch && now < next_ring_look_) return;
 
   const auto follow = [&] {
-    follow_members(pass_->cursor, epoch, [this](NodeId id) {
-      const Ring::Node* node = core_.known_ring().node(id);
-      return node == nullptr ? std::uint16_t{0} : node->shards;
-    });
+    follow_members(pass_->cursor, epoch, [this](NodeId id) { return cluster_->shards_of(id); });
   };
   std::string cause = cause_of_other_feed(pass_->cursor, epoch, bucket);
   if (cause.empty() && pass_->cursor.epoch > epoch.number()) {

@@ -7,16 +7,16 @@
 #include <utility>
 
 #include "base/random.h"
-#include "client/core/core.h"
+#include "client/feed/cluster.h"
 #include "client/feed_events.h"
 
 namespace coterie::client::feed {
 
-/// The logic of FeedReader. It runs on the loop of `core`, which must outlive it. It asks for notes
+/// The logic of FeedReader. It runs on the loop of its Cluster. It asks for notes
 /// only while a call of open() or next() waits, and there may be one such call at a time.
 class Reader {
  public:
-  Reader(ClientCore& core, FeedOptions options, Random random);
+  Reader(std::unique_ptr<Cluster> cluster, FeedOptions options, Random random);
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
   /// Does not call the callback that waits.
@@ -41,7 +41,7 @@ class Reader {
   [[nodiscard]] std::optional<Error> trouble() const;
   [[nodiscard]] FeedPage take_page();
 
-  ClientCore& core_;
+  std::unique_ptr<Cluster> cluster_;
   FeedOptions options_;
   Random random_;
   std::pair<PartitionId, PartitionId> partitions_;

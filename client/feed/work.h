@@ -12,7 +12,7 @@
 #include "base/lifeline.h"
 #include "base/wire/codec.h"
 #include "base/wire/feed_limits.h"
-#include "client/core/core.h"
+#include "client/feed/cluster.h"
 #include "client/feed_events.h"
 
 namespace coterie::client::feed {
@@ -43,15 +43,15 @@ struct Tries {
 class Work {
  public:
   /// `wake` is called after each answer.
-  Work(ClientCore& core, Bucket bucket, std::function<void()> wake)
-      : core_(core), bucket_(std::move(bucket)), wake_(std::move(wake)) {}
+  Work(Cluster& cluster, Bucket bucket, std::function<void()> wake)
+      : cluster_(cluster), bucket_(std::move(bucket)), wake_(std::move(wake)) {}
 
-  [[nodiscard]] ClientCore& core() const { return core_; }
+  [[nodiscard]] Cluster& cluster() const { return cluster_; }
   [[nodiscard]] const Bucket& bucket() const { return bucket_; }
   void set_bucket(const Bucket& bucket) { bucket_ = bucket; }
-  [[nodiscard]] Instant now() const { return core_.environment().clock.now(); }
+  [[nodiscard]] Instant now() const { return cluster_.clock().now(); }
   [[nodiscard]] PartitionId partition_of(BytesView key) const {
-    return core_.epoch()->partition(core_.epoch()->token(bucket_, key));
+    return cluster_.epoch().partition(cluster_.epoch().token(bucket_, key));
   }
 
   struct Route {
@@ -72,7 +72,7 @@ class Work {
       then(body ? wire::decode<Reply>(*body) : std::unexpected(body.error()));
       wake_();
     });
-    core_.send(std::move(call), route.deadline);
+    cluster_.send(std::move(call), route.deadline);
   }
   /// Returns how many reads may be under way, judged by the sizes of recent answers.
   [[nodiscard]] std::size_t reads_most() const {
@@ -91,7 +91,7 @@ class Work {
  private:
   void note_answer(const Result<Bytes>& body);
 
-  ClientCore& core_;
+  Cluster& cluster_;
   Bucket bucket_;
   std::function<void()> wake_;
   std::optional<Error> refusal_;

@@ -19,7 +19,8 @@ void Mirror::open() {
     if (process != process_.get()) return;
     const auto again = [this] { process_->host.timers.start(300ms, [this] { open(); }); };
     if (!ring) return again();
-    process_->reader.emplace(process_->host.core, options_, random_.fork());
+    process_->reader.emplace(client::feed::cluster_of(process_->host.core), options_,
+                             random_.fork());
     process_->reader->open(
         [this, again](const Result<bool>& opened) { return opened ? read() : again(); });
   });
