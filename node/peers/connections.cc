@@ -33,6 +33,12 @@ void Connections::on_closed(ConnectionId connection) {
   if (guard_ != nullptr) guard_->on_closed(connection);
 }
 
+void Connections::open_inner(NodeId self, std::function<void(Bytes)> take) {
+  all_[inner] = {
+      .role = wire::Role::peer, .node = self, .features = wire::own_features, .load = {}};
+  take_inner_ = std::move(take);
+}
+
 Connections::Connection* Connections::find(ConnectionId connection) {
   const auto found = all_.find(connection);
   return found == all_.end() ? nullptr : &found->second;
@@ -50,6 +56,7 @@ std::size_t Connections::frame_limit(ConnectionId connection) {
 }
 
 void Connections::send(ConnectionId connection, Bytes frame) {
+  if (connection == inner) return take_inner_(std::move(frame));
   answered_bytes_ += frame.size();
   if (answered_bytes_ > std::min(limits::unread_look_bytes, unread_bytes_ / 8)) bound_unread();
   // If sending fails on a connection that is still open, the send queue is full, so hang up.
@@ -60,7 +67,9 @@ void Connections::send(ConnectionId connection, Bytes frame) {
 void Connections::say_goodbye() {
   is_leaving_ = true;
   std::vector<ConnectionId> told;
-  for (const auto& [connection, of] : all_) told.push_back(connection);
+  for (const auto& [connection, of] : all_) {
+    if (connection != inner) told.push_back(connection);
+  }
   std::ranges::sort(told);
   for (const auto connection : told) {
     send(connection, wire::encode(wire::GoAway{.retry_after_ms = come_back_ms}));

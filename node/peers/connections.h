@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <unordered_map>
 #include <utility>
@@ -26,6 +27,9 @@ class Connections {
     coordinator::Admission::Connection load;
   };
 
+  /// Stands for code in this node that sends frames to Shard::on_frame(). No transport has this id.
+  static constexpr ConnectionId inner{UINT64_MAX};
+
   Connections() = default;
   /// `unread_bytes` limits the answers that all clients together have not read yet.
   explicit Connections(std::size_t unread_bytes) : unread_bytes_(unread_bytes) {}
@@ -34,6 +38,8 @@ class Connections {
   [[nodiscard]] bool is_attached() const { return transport_ != nullptr; }
   void on_open(ConnectionId connection, const wire::Hello& theirs);
   void on_closed(ConnectionId connection);
+  /// Opens the connection `inner`, which has the rights of a node. `take` gets its replies.
+  void open_inner(NodeId self, std::function<void(Bytes)> take);
   /// Installs the access check for frames from clients. Call this before the first connection
   /// opens.
   void set_guard(std::unique_ptr<ClientGuard> guard) { guard_ = std::move(guard); }
@@ -62,7 +68,7 @@ class Connections {
   void say_goodbye();
   void hang_up(ConnectionId connection);
 
-  [[nodiscard]] std::size_t size() const { return all_.size(); }
+  [[nodiscard]] std::size_t size() const { return all_.size() - all_.count(inner); }
   [[nodiscard]] bool has_clients() const;
   /// Number of clients that were disconnected because they did not read their answers.
   [[nodiscard]] std::uint64_t cut_off() const { return cut_off_; }
@@ -74,6 +80,7 @@ class Connections {
   Transport* transport_ = nullptr;
   std::unique_ptr<ClientGuard> guard_;
   std::unordered_map<ConnectionId, Connection> all_;
+  std::function<void(Bytes)> take_inner_;
   bool is_leaving_ = false;
   // The reply bytes sent since the last check of how much memory the clients' unread answers use.
   std::size_t answered_bytes_ = 0;

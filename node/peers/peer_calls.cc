@@ -90,6 +90,18 @@ bool PeerCalls::send(NodeId to, PartitionId partition, Bytes frame, Duration pat
   return send_or_hold({*asked, std::move(frame), patience, next_++}, is_limited);
 }
 
+bool PeerCalls::ask_for_client(const PeerLinks::Target& to, Bytes frame, Duration patience,
+                               Done<BytesView> done) {
+  auto question = wire::decode_header(frame);
+  if (pending_.size() >= limits::peer_calls_a_shard || !question) return false;
+  question->request_id = ask_id(next_);
+  question->deadline_ms = envelope(patience).deadline_ms;
+  wire::encode_header(*question, frame.data());
+  const auto reply = static_cast<wire::Kind>(static_cast<std::uint16_t>(question->kind) + 1);
+  pending_.emplace(ask_id(next_), Pending{.asked = to, .reply = reply, .settle = std::move(done)});
+  return send_or_hold({to, std::move(frame), patience, next_++}, false);
+}
+
 bool PeerCalls::relay(std::span<const NodeId> to, const wire::ReplicaWrite& message,
                       Duration patience, const Stored& stored) {
   std::vector<wire::Recipient> recipients;

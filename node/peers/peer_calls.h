@@ -17,7 +17,7 @@
 namespace coterie {
 
 /// Sends a shard's own requests to the shards of other nodes: for example inspections, missed
-/// writes, comparisons of copies, and purges. It does not send clients' requests. Each call ends
+/// writes, comparisons of copies, and purges. It does not forward clients' requests. Each call ends
 /// exactly once: with a reply, an error, the loss of the connection, or a timeout.
 ///
 /// The calls that repair or fill copies in other sites share one rate limit. They wait here for
@@ -75,6 +75,11 @@ class PeerCalls {
     if (is_sent && bytes != nullptr) *bytes += frame_bytes;
     return is_sent;
   }
+
+  /// Sends an encoded request to one shard, like ask(). A client waits for the answer, so the rate
+  /// limit between sites does not apply.
+  [[nodiscard]] bool ask_for_client(const PeerLinks::Target& to, Bytes frame, Duration patience,
+                                    Done<BytesView> done);
 
   using Stored = std::function<void(NodeId, const Result<void>&)>;
   /// Sends a write to owners in one other site, through a relay. Returns false as ask() does.
