@@ -36,6 +36,7 @@
 #include "node/process/signals.h"
 #include "node/process/storage_keys.h"
 #include "node/redis/redis_port.h"
+#include "node/rest/rest_port.h"
 #include "node/s3/s3_port.h"
 
 namespace {
@@ -152,9 +153,10 @@ coterie::s3::OrderFileStore file_store_order_for(const std::unique_ptr<coterie::
   };
 }
 
-coterie::IsOwnHost s3_names_of(const std::unique_ptr<coterie::Node>& node) {
-  return [&node](std::string_view host) {
-    return coterie::is_public_name("s3", node->tls().get(), host);
+coterie::IsOwnHost public_names_of(const std::unique_ptr<coterie::Node>& node,
+                                   std::string_view port) {
+  return [&node, port](std::string_view host) {
+    return coterie::is_public_name(port, node->tls().get(), host);
   };
 }
 
@@ -227,8 +229,12 @@ std::optional<int> run_node(Config config, const std::string& config_path) {
   if (config.redis.listen) {
     ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(node)));
   }
+  if (config.http.listen) {
+    ports.push_back(
+        coterie::rest::make_port(config, users.accounts(), public_names_of(node, "http")));
+  }
   const auto files = coterie::s3::make_file_service(
-      config, users.accounts(), file_store_order_for(node), **log, s3_names_of(node));
+      config, users.accounts(), file_store_order_for(node), **log, public_names_of(node, "s3"));
   ports.push_back(files.port);
   functions.push_back(files.function);
   const std::size_t reading_port = ports.size();

@@ -53,6 +53,8 @@ paths:
           description: The key has siblings. Merge them, and put the result with this context.
           headers:
             Coterie-Context: {$ref: "#/components/headers/Context"}
+            Coterie-Weak: {$ref: "#/components/headers/Weak"}
+            Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Record"}}
         "404":
@@ -356,6 +358,7 @@ components:
       description: |
         The write replaces exactly the values that the read with this context has seen. Values written since stay as siblings;
         in a linearizable bucket, the write then fails with `condition_failed`. The context `none` has seen nothing.
+        In an `lww` bucket, the later write wins whatever it has seen.
         Without this header, the write replaces the values that the key has now.
       schema: {$ref: "#/components/schemas/Context"}
     if_match:

@@ -13,6 +13,7 @@ ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/conf
          "node/control/*", "node/process", "node/service/activity", "node/shard", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
+REST = (*NODE, "node/accounts", "node/config", "node/http", "node/rest/*", "node/service")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
@@ -55,7 +56,7 @@ ARROWS = {
 
     # Only main.cc, which puts the program together.
     "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
-             "node/registers", "node/s3", "node/first_start"),
+             "node/registers", "node/rest", "node/s3", "node/first_start"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": (*ADMIN, "node/service"),
     "node/admin/api": ADMIN,
@@ -100,6 +101,9 @@ ARROWS = {
     "node/registers": (*RING, "storage/records", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records", "storage/merging"),
+    "node/rest": (*REST, "base/env/posix", "node/shard"),
+    "node/rest/formats": (*BASE, "node/http"),
+    "node/rest/handlers": (*REST, "client/feed"),
     "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
     "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index"),
     "node/s3/formats": (*BASE, "node/http"),
@@ -173,7 +177,8 @@ ONLY_HEADERS = {
                       "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/shard/copies", "node/coordinator/reads"): ("backup_page.h",),
-    ("node/s3/formats", "node/http"): ("message.h", "text.h"),
+    **{(folder, "node/http"): ("message.h", "text.h")
+       for folder in ("node/rest/formats", "node/s3/formats")},
     ("node/common", "storage/values"): ("cipher.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
@@ -185,6 +190,7 @@ TESTS = "tests"
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging",
                 "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
+                "node/rest/formats",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/env/mailbox.h"
+#include "base/random.h"
+#include "node/accounts/accounts.h"
+#include "node/common/ring_view.h"
+#include "node/config/host_rules.h"
+#include "node/http/connection.h"
+#include "node/rest/shard_calls.h"
+#include "node/service/local_client.h"
+
+namespace coterie::rest {
+
+/// The state that the connections of one shard share.
+struct Context {
+  http::Loop loop;
+  std::shared_ptr<Mailbox> mailbox;
+  service::LocalClient& requests;
+  ShardCalls& calls;
+  accounts::Accounts& accounts;
+  HostRules hosts;
+  Random random;
+  NodeId self;
+  std::function<const RingView&()> view;
+  std::size_t value_bytes = 0;   ///< the limit of a value
+  std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
+  std::function<bool()> is_short_of_memory = {};
+
+  /// The connections that must log in and have never done so, the oldest first.
+  std::map<ConnectionId, http::Connection*> strangers = {};
+  /// The connections that may have a large answer to send.
+  std::map<ConnectionId, http::Connection*> senders = {};
+  std::size_t body_bytes = 0;  ///< of the requests in progress
+  std::size_t feeds = 0;
+};
+
+}  // namespace coterie::rest

@@ -1,0 +1,126 @@
+// Many requests for single records in one HTTP request.
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/rest/exchange.h"
+#include "node/rest/formats/limits.h"
+#include "node/rest/records.h"
+
+namespace coterie::rest {
+namespace {
+
+class BatchJob final : public Job {
+ public:
+  BatchJob(Exchange& exchange, std::vector<RecordRequest> requests)
+      : exchange_(exchange),
+        records_{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
+                 exchange.parameters().quorums},
+        requests_(std::move(requests)),
+        followers_(requests_.size()),
+        results_(requests_.size()),
+        until_(exchange.context().loop.clock.now() + limits::rest_batch_time) {
+    std::map<std::pair<BytesView, BytesView>, std::size_t> last;
+    for (std::size_t i = 0; i < requests_.size(); ++i) {
+      const auto [place, is_first] = last.try_emplace({requests_[i].key, requests_[i].sort_key}, i);
+      if (is_first) ready_.push_back(i);
+      if (!is_first) followers_[std::exchange(place->second, i)] = i;
+    }
+  }
+
+  void start() override { go_on(); }
+
+ private:
+  using Kind = RecordRequest::Kind;
+
+  void go_on() {
+    while (!ready_.empty() && in_flight_ < limits::rest_batch_window) {
+      const std::size_t index = ready_.front();
+      ready_.pop_front();
+      begin(index);
+    }
+    if (in_flight_ > 0) return;
+    Bytes body;
+    JsonWriter json(body);
+    json.open('{').key("results").open('[');
+    for (Bytes& result : results_) json.raw(std::exchange(result, {}));
+    json.close(']').close('}');
+    exchange_.respond(std::move(body));
+  }
+
+  [[nodiscard]] Result<void> check(const RecordRequest& request) const {
+    const auto role = request.kind == Kind::get ? accounts::Role::read : accounts::Role::write;
+    if (auto fine = exchange_.guard().may(role, records_.bucket, request.key); !fine) return fine;
+    if (exchange_.context().loop.clock.now() >= until_) {
+      return fail(ErrorCode::expired, "the batch took too long to begin this request");
+    }
+    if (request.kind != Kind::put && request.kind != Kind::remove && is_full()) return too_much();
+    if (request.kind == Kind::put && request.value.size() > exchange_.context().value_bytes) {
+      return fail(ErrorCode::too_large, "a value (limits.value_bytes) may have " +
+                                            std::to_string(exchange_.context().value_bytes) +
+                                            " bytes");
+    }
+    return records_.check(request);
+  }
+
+  [[nodiscard]] bool is_full() const { return result_bytes_ > limits::rest_batch_answer_bytes; }
+  static std::unexpected<Error> too_much() {
+    return fail(ErrorCode::overloaded, "the answer of the batch is full; send this request again");
+  }
+
+  void begin(std::size_t index) {
+    RecordRequest& request = requests_[index];
+    if (const auto fine = check(request); !fine) return end(index, std::unexpected(fine.error()));
+    ++in_flight_;
+    auto then = [this, index](const Result<RecordState>& state) {
+      --in_flight_;
+      end(index, requests_[index].kind == Kind::get && is_full() ? too_much() : state);
+      go_on();
+    };
+    if (request.kind == Kind::get) return records_.read(request.key, request.sort_key, then);
+    records_.write(std::exchange(request, {.kind = request.kind}), then);
+  }
+
+  void end(std::size_t index, const Result<RecordState>& state) {
+    const RecordRequest& request = requests_[index];
+    JsonWriter json(results_[index]);
+    json.open('{');
+    if (!state) {
+      write_error(json.key("error"), state.error());
+    } else if (request.kind == Kind::get) {
+      write_record(json.key("record"), request.key, request.sort_key, *state);
+    } else if (request.kind == Kind::change) {
+      write_changed(json.key("changed"), *state);
+    } else {
+      write_written(json.key("written"), *state);
+    }
+    json.close('}');
+    result_bytes_ += results_[index].size();
+    if (const auto follower = followers_[index]) ready_.push_back(*follower);
+  }
+
+  Exchange& exchange_;
+  Records records_;
+  std::vector<RecordRequest> requests_;
+  std::vector<std::optional<std::size_t>> followers_;  // the next request for the same record
+  std::vector<Bytes> results_;
+  Instant until_;
+  std::deque<std::size_t> ready_;
+  std::size_t in_flight_ = 0;
+  std::size_t result_bytes_ = 0;
+};
+
+}  // namespace
+
+void run_batch(Exchange& exchange) {
+  auto requests = parse_batch(std::exchange(exchange.body(), {}));
+  if (exchange.accepts(requests))
+    exchange.run(std::make_unique<BatchJob>(exchange, *std::move(requests)));
+}
+
+}  // namespace coterie::rest

@@ -1,0 +1,182 @@
+// Pages of the records of one partition key, or of a whole bucket.
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "node/rest/exchange.h"
+#include "node/rest/formats/limits.h"
+#include "node/rest/formats/texts.h"
+#include "node/rest/records.h"
+
+namespace coterie::rest {
+namespace {
+
+/// Fills one page. A scan covers only one partition, so a page may take many scans.
+class RangeJob final : public Job {
+ public:
+  RangeJob(Exchange& exchange, RangePlace place)
+      : exchange_(exchange),
+        asked_(exchange.parameters()),
+        place_(std::move(place)),
+        until_(exchange.context().loop.clock.now() + limits::rest_page_time) {}
+
+  void start() override {
+    json_.open('{').key("records").open('[');
+    go_on();
+  }
+
+ private:
+  [[nodiscard]] bool is_at_end() const { return place_.is_scanned && place_.deferred.empty(); }
+  [[nodiscard]] std::uint32_t room() const { return asked_.limit - records_; }
+
+  void go_on() {
+    if (is_at_end() || records_ >= asked_.limit || body_.size() >= limits::scan_page_bytes ||
+        exchange_.context().loop.clock.now() >= until_) {
+      return answer();
+    }
+    place_.deferred.empty() ? scan(room()) : read_deferred();
+  }
+
+  void answer() {
+    json_.close(']').key("cursor");
+    is_at_end() ? json_.raw("null") : json_.text(cursor_text(encode(place_)));
+    json_.close('}');
+    exchange_.respond(std::move(body_));
+  }
+
+  /// The client gets the records so far, and meets the error again with the next page.
+  void on_error(const Error& error) { records_ > 0 ? answer() : exchange_.refuse(error); }
+
+  void add(BytesView key, BytesView sort_key, RecordState state) {
+    if (exchange_.bucket().is_linearizable()) state.revision = revision_in(state.context);
+    write_record(json_, key, sort_key, state);
+    ++records_;
+  }
+
+  void scan(std::uint32_t records) {
+    exchange_.context().requests.scan(
+        {.bucket = exchange_.bucket().id,
+         .partition = place_.partition,
+         .partition_key = asked_.key,
+         .sort_key_from = asked_.from,
+         .sort_key_to = asked_.to,
+         .cursor = place_.scan_cursor,
+         .limit_records = records,
+         .r = exchange_.bucket().is_linearizable() ? wire::Quorum{} : asked_.quorums.r,
+         .sloppy = asked_.quorums.sloppy,
+         .backup = {}},
+        exchange_.lifeline().guard([this, records](const Result<wire::ScanReply>& reply) {
+          reply ? take(*reply, records) : on_error(reply.error());
+        }));
+  }
+
+  /// In a linearizable bucket, an entry without a value stands for a partition key that is large
+  /// or is being changed.
+  [[nodiscard]] bool is_deferred(const wire::ScanEntry& entry) const {
+    return entry.siblings.empty() && exchange_.bucket().is_linearizable();
+  }
+
+  void take(const wire::ScanReply& reply, std::uint32_t records) {
+    const auto deferred = std::ranges::count_if(
+        reply.entries, [this](const auto& entry) { return is_deferred(entry); });
+    // A scan counts the partition keys of a linearizable bucket, and each may have many records.
+    const bool is_too_much =
+        std::cmp_greater(deferred, limits::rest_deferred_keys) || reply.entries.size() > room();
+    if (is_too_much && records > 1) return scan(std::max(records / 4, 1U));
+    for (const wire::ScanEntry& entry : reply.entries) {
+      if (is_too_much || is_deferred(entry)) {
+        if (std::ranges::count(place_.deferred, entry.partition_key) == 0)
+          place_.deferred.emplace_back(entry.partition_key);
+      } else if (!entry.siblings.empty()) {
+        add(entry.partition_key, entry.sort_key,
+            {.context = entry.context,
+             .values = {entry.siblings.data(), entry.siblings.size()},
+             .stand_ins = reply.stand_ins});
+      }
+    }
+    place_.scan_cursor = reply.cursor;
+    if (reply.cursor.empty()) {
+      place_.is_scanned = !asked_.key.empty() || asked_.partition ||
+                          ++place_.partition.value >= exchange_.epoch().partitions();
+    }
+    go_on();
+  }
+
+  void read_deferred() {
+    const wire::RangeRead range{.from = place_.next_sort_key, .to = asked_.to, .records = room()};
+    exchange_.context().requests.apply(
+        {.bucket = exchange_.bucket().id,
+         .partition_key = place_.deferred.front(),
+         .function = "range",
+         .arguments = wire::encode(range),
+         .only_reads = true},
+        exchange_.lifeline().guard([this](const Result<wire::ApplyReply>& reply) {
+          if (!reply) return on_error(reply.error());
+          const auto page = wire::decode_range_reply(reply->result);
+          page ? take(*page) : on_error(bad_reply(false).error());
+        }));
+  }
+
+  void take(const wire::RangeReply& page) {
+    for (const auto& [sort_key, record] : page.records) {
+      const wire::SiblingView value{
+          .value = record.value, .timestamp = {}, .expires_ms = record.expires_ms};
+      add(place_.deferred.front(), sort_key,
+          {.context = context_of(record.revision), .values = {&value, 1}});
+    }
+    if (!page.has_more) {
+      place_.deferred.erase(place_.deferred.begin());
+      place_.next_sort_key.clear();
+    } else if (!page.records.empty()) {
+      place_.next_sort_key = Bytes(page.records.back().sort_key) + '\0';
+    }
+    go_on();
+  }
+
+  Exchange& exchange_;
+  const Parameters& asked_;
+  RangePlace place_;
+  Instant until_;
+  std::uint32_t records_ = 0;
+  Bytes body_;
+  JsonWriter json_{body_};
+};
+
+Result<RangePlace> place_of(const Parameters& asked, const Bucket& bucket) {
+  const bool has_key = !asked.key.empty();
+  if (!has_key && (!asked.from.empty() || !asked.to.empty()))
+    return invalid("the parameters from and to need the parameter key");
+  if (has_key && asked.partition) return invalid("give the parameter key or partition, not both");
+  for (const Bytes* bound : {&asked.from, &asked.to}) {
+    if (auto fine = check_key(asked.key, *bound); has_key && !fine)
+      return std::unexpected(fine.error());
+  }
+  RangePlace first{.partition = asked.partition.value_or(PartitionId{})};
+  if (has_key && bucket.is_linearizable()) {
+    first = {.deferred = {asked.key}, .next_sort_key = asked.from, .is_scanned = true};
+  }
+  if (asked.cursor.empty()) return first;
+  auto place = decode_range_place(asked.cursor);
+  if (!place) return place;
+  // The user's rights were checked for the parameters, so a cursor must not lead to other keys.
+  const bool is_foreign =
+      (has_key || !bucket.is_linearizable()) &&
+      (place->deferred != first.deferred || place->is_scanned != first.is_scanned);
+  if (is_foreign || (asked.partition && place->partition != *asked.partition)) {
+    return invalid(
+        "the cursor belongs to another range; keep the other parameters from page to page");
+  }
+  return place;
+}
+
+}  // namespace
+
+void read_range(Exchange& exchange) {
+  if (!exchange.may(accounts::Role::read, exchange.parameters().key)) return;
+  auto place = place_of(exchange.parameters(), exchange.bucket());
+  if (exchange.accepts(place))
+    exchange.run(std::make_unique<RangeJob>(exchange, *std::move(place)));
+}
+
+}  // namespace coterie::rest
