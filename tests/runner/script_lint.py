@@ -18,11 +18,11 @@ def is_shell(name):
 
 
 def new_scripts(names, before=BEFORE):
-    """Returns the new shell scripts, and the new JavaScript files."""
+    """Returns the new shell scripts, and the new files of JavaScript and TypeScript."""
     old = set((git("ls-tree", "-rz", "--name-only", before) or "").split("\0"))
     new = [name for name in names if name not in old]
     return ([name for name in new if is_shell(name)],
-            [name for name in new if name.endswith((".js", ".mjs", ".cjs"))])
+            [name for name in new if name.endswith((".js", ".mjs", ".cjs", ".ts"))])
 
 
 def check(names, tally):
