@@ -41,6 +41,7 @@ process_tests = []
 subdir('process')
 subdir('clients')
 subdir('s3')
+subdir('rest')
 subdir('console')
 subdir('containers')
 # Debian's Python comes first, because another one on the PATH lacks Debian's modules.

@@ -1,0 +1,395 @@
+"""Every route of the HTTP port, held to the OpenAPI file."""
+
+import base64
+import concurrent.futures
+import http.client
+import json
+import re
+import socket
+import sys
+import time
+import unittest
+
+import contract
+from http_cluster import Answer, WithCluster, encoded, key_path
+from cluster import COTERIE, PATIENCE, run, wait_until
+
+KINDS = ("default", "newest", "ordered")
+ALL_BYTES = bytes(range(256))
+
+
+def values_of(record):
+    return sorted(value["value"] for value in record["values"])
+
+
+def records_in(pages):
+    return [event for page in pages for event in page["events"] if event["kind"] == "record"]
+
+
+class Api(WithCluster):
+    options = {"shards": 2}
+
+    @classmethod
+    def prepare(cls):
+        cls.cluster.start()
+        cls.cluster.create("carts", "--resolver", "merge", "--feed", "1h")
+        cls.cluster.create("fed", "--feed", "1h")
+        cls.cluster.create("log", "--kind", "linearizable", "--feed", "1h")
+
+    def test_the_commands_of_the_guide(self):
+        guide = (contract.ROOT / "docs/guides/http.md").read_text()
+        sessions = re.findall(r"^    \$ (curl .*(?:\n {8}.*)*)((?:\n    [^$ ].*)*)", guide, re.M)
+        self.assertGreater(len(sessions), 5)
+        for command, shown in sessions:
+            command = command.replace("localhost:8098", self.cluster.peers[0].address("http"))
+            code, out, errors = run(["sh", "-c", "curl --noproxy '*' " + command[5:]])
+            pattern = re.escape(shown.replace("\n    ", "")).replace(r"\.\.\.", ".*")
+            self.assertEqual(code, 0, errors)
+            self.assertRegex(out.replace("\n", ""), f"^{pattern}$", command)
+
+    def test_a_write_without_a_context_replaces_what_is_there(self):
+        other = self.client(1)
+        for bucket in (*KINDS, "carts"):
+            self.gives("not_found", self.http.get(bucket, self.key))
+            self.gives(204, self.http.put(bucket, self.key, "one"))
+            self.assertEqual(other.put(bucket, self.key, "two").headers["Coterie-Siblings"], "1")
+            self.assertEqual(self.http.get(bucket, self.key).body, b"two")
+            for _ in range(2):
+                self.gives(204, other.delete(bucket, self.key))
+                self.gives("not_found", self.http.get(bucket, self.key))
+
+    def test_siblings_stay_until_a_context_covers_them(self):
+        absent = self.http.get("default", self.key).context
+        self.http.put("default", self.key, "tea", context=absent)
+        seen = self.http.get("default", self.key).context
+        self.client(1).put("default", self.key, "jam", context="none")
+        both = self.gives(300, self.http.get("default", self.key))
+        self.assertEqual(values_of(both.json), ["jam", "tea"])
+        self.gives("wrong_context", self.http.put("default", "other", "x", context=both.context))
+        self.gives(204, self.http.delete("default", self.key, context=seen))
+        self.assertEqual(self.http.get("default", self.key).body, b"jam")
+
+    def test_a_delete_that_has_seen_nothing_deletes_nothing(self):
+        for bucket in ("default", "carts"):
+            self.http.put(bucket, self.key, "stays")
+            self.gives(204, self.http.delete(bucket, self.key, context="none"))
+            self.assertEqual(self.http.get(bucket, self.key).body, b"stays", bucket)
+
+    def test_contexts_are_those_of_the_command_line(self):
+        self.http.put("default", self.key, "one")
+        out = run([COTERIE, "get", self.key, "--json", *self.cluster.seeds()])[1]
+        self.http.put("default", self.key, "two", context=json.loads(out)["context"])
+        self.assertEqual(self.http.get("default", self.key).body, b"two")
+
+    def test_binary_keys_and_values(self):
+        key, text = b"\xff\x00/ +?%", base64.urlsafe_b64encode(b"\xff\x00/ +?%").decode()
+        for bucket in KINDS:
+            self.http.put(bucket, key, ALL_BYTES, sort_key=b"\xfe")
+            self.assertEqual(self.http.get(bucket, key, sort_key=b"\xfe").body, ALL_BYTES)
+            record = self.http.get(bucket, text, sort_key="_g", key_encoding="base64",
+                                   format="json").json
+            self.assertEqual((record["key"], record["sort_key"], values_of(record)),
+                             (encoded(key), encoded(b"\xfe"), [encoded(ALL_BYTES)]))
+        self.http.put("default", "Li4", 'a"\\\n\0é'.encode(), key_encoding="base64")
+        self.assertEqual(values_of(self.http.get("default", "..", format="json").json),
+                         ['a"\\\n\0é'])
+        self.http.send("PUT", "/v1/buckets/default/keys/a/b+c", b"")
+        self.assertEqual(self.gives(200, self.http.get("default", "a/b+c")).body, b"")
+
+    def test_options_reach_the_coordinator(self):
+        options = {"r": "all", "w": 3, "sloppy": "false", "durability": "commit", "sort_key": "cw",
+                   "key_encoding": "base64"}
+        self.gives(204, self.http.put("default", "a2V5", "v", ttl_ms=3_600_000, **options))
+        got = self.http.get("default", "key", sort_key="s", r=1, sloppy="false")
+        self.assertEqual(got.headers["Coterie-Weak"], "true")
+        self.assertAlmostEqual(int(got.headers["Coterie-Expires-Ms"]) / 1000, time.time() + 3600,
+                               delta=PATIENCE)
+        self.gives(204, self.http.delete("default", "a2V5", **options))
+        self.gives(200, self.http.change("carts", "a2V5", {"op": "add", "amount": 1}, **options))
+        self.gives("invalid_argument", self.http.get("default", "key", r=4))
+        self.gives("invalid_argument", self.http.put("default", "key", "v", sloppy="true"))
+        for bucket in (*KINDS, "carts"):
+            self.http.put(bucket, self.key, "brief", ttl_ms=1)
+            wait_until(lambda: self.http.get(bucket, self.key).status == 404, "the expiry")
+
+    def test_conditions(self):
+        def put(outcome, headers):
+            return self.gives(outcome, self.http.put("ordered", self.key, "v", headers=headers))
+
+        absent = self.http.get("ordered", self.key).context
+        put("condition_failed", {"If-Match": "*"})
+        first = put(204, {"If-None-Match": "*"}).headers["ETag"]
+        put("condition_failed", {"If-None-Match": "*"})
+        put("condition_failed", {"Coterie-Context": absent})
+        second = put(204, {"If-Match": first})
+        put("condition_failed", {"If-Match": first})
+        put("invalid_argument", {"If-Match": first, "Coterie-Context": second.context})
+        put("wrong_context", {"Coterie-Context": "AAAA"})
+        self.assertEqual(self.http.get("ordered", self.key).headers["ETag"], second.headers["ETag"])
+        self.gives("condition_failed",
+                   self.http.delete("ordered", self.key, headers={"If-Match": first}))
+        self.gives(204, self.http.delete("ordered", self.key, headers={"If-Match": "*"}))
+        self.gives("invalid_argument", self.http.put("default", self.key, "v",
+                                                     headers={"If-Match": "*"}), "linearizable")
+
+    def outcomes(self, key, *operations, **options):
+        answer = self.gives(200, self.http.change("carts", key, *operations, **options))
+        return [int(result["outcome"]) for result in answer.json["results"]]
+
+    def test_counters(self):
+        most = 2 ** 63 - 1
+        self.assertEqual(self.outcomes("n", {"op": "add", "amount": str(most - 1)},
+                                       {"op": "add", "amount": 1}), [most - 1, most])
+        self.gives("overflow", self.http.change("carts", "n", {"op": "add", "amount": 1}))
+        self.gives("wrong_type", self.http.change("carts", "n", {"op": "add_member", "member": ""}))
+        self.assertEqual(self.http.get("carts", "n").json["values"],
+                         [{"type": "counter", "value": str(most)}])
+        self.gives("invalid_argument", self.http.change("default", "n", {"op": "read"}), "merge")
+
+    def test_sets_maps_and_their_expiry(self):
+        self.outcomes("set", {"op": "add_member", "member": "a"})
+        seen = self.http.get("carts", "set").context
+        self.outcomes("set", {"op": "add_member", "member": encoded(b"\xff")},
+                      {"op": "add_member", "member": "b"}, {"op": "remove_member", "member": "b"})
+        self.outcomes("set", {"op": "remove_key"}, context=seen)
+        self.assertEqual(self.http.get("carts", "set").json["values"],
+                         [{"type": "set", "members": [encoded(b"\xff")]}])
+        results = self.http.change(
+            "carts", "map", {"op": "set_field", "field": "name", "value": "Ann"},
+            {"op": "set_field", "field": "gone", "value": ""},
+            {"op": "remove_field", "field": "gone"},
+            {"op": "add_to_field", "field": "visits", "amount": 2},
+            {"op": "expire_at", "ms": 4_000_000_000_000}, {"op": "read"}).json["results"]
+        self.assertEqual(results[-1]["value"], {
+            "type": "map", "expires_ms": 4_000_000_000_000,
+            "fields": [{"field": "name", "type": "text", "value": "Ann"},
+                       {"field": "visits", "type": "counter", "value": "2"}]})
+        self.assertEqual(self.outcomes("map", {"op": "persist"}, {"op": "persist"}), [1, 0])
+        self.outcomes("text", {"op": "set_text", "value": "t"}, {"op": "expire_in", "ms": 900_000})
+        self.assertIn("Coterie-Expires-Ms", self.http.get("carts", "text").headers)
+
+    def test_a_batch_keeps_the_order_of_each_record(self):
+        for bucket in (*KINDS, "carts"):
+            key = {"key": self.key}
+            results = self.http.batch(bucket, [
+                *({"op": "put", "value": str(i)} | key for i in range(5)), {"op": "get"} | key,
+                {"op": "delete"} | key, {"op": "get"} | key,
+                {"op": "change", "operations": [{"op": "add", "amount": 7}]} | key,
+                {"op": "put", "value": "x" * (2 << 20), "key": "large"},
+            ], r=2, w=2, sloppy="false", durability="commit")
+            self.assertEqual([values_of(results[i]["record"]) for i in (5, 7)], [["4"], []])
+            self.assertEqual(list(results[8]), ["changed" if bucket == "carts" else "error"])
+            self.assertEqual(results[9]["error"]["code"], "too_large")
+        self.assertEqual(self.http.batch("default", []), [])
+
+    def test_ranges_of_a_key_and_of_a_bucket(self):
+        for bucket, kind in (("many", "eventual"), ("registers", "linearizable")):
+            self.cluster.create(bucket, "--kind", kind)
+            # A scan of a linearizable bucket only names a large key.
+            names = [(f"k{i}", "") for i in range(40)] + [("wide", f"{i:03}") for i in range(120)]
+            names += [("small", str(i)) for i in range(9)]
+            results = self.http.batch(bucket, [
+                {"op": "put", "key": key, "sort_key": sort_key,
+                 "value": "v" * (900 if key == "wide" else 1)} for key, sort_key in names])
+            self.assertEqual({name for result in results for name in result}, {"written"})
+
+            def read(limit=1000, **query):
+                pages = list(self.http.pages(bucket, limit=limit, **query))
+                self.assertLessEqual(max(map(len, pages)), limit)
+                return [(each["key"], each["sort_key"]) for page in pages for each in page]
+
+            for limit in (7, 1000):
+                self.assertCountEqual(read(limit, r=2, sloppy="false"), names)
+            self.assertCountEqual([name for p in range(16) for name in read(partition=p)], names)
+            self.assertEqual(read(7, key="wide", to="030", **{"from": "010"}), names[50:70])
+            self.assertEqual(len(read(key="d2lkZQ", key_encoding="base64")), 120)
+            path = f"/v1/buckets/{bucket}/keys"
+            cursor = self.http.send("GET", path, key="wide", limit=1).json["cursor"]
+            self.gives("invalid_argument", self.http.send("GET", path, key="k1", cursor=cursor))
+            self.gives("invalid_argument", self.http.send("GET", path, cursor="AAAA"))
+            self.gives("invalid_argument", self.http.send("GET", path, to="a"))
+            self.gives("invalid_argument", self.http.send("GET", path, partition=16))
+
+    def test_a_transaction_changes_all_keys_or_none(self):
+        def move(expected):
+            return self.http.transact(
+                {"op": "add", "key": "bob", "amount": 30},
+                {"op": "add", "key": "ann", "amount": "-30", "if": {"value": expected}}).json
+
+        self.http.transact({"op": "put", "key": "ann", "value": "100", "if": {"present": False}})
+        self.assertEqual([each["value"] for each in move("100")["records"]], ["30", "70"])
+        again = move("100")
+        self.assertEqual((again["applied"], again["failed"]), (False, 1))
+        self.assertEqual(self.http.get("ordered", "bob").body, b"30")
+        records = self.http.transact(
+            {"op": "append", "key": "ann", "value": "!"},
+            {"op": "expire", "key": "ann", "ttl_ms": 900_000},
+            {"op": "clear", "key": "bob"}, {"op": "delete", "key": "cy"}).json["records"]
+        self.assertEqual((records[1]["value"], "expires_ms" in records[1]), ("70!", True))
+        self.gives("not_found", self.http.get("ordered", "bob"))
+        self.gives("invalid_argument", self.http.transact({"op": "read", "key": "a"},
+                                                          bucket="default"), "linearizable")
+
+    def test_a_transaction_waits_for_a_change(self):
+        read = {"op": "read", "key": self.key}
+        revision = self.http.transact(read | {"op": "put", "value": "old"}).json["revision"]
+        began = time.monotonic()
+        self.assertEqual(self.http.transact(read, after_revision=revision, wait_ms=300)
+                         .json["revision"], revision)
+        self.assertGreater(time.monotonic() - began, 0.29)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waits = pool.submit(self.client(1).transact, read, after_revision=revision,
+                                wait_ms=60_000)
+            self.assertFalse(concurrent.futures.wait([waits], 0.3).done)
+            self.http.put("ordered", self.key, "new")
+            self.assertEqual(waits.result(50).json["records"][0]["value"], "new")
+
+    def test_the_feed_follows_and_goes_on_at_another_node(self):
+        for bucket in ("fed", "log"):
+            keys = [f"k{i}" for i in range(20)]
+            self.http.batch(bucket, [{"op": "put", "key": key, "value": "1"} for key in keys])
+            parts = [list(self.client().feed(bucket, follow="false", part=part, parts=2).lines())
+                     for part in (1, 2)]
+            self.assertEqual({each["key"] for each in records_in(parts[0] + parts[1])}, set(keys))
+            live = self.client(1).feed(bucket, from_now="true").lines()
+            cursor = next(live)["cursor"]
+            self.http.put(bucket, "late", ALL_BYTES)
+            self.assertEqual(next(values_of(each) for page in live for each in records_in([page])
+                                  if each["key"] == "late"), [encoded(ALL_BYTES)])
+            self.http.delete(bucket, "late")
+            path = f"/v1/buckets/{bucket}/feed"
+            for answer in (self.client(2).feed(bucket, cursor=cursor, follow="false"),
+                           self.client(2).send("POST", path, {"cursor": cursor}, follow="false",
+                                               from_now="true", part=1, parts=1)):
+                last = {each["key"]: each["values"] for each in records_in(answer.lines())}
+                self.assertEqual(last["late"], [])
+        self.gives("invalid_argument", self.http.feed("default"), "--feed")
+        self.gives("invalid_argument", self.http.feed("fed", cursor=cursor), "belongs")
+        self.gives("corrupt", self.http.feed("fed", cursor=cursor[:20]))
+
+    def test_the_feed_shows_merged_values(self):
+        self.outcomes(self.key, {"op": "add_member", "member": "tea"})
+        events = records_in(self.http.feed("carts", follow="false").lines())
+        self.assertEqual([each["values"] for each in events if each["key"] == self.key][-1],
+                         [{"type": "set", "members": ["tea"]}])
+
+    def test_the_cluster_keeps_the_cursor_of_a_named_reader(self):
+        path, part = "/v1/buckets/fed/readers/indexer", {"part": 2, "parts": 2}
+        cursor = next(self.client().feed("fed", **part).lines())["cursor"]
+        self.gives("not_found", self.http.send("GET", path, **part))
+        body = {"cursor": cursor, "revision": 0}
+        stored = self.gives(200, self.http.send("PUT", path, body, **part)).json
+        self.gives("condition_failed", self.http.send("PUT", path, body, **part))
+        self.gives("invalid_argument", self.http.send("PUT", path, {"cursor": "AAAA"}))
+        self.assertEqual(self.client(1).send("GET", path, **part).json, stored)
+        self.assertEqual(stored["cursor"], cursor)
+        wait_until(lambda: "indexer/2of2" in str(self.cluster.peers[0].get("/v1/status")),
+                   "the reader in the status")
+        self.gives(204, self.http.send("DELETE", path, **part))
+        self.gives("not_found", self.http.send("GET", path, **part))
+
+    def test_a_node_describes_the_cluster(self):
+        nodes = self.http.send("GET", "/v1/nodes").json["nodes"]
+        self.assertCountEqual([(node["address"], node["self"]) for node in nodes],
+                              [(peer.address("http"), at == 0)
+                               for at, peer in enumerate(self.cluster.peers)])
+        self.assertIn({"name": "carts", "kind": "eventual", "resolver": "merge", "feed": True},
+                      self.http.send("GET", "/v1/buckets").json["buckets"])
+        self.gives("unknown_bucket", self.http.get("system%20accounts", "users"))
+        self.gives(200, self.http.send("GET", "/livez"))
+        self.http.get("default", "any")
+        wait_until(lambda: any('protocol="http"' in peer.get_text("/metrics")
+                               for peer in self.cluster.peers), "the metrics of the port")
+
+    def test_the_node_has_only_the_methods_and_parameters_of_the_file(self):
+        for operation in contract.OPERATIONS:
+            path = re.sub(r"\{\w+\}", "default", operation.path)
+            message = self.http.send(operation.method, path, unknown=1).error["message"]
+            self.assertEqual(set(message.partition("it has: ")[2].split()), operation.query)
+            self.assertCountEqual(
+                self.http.send("PATCH", path).headers["Allow"].split(", "),
+                [each.method for each in contract.OPERATIONS if each.path == operation.path])
+
+    def test_bad_input_gets_a_clear_error_and_changes_nothing(self):
+        path, batch = key_path("default", self.key), "/v1/buckets/default/batch"
+        put = {"op": "put", "key": self.key, "value": "v"}
+        for words, method, url, body in (
+                ("ttl_ms must be", "PUT", path + "?ttl_ms=0", "v"),
+                ("w must be", "PUT", path + "?w=most", "v"),
+                ("given twice", "PUT", path + "?w=1&w=2", "v"),
+                ("no parameter", "PUT", path + "?%ff=1", "v"),
+                ("hexadecimal", "PUT", path + "%f", "v"),
+                ("hexadecimal", "PUT", path + "?sort_key=%", "v"),
+                ("is empty", "PUT", key_path("default", ""), "v"),
+                ("no body", "GET", path, "v"),
+                ("not valid JSON", "POST", batch, '{"requests": ['),
+                ("must be a JSON object", "POST", batch, "[]"),
+                ("requests[1].ttl is unknown", "POST", batch,
+                 {"requests": [put, put | {"ttl": 1}]}),
+                ("requests[0].value must be", "POST", batch, {"requests": [put | {"value": 1}]}),
+                ("one of: get, put", "POST", batch, {"requests": [put | {"op": "set"}]}),
+                ("whole number", "POST", key_path("carts", self.key),
+                 {"operations": [{"op": "add", "amount": 2 ** 63}]}),
+                ("all read", "POST", "/v1/buckets/ordered/transaction",
+                 {"steps": [put], "after_revision": 1})):
+            with self.subTest(words):
+                self.gives("invalid_argument", self.client().send(method, url, body), words)
+        for method, url, body in (("PUT", path, bytes((1 << 20) + 1)),
+                                  ("PUT", path, iter([bytes(1 << 20), b"x"])),
+                                  ("PUT", path + "x" * 400, "v"),
+                                  ("GET", path + "x" * 40_000, None),
+                                  ("POST", batch, "[" * 100_000),
+                                  ("POST", batch, {"requests": [put] * 1001})):
+            self.gives("too_large", self.client().send(method, url, body))
+        for headers in ({"Coterie-Context": "?"}, {"Content-Encoding": "gzip"}):
+            self.gives("invalid_argument", self.client().send("PUT", path, "v", headers))
+        self.gives("not_found", self.http.send("GET", "/v1/keys"))
+        self.gives("not_found", self.http.send("GET", path))
+
+    def test_pipelines_large_bodies_and_head(self):
+        value, path = ALL_BYTES * 4096, key_path("default", self.key)
+        peer = self.cluster.peers[0]
+        with socket.create_connection((peer.host, peer.ports["http"]), PATIENCE) as connection:
+            connection.sendall(f"PUT {path} HTTP/1.1\r\nContent-Length: {len(value)}\r\n"
+                               "Expect: 100-continue\r\n\r\n".encode())
+            self.assertIn(b"100 Continue", connection.recv(100))
+            connection.sendall(value + f"HEAD {path} HTTP/1.1\r\n\r\n"
+                               f"GET {path} HTTP/1.1\r\nConnection: close\r\n\r\n".encode())
+            with connection.makefile("rb") as answers:
+                put, head, get, body = answers.read().split(b"\r\n\r\n", 3)
+        self.assertEqual([each[9:12] for each in (put, head, get)], [b"204", b"200", b"200"])
+        self.assertIn(b"Content-Length: 1048576", head)
+        self.assertTrue(body == value)
+        with socket.create_connection((peer.host, peer.ports["http"]), PATIENCE) as connection:
+            connection.sendall(b"*1\r\n$4\r\nPING\r\n")
+            with http.client.HTTPResponse(connection) as response:
+                response.begin()
+                self.gives("invalid_argument", Answer(response, None), "HTTP/1.1")
+
+    def test_web_pages_stay_out_and_values_never_run(self):
+        self.http.put("default", self.key, "<script>", headers={"Content-Type": "text/html"})
+        headers = self.http.get("default", self.key).headers
+        self.assertEqual((headers["Content-Type"], headers["X-Content-Type-Options"]),
+                         ("application/octet-stream", "nosniff"))
+        self.assertIn("sandbox", headers["Content-Security-Policy"])
+        as_json = {"Content-Type": "application/json"}
+        for outcome, given in ((200, {"Host": "localhost:1"}), (200, {"Host": "shop.test"}),
+                               ("forbidden", {"Host": "other.test"}),
+                               ("forbidden", {"Origin": "http://other.test"} | as_json),
+                               ("forbidden", {"Origin": "null"} | as_json),
+                               ("forbidden", {"Origin": "http://127.0.0.1:1"}),
+                               (200, {"Origin": "https://shop.test"} | as_json)):
+            self.gives(outcome, self.client().send("POST", "/v1/buckets/default/batch",
+                                                   {"requests": []}, given))
+        self.gives(200, self.http.send("GET", "/readyz", headers={"Host": "balancer.test"}))
+
+
+class Coverage(unittest.TestCase):
+    @unittest.skipIf(len(sys.argv) > 1, "only some tests have run")
+    def test_the_tests_above_use_everything_in_the_file(self):
+        self.assertEqual({f"{each.method} {each.path}": each.unused()
+                          for each in contract.OPERATIONS if each.unused()}, {})
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

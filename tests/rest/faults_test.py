@@ -1,0 +1,81 @@
+"""The HTTP port of a cluster with more nodes than copies, while nodes hang, stop and die."""
+
+import concurrent.futures
+import signal
+import unittest
+
+from http_cluster import HttpCluster
+from cluster import wait_until
+
+KEYS = [f"k{i}" for i in range(40)]
+
+
+class Faults(unittest.TestCase):
+    def start(self, peers):
+        self.cluster = self.enterContext(HttpCluster(peers=peers))
+        self.cluster.start()
+        self.cluster.create("carts", "--resolver", "merge", "--feed", "1h")
+
+    def client(self, at=0):
+        return self.enterContext(self.cluster.client(at))
+
+    def test_additions_and_the_feed_go_on_while_a_node_dies(self):
+        self.start(peers=4)
+        http, lines = self.client(), self.client(1).feed("carts").lines()
+        least, most = dict.fromkeys(KEYS, 0), dict.fromkeys(KEYS, 0)
+        add = [{"op": "change", "key": key, "operations": [{"op": "add", "amount": 1}]}
+               for key in KEYS]
+        for turn in range(4):
+            if turn == 1:
+                self.cluster.peers[3].kill()
+            for key, result in zip(KEYS, http.batch("carts", add)):
+                least[key] += "changed" in result
+                most[key] += "changed" in result or result["error"]["executed"] == "unknown"
+        self.assertGreaterEqual(min(least.values()), 3)
+        counts = {record["key"]: int(record["values"][0]["value"])
+                  for page in http.pages("carts") for record in page}
+        for key in KEYS:
+            self.assertTrue(least[key] <= counts[key] <= most[key], key)
+        seen = {}
+        while any(seen.get(key, 0) < least[key] for key in KEYS):
+            seen |= {event["key"]: int(event["values"][0]["value"])
+                     for event in next(lines)["events"] if event["kind"] == "record"}
+        wait_until(lambda: [node["address"] for node in http.send("GET", "/v1/nodes").json["nodes"]
+                            if node["state"] == "dead"] == [self.cluster.peers[3].address("http")],
+                   "the dead node in the list")
+
+    def test_a_node_that_stops_ends_its_streams_and_waits(self):
+        self.start(peers=3)
+        lines = self.client().feed("carts").lines()
+        next(lines)
+        waiter, read = self.client(), {"op": "read", "key": "lock"}
+        revision = waiter.transact(read).json["revision"]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waits = pool.submit(waiter.transact, read, after_revision=revision, wait_ms=60_000)
+            self.assertFalse(concurrent.futures.wait([waits], 0.5).done)
+            self.assertEqual(self.cluster.peers[0].terminate(), 0)
+            self.assertEqual(waits.result().json["revision"], revision)
+        self.assertTrue(list(lines)[-1]["error"]["retryable"])
+
+    def test_errors_say_whether_a_write_may_have_happened(self):
+        self.start(peers=3)
+        http = self.client()
+        http.put("default", "key", "old", w="all")
+        for peer in self.cluster.peers[1:]:
+            peer.signal(signal.SIGSTOP)
+        doubt = http.put("newest", "key", "v")
+        self.assertEqual((doubt.status, doubt.error["executed"]), (504, "unknown"))
+        for peer in self.cluster.peers[1:]:
+            peer.kill()
+        self.cluster.wait_for("/readyz", "unavailable")
+        for answer in (http.get("default", "key"), http.put("default", "key", "new"),
+                       http.put("ordered", "key", "new")):
+            self.assertEqual((answer.status, answer.error["executed"], answer.error["retryable"]),
+                             (503, "no", True))
+        self.assertEqual(http.put("default", "key", "new", w=1).headers["Coterie-Weak"], "true")
+        self.assertEqual(http.get("default", "key", r=1).body, b"new")
+        self.assertEqual(http.change("carts", "n", {"op": "add", "amount": 1}, w=1).status, 200)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

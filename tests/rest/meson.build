@@ -1,0 +1,9 @@
+# Tests of the HTTP port with real processes.
+foreach name, options : {
+  'api': {'suites': ['asan', 'tsan']},
+  'access': {'suites': 'asan'},
+  'faults': {'suites': 'asan'},
+  'typescript': {'sanitize': false},
+}
+  process_tests += [['http ' + name, files(name + '_test.py'), options]]
+endforeach
