@@ -48,7 +48,7 @@ RUN coterie-node --version && coterie --version && cluster-admin --version
 LABEL org.opencontainers.image.title=Coterie org.opencontainers.image.licenses=Apache-2.0
 VOLUME /data
 WORKDIR /data
-EXPOSE 6379 9000 7400 7403
+EXPOSE 6379 9000 8098 7400 7403
 HEALTHCHECK --interval=5s --timeout=10s --start-period=5m \
   CMD ["coterie-node", "--check-ready", "/dev/shm/coterie-url"]
 ENTRYPOINT ["coterie-node", "--config", "/etc/coterie/node.toml", "--url-file", "/dev/shm/coterie-url"]

@@ -44,13 +44,13 @@ services:
     hostname: node3
     volumes: ["node3:/data"]
 
-  # Your own services reach it in the default network, as balancer:6379 and balancer:9000.
+  # Your own services reach it in the default network, at the same ports of the host `balancer`.
   balancer:
     image: haproxy:2.6
     command: [haproxy, -db, -f, /usr/local/etc/haproxy/haproxy.cfg]
     environment: {NODE1: node1, NODE2: node2, NODE3: node3, LISTEN: 0.0.0.0, FOLLOW_DNS: "1"}
     volumes: ["./configs/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro,z"]
-    ports: ["127.0.0.1:6379:6379", "127.0.0.1:9000:9000"]
+    ports: ["127.0.0.1:6379:6379", "127.0.0.1:9000:9000", "127.0.0.1:8098:8098"]
     networks: [default, nodes]
     healthcheck:
       # Healthy means that a node answers through the balancer.

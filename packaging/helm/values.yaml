@@ -28,7 +28,7 @@ tls:
   secretName: ""
   # A secret with tls.crt and tls.key from a public authority, and the ports that use it.
   publicSecretName: ""
-  publicPorts: [redis, s3]
+  publicPorts: [redis, s3, http]
 # Lets the nodes run without TLS. Clients must still log in, but only the network policy protects
 # the ports between the nodes.
 insecure: false

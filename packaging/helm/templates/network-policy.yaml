@@ -9,7 +9,7 @@ spec:
     matchLabels: {{ include "coterie.selector" . }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 6379}, {port: 9000}, {port: 7400}, {port: 7403}]
+    - ports: [{port: 6379}, {port: 9000}, {port: 8098}, {port: 7400}, {port: 7403}]
     - from:
         - podSelector:
             matchLabels: {{ include "coterie.selector" . }}

@@ -11,6 +11,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: s3, port: 9000, targetPort: s3}
+    - {name: http, port: 8098, targetPort: http}
     {{- if eq .Values.service.type "ClusterIP" }}
     - {name: client, port: 7400, targetPort: client}
     - {name: admin, port: 7403, targetPort: admin}

@@ -138,6 +138,7 @@ spec:
           ports:
             - {name: redis, containerPort: 6379}
             - {name: s3, containerPort: 9000}
+            - {name: http, containerPort: 8098}
             - {name: client, containerPort: 7400}
             - {name: peer, containerPort: 7401}
             - {name: gossip, containerPort: 7402}
