@@ -39,6 +39,7 @@ fuzz_targets = [
   ['redis_rdb', [redis_dump]],
   ['redis_values', [redis_commands, lua, values_counted]],
   ['register', [registers]],
+  ['rest', [rest_formats]],
   ['s3', [s3]],
   ['stored_value', [storage]],
   ['tls', [tls_files]],

@@ -1,0 +1,82 @@
+// Reads the input as each thing that a client of the HTTP port can send, and writes it as JSON.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+#include "base/text/text.h"
+#include "base/wire/merging.h"
+#include "node/rest/formats/answers.h"
+#include "node/rest/formats/json.h"
+#include "node/rest/formats/requests.h"
+#include "node/rest/formats/texts.h"
+#include "node/rest/formats/url.h"
+
+namespace coterie::rest {
+namespace {
+
+template <class T>
+void check_outcome(const Result<T>& result) {
+  if (result) return;
+  const int status = status_of(result.error().code);
+  check(status == 400 || status == 413, "bad input is the client's mistake");
+  check(parse_json(failure_document(result.error())).has_value(),
+        "an error is JSON, whatever it quotes");
+}
+
+void read_as_url(BytesView input) {
+  const auto [raw_path, raw_query] = cut_at(input, '?');
+  const auto path = parse_path(raw_path);
+  check_outcome(path);
+  const auto query = http::parse_query(raw_query);
+  if (!path || !query) return;
+  const auto parameters =
+      parse_parameters(*query,
+                       "r w sloppy durability key sort_key from to cursor ttl_ms partition limit "
+                       "part parts key_encoding format from_now follow",
+                       path->name);
+  check_outcome(parameters);
+  if (parameters) check_outcome(decode_range_place(parameters->cursor));
+}
+
+void read_as_body(BytesView input) {
+  const auto change = parse_change(input, false);
+  check_outcome(change);
+  if (change) check_outcome(merging::decode_change(*change));
+  const auto batch = parse_batch(input);
+  check_outcome(batch);
+  for (std::size_t i = 0; batch && i < batch->size(); ++i) {
+    check(check_key((*batch)[i].key, (*batch)[i].sort_key).has_value(), "a batch has good keys");
+  }
+  const auto transaction = parse_transaction(input);
+  check_outcome(transaction);
+  check(!transaction || !transaction->steps.empty(), "a transaction has steps");
+  check_outcome(parse_cursor_body(input, true));
+}
+
+void write_and_read(BytesView input) {
+  Bytes text;
+  JsonWriter(text).open('{').key("value").bytes(input).close('}');
+  const auto json = parse_json(text);
+  check(json && Fields(*json, "").bytes("value") == input, "any bytes survive JSON");
+  check(from_any_base64(cursor_text(input)) == input, "any cursor survives a URL");
+  if (const auto place = decode_range_place(input)) {
+    check(decode_range_place(encode(*place)) == *place, "the place of a range survives its cursor");
+  }
+}
+
+}  // namespace
+}  // namespace coterie::rest
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace coterie;
+  const BytesView input(reinterpret_cast<const char*>(data), size);
+  rest::read_as_url(input);
+  rest::read_as_body(input);
+  rest::write_and_read(input);
+  for (const char* name : {"coterie-context", "if-match", "if-none-match"}) {
+    rest::RecordRequest write;
+    rest::check_outcome(rest::read_write_headers({.headers = {{name, Bytes(input)}}}, write));
+  }
+  return 0;
+}
