@@ -165,9 +165,10 @@ void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
       ->allow_extra_args(false);
   tool::add_profile_option(app, raw.profile);
   app.add_option("--protocol", out.protocol,
-                 "what the seeds speak: coterie, redis (GET and SET), redis-wait (WAIT 1 after "
+                 "what the seeds speak: coterie, http (Coterie's HTTP port), redis (GET and SET), "
+                 "redis-wait (WAIT 1 after "
                  "each SET), redis-waitaof (WAITAOF 1 1) or etcd (gRPC)")
-      ->check(CLI::IsMember({"coterie", "redis", "redis-wait", "redis-waitaof", "etcd"}))
+      ->check(CLI::IsMember({"coterie", "http", "redis", "redis-wait", "redis-waitaof", "etcd"}))
       ->capture_default_str();
   app.add_option("-b,--bucket", out.bucket, "bucket to read and write")->capture_default_str();
   app.add_option("--site", out.site, "site of the clients; a local quorum needs it");

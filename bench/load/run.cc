@@ -41,6 +41,8 @@ MakeSession sessions_at_seeds(const Settings& settings, KeySpace& space) {
   if (settings.protocol == "redis-wait") make = waiting_resp_protocol;
   if (settings.protocol == "redis-waitaof") make = durable_resp_protocol;
   if (settings.protocol == "etcd") make = etcd_grpc_protocol;
+  if (settings.protocol == "http")
+    make = [bucket = settings.bucket] { return http_protocol(bucket); };
   return wire_sessions({.servers = settings.seeds,
                         .make_protocol = make,
                         .route = {},

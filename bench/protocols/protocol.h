@@ -49,6 +49,8 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 [[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
 /// The same with WAITAOF, so the primary and one replica have synced the write.
 [[nodiscard]] std::unique_ptr<Protocol> durable_resp_protocol();
+/// Returns the protocol for Coterie's HTTP port, which uses GET, and PUT without a context.
+[[nodiscard]] std::unique_ptr<Protocol> http_protocol(std::string_view bucket);
 /// Returns the protocol for memcached, which uses the meta commands `mg` and `ms`.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
 /// Returns the gRPC protocol that etcd's own clients use. The nghttp2 library handles the HTTP/2

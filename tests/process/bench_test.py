@@ -196,6 +196,13 @@ class SideBySide(unittest.TestCase):
         for seconds in rows["time to live 2 s: median, s"][:2]:
             self.assertTrue(0.5 < float(seconds) < 10, seconds)
 
+    def test_http_port_measures_both_ports(self):
+        rows = self.rows("http_port", "--duration", "0.5")
+        for name in ("get", "put"):
+            rate, ours, theirs, ratio = map(float, rows[name])
+            self.assertGreater(rate, 0, name)
+            self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
+
     def test_redis_measures_all_systems(self):
         rows = self.rows("redis", "--duration", "0.2", "--tests", "LPOP", "LRANGE_100")
         for name in ("LPOP", "LRANGE_100", "SET; beside a replica and `WAIT 1`",

@@ -82,6 +82,25 @@ TEST_CASE("memcached's meta protocol") {
   CHECK_FALSE(protocol->next());
 }
 
+TEST_CASE("the HTTP port: a value, a write, a missing key and a missing bucket") {
+  const auto protocol = http_protocol("b");
+  std::string out;
+  protocol->write("a/b", "abc", out);
+  CHECK(out.starts_with("PUT /v1/buckets/b/keys/a%2Fb HTTP/1.1\r\n"));
+  CHECK(out.ends_with("Content-Length: 3\r\n\r\nabc"));
+  const auto answers =
+      answers_of(*protocol,
+                 "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n\r\n\r\n"
+                 "HTTP/1.1 204 No Content\r\n\r\n"
+                 "HTTP/1.1 404 Not Found\r\nContent-Length: 11\r\n\r\n\"not_found\""
+                 "HTTP/1.1 404 Not Found\r\nContent-Length: 14\r\n\r\nunknown_bucket");
+  REQUIRE(answers.size() == 4);
+  CHECK_FALSE(answers[0].is_missing);
+  CHECK_FALSE(answers[1].refusal);
+  CHECK(answers[2].is_missing);
+  CHECK(answers[3].refusal == "unknown_bucket");
+}
+
 TEST_CASE("etcd's gRPC: a found key, a missing key and a refusal") {
   const auto protocol = etcd_grpc_protocol();
   std::string out;
