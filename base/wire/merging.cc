@@ -109,6 +109,12 @@ Result<Change> decode_change(BytesView bytes) {
 }
 
 bool is_repeatable(const Change& change) {
+  // A second attempt would read what the first one has left, so "read and remove" loses the value.
+  const auto writes = [](const Operation& operation) {
+    return operation.verb != Verb::read && operation.verb != Verb::step;
+  };
+  const auto first_read = std::ranges::find(change.operations, Verb::read, &Operation::verb);
+  if (std::any_of(first_read, change.operations.end(), writes)) return false;
   return std::ranges::none_of(change.operations, [](const Operation& operation) {
     return operation.verb == Verb::add || operation.verb == Verb::add_member ||
            operation.verb == Verb::set_field || operation.verb == Verb::add_to_field ||

@@ -79,8 +79,8 @@ struct Change {
 /// Errors: invalid_argument, too_large (more than limits::merging_operations).
 [[nodiscard]] Result<Change> decode_change(BytesView bytes);
 /// Returns true if a second attempt at another owner may replace an attempt that is in doubt
-/// (Put::repeats_after_ms). That holds if it has no condition, and writes no counter, member or
-/// field.
+/// (Put::repeats_after_ms). That holds if it has no condition, writes no counter, member or
+/// field, and writes nothing after a read.
 [[nodiscard]] bool is_repeatable(const Change& change);
 
 enum class Failure : std::uint8_t {
