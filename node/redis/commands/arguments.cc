@@ -9,6 +9,17 @@
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
+namespace {
+
+std::optional<TimeForm> time_option(const Invocation& call, std::size_t index) {
+  if (call.has_value(index, "ex")) return TimeForm::ex;
+  if (call.has_value(index, "px")) return TimeForm::px;
+  if (call.has_value(index, "exat")) return TimeForm::exat;
+  if (call.has_value(index, "pxat")) return TimeForm::pxat;
+  return std::nullopt;
+}
+
+}  // namespace
 
 Slice slice_of(std::int64_t start, std::int64_t stop, std::size_t size) {
   const auto length = static_cast<std::int64_t>(size);
@@ -37,6 +48,59 @@ std::int64_t read_expiry(Invocation& call, std::size_t index, TimeForm form) {
     call.fail_by_name("invalid expire time in");
   }
   return time_ms;
+}
+
+SetOptions read_set_options(Invocation& call, std::size_t first) {
+  SetOptions options;
+  for (std::size_t i = first; i < call.words.size(); ++i) {
+    const auto form = time_option(call, i);
+    if (form && options.form.value_or(*form) == *form) {
+      options.form = form;
+      options.time_index = ++i;
+    } else if (call.is(i, "nx") && !options.xx) {
+      options.nx = true;
+    } else if (call.is(i, "xx") && !options.nx) {
+      options.xx = true;
+    } else if (call.is(i, "get")) {
+      options.get = true;
+    } else if (call.is(i, "keepttl")) {
+      options.keepttl = true;
+    } else if (call.is(i, "persist")) {
+      options.persist = true;
+    } else {
+      call.fail(syntax_error);
+    }
+  }
+  if (options.form && (options.keepttl || options.persist)) call.fail(syntax_error);
+  return options;
+}
+
+std::int64_t expiry_of(Invocation& call, const SetOptions& options) {
+  if (!options.form) return 0;
+  if (call.integer(options.time_index) <= 0) call.fail_by_name("invalid expire time in");
+  return read_expiry(call, options.time_index, *options.form);
+}
+
+ExpiryConditions read_expiry_conditions(Invocation& call) {
+  bool nx = false, xx = false, gt = false, lt = false;
+  for (std::size_t i = 3; i < call.words.size(); ++i) {
+    if (call.is(i, "nx")) {
+      nx = true;
+    } else if (call.is(i, "xx")) {
+      xx = true;
+    } else if (call.is(i, "gt")) {
+      gt = true;
+    } else if (call.is(i, "lt")) {
+      lt = true;
+    } else {
+      call.fail("ERR Unsupported option " + Bytes(call.words[i].substr(0, 128)));
+    }
+  }
+  if (nx && (xx || gt || lt)) {
+    call.fail("ERR NX and XX, GT or LT options at the same time are not compatible");
+  }
+  if (gt && lt) call.fail("ERR GT and LT options at the same time are not compatible");
+  return {.nx = nx, .xx = xx, .gt = gt, .lt = lt};
 }
 
 void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms) {
@@ -106,10 +170,20 @@ std::optional<BytesView> key_to_pop(Invocation& call, Words keys, Type type, boo
   return std::nullopt;
 }
 
+std::int64_t read_increment(Invocation& call) {
+  return call.words.size() > 2 ? call.integer(2) : 1;
+}
+
+std::int64_t read_decrement(Invocation& call) {
+  const std::int64_t amount = read_increment(call);
+  if (amount != INT64_MIN) return amount;
+  call.fail("ERR decrement would overflow");
+  return 0;
+}
+
 std::int64_t add_integers(Invocation& call, std::int64_t left, std::int64_t right) {
   std::int64_t sum = 0;
-  if (__builtin_add_overflow(left, right, &sum))
-    call.fail("ERR increment or decrement would overflow");
+  if (__builtin_add_overflow(left, right, &sum)) call.fail(would_overflow);
   return sum;
 }
 

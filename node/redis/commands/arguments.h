@@ -35,6 +35,32 @@ enum class TimeForm : std::uint8_t { ex, px, exat, pxat };
 
 /// Parses the command's word at `index` as an expiry time. Returns milliseconds since 1970.
 [[nodiscard]] std::int64_t read_expiry(Invocation& call, std::size_t index, TimeForm form);
+
+/// The options of SET and GETEX.
+struct SetOptions {
+  bool nx = false;
+  bool xx = false;
+  bool get = false;
+  bool keepttl = false;
+  bool persist = false;
+  std::optional<TimeForm> form;
+  std::size_t time_index = 0;
+};
+
+/// Parses the words from index `first` on.
+[[nodiscard]] SetOptions read_set_options(Invocation& call, std::size_t first);
+/// Returns the expiry time in milliseconds since 1970, or 0 if the options specify none.
+[[nodiscard]] std::int64_t expiry_of(Invocation& call, const SetOptions& options);
+
+/// The options of EXPIRE and its relatives.
+struct ExpiryConditions {
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+};
+[[nodiscard]] ExpiryConditions read_expiry_conditions(Invocation& call);
+
 /// Sets the expiry of a key that exists, or removes the key if the time has passed.
 void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms);
 /// Does expire_at() for the command's first key, which must exist, and records the event.
@@ -65,6 +91,11 @@ struct MultiPop {
 /// command's reply (null or an error) has already been set.
 [[nodiscard]] std::optional<BytesView> key_to_pop(Invocation& call, Words keys, Type type,
                                                   bool blocks);
+
+/// Returns the amount of INCR or INCRBY.
+[[nodiscard]] std::int64_t read_increment(Invocation& call);
+/// Returns the amount of DECR or DECRBY. It can be negated.
+[[nodiscard]] std::int64_t read_decrement(Invocation& call);
 
 // Adds two numbers for INCRBY and similar commands. The command fails on overflow, infinity or NaN.
 [[nodiscard]] std::int64_t add_integers(Invocation& call, std::int64_t left, std::int64_t right);

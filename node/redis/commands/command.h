@@ -43,6 +43,8 @@ struct Effects {
 inline constexpr BytesView wrong_type =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr BytesView not_an_integer = "ERR value is not an integer or out of range";
+inline constexpr BytesView field_not_an_integer = "ERR hash value is not an integer";
+inline constexpr BytesView would_overflow = "ERR increment or decrement would overflow";
 inline constexpr BytesView not_a_number = "ERR value is not a valid float";
 inline constexpr BytesView syntax_error = "ERR syntax error";
 inline constexpr BytesView no_such_key = "ERR no such key";

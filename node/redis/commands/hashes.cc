@@ -72,7 +72,7 @@ void hincrby(Invocation& call) {
   auto hash = open(call);
   if (!hash) return;
   const auto old = read_integer(hash->find(call.words[2]).value_or("0"));
-  if (!old) return call.fail("ERR hash value is not an integer");
+  if (!old) return call.fail(field_not_an_integer);
   const std::int64_t sum = add_integers(call, *old, step);
   if (call.has_failed) return;
   hash->put(call.words[2], std::to_string(sum));

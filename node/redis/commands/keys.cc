@@ -33,24 +33,7 @@ void type(Invocation& call) {
 
 template <TimeForm form>
 void expire(Invocation& call) {
-  bool nx = false, xx = false, gt = false, lt = false;
-  for (std::size_t i = 3; i < call.words.size(); ++i) {
-    if (call.is(i, "nx")) {
-      nx = true;
-    } else if (call.is(i, "xx")) {
-      xx = true;
-    } else if (call.is(i, "gt")) {
-      gt = true;
-    } else if (call.is(i, "lt")) {
-      lt = true;
-    } else {
-      return call.fail("ERR Unsupported option " + Bytes(call.words[i].substr(0, 128)));
-    }
-  }
-  if (nx && (xx || gt || lt)) {
-    call.fail("ERR NX and XX, GT or LT options at the same time are not compatible");
-  }
-  if (gt && lt) call.fail("ERR GT and LT options at the same time are not compatible");
+  const auto [nx, xx, gt, lt] = read_expiry_conditions(call);
   const std::int64_t time_ms = read_expiry(call, 2, form);
   if (call.has_failed) return;
   const auto present = call.data.find(call.words[1]);

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <string>
 
 #include "base/redis_limits.h"
@@ -15,57 +14,6 @@ namespace on_strings {
 
 std::optional<BytesView> text_of(const std::optional<Value>& present) {
   return present ? std::optional(present->text) : std::nullopt;
-}
-
-/// The options of SET and GETEX.
-struct SetOptions {
-  bool nx = false;
-  bool xx = false;
-  bool get = false;
-  bool keepttl = false;
-  bool persist = false;
-  std::optional<TimeForm> form;
-  std::size_t time_index = 0;
-};
-
-std::optional<TimeForm> time_option(const Invocation& call, std::size_t index) {
-  if (call.has_value(index, "ex")) return TimeForm::ex;
-  if (call.has_value(index, "px")) return TimeForm::px;
-  if (call.has_value(index, "exat")) return TimeForm::exat;
-  if (call.has_value(index, "pxat")) return TimeForm::pxat;
-  return std::nullopt;
-}
-
-SetOptions read_options(Invocation& call, std::size_t first) {
-  SetOptions options;
-  for (std::size_t i = first; i < call.words.size(); ++i) {
-    const auto form = time_option(call, i);
-    if (form && options.form.value_or(*form) == *form) {
-      options.form = form;
-      options.time_index = ++i;
-    } else if (call.is(i, "nx") && !options.xx) {
-      options.nx = true;
-    } else if (call.is(i, "xx") && !options.nx) {
-      options.xx = true;
-    } else if (call.is(i, "get")) {
-      options.get = true;
-    } else if (call.is(i, "keepttl")) {
-      options.keepttl = true;
-    } else if (call.is(i, "persist")) {
-      options.persist = true;
-    } else {
-      call.fail(syntax_error);
-    }
-  }
-  if (options.form && (options.keepttl || options.persist)) call.fail(syntax_error);
-  return options;
-}
-
-/// Returns the expiry time in milliseconds since 1970, or 0 if the options specify none.
-std::int64_t expiry_of(Invocation& call, const SetOptions& options) {
-  if (!options.form) return 0;
-  if (call.integer(options.time_index) <= 0) call.fail_by_name("invalid expire time in");
-  return read_expiry(call, options.time_index, *options.form);
 }
 
 void set_with(Invocation& call, BytesView text, const SetOptions& options) {
@@ -93,7 +41,7 @@ void set_with(Invocation& call, BytesView text, const SetOptions& options) {
 }
 
 void set(Invocation& call) {
-  const SetOptions options = read_options(call, 3);
+  const SetOptions options = read_set_options(call, 3);
   if (options.persist) call.fail(syntax_error);
   set_with(call, call.words[2], options);
 }
@@ -119,7 +67,7 @@ void getdel(Invocation& call) {
 }
 
 void getex(Invocation& call) {
-  const SetOptions options = read_options(call, 2);
+  const SetOptions options = read_set_options(call, 2);
   if (options.nx || options.xx || options.get || options.keepttl) call.fail(syntax_error);
   const auto present = call.string(call.words[1]);
   const std::int64_t expires_ms = present ? expiry_of(call, options) : 0;
@@ -173,15 +121,11 @@ void add(Invocation& call, std::int64_t step) {
 }
 
 void incr(Invocation& call) {
-  add(call, call.words.size() > 2 ? call.integer(2) : 1);
+  add(call, read_increment(call));
 }
 
 void decr(Invocation& call) {
-  const std::int64_t step = call.words.size() > 2 ? call.integer(2) : 1;
-  if (step == std::numeric_limits<std::int64_t>::min()) {
-    return call.fail("ERR decrement would overflow");
-  }
-  add(call, -step);
+  add(call, -read_decrement(call));
 }
 
 void incrbyfloat(Invocation& call) {
