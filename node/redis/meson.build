@@ -25,6 +25,8 @@ redis_commands_lib = static_library('coterie_redis_commands',
   'formats/glob.cc', 'formats/hyperloglog.cc', 'formats/keyspace.cc', 'formats/numbers.cc',
   'formats/reply.cc', 'formats/request.cc',
   'formats/notices.cc', 'lua/catalog.cc', 'lua/libraries.cc', 'lua/scripts.cc',
+  'merging/key_request.cc', 'merging/reads.cc', 'merging/refusals.cc', 'merging/set_fold.cc',
+  'merging/writes.cc',
   include_directories: root, implicit_include_directories: false, dependencies: [registers, redis_dump],
   override_options: one_unit)
 redis_commands = declare_dependency(link_with: [redis_commands_lib, lua_lib],

@@ -97,6 +97,7 @@ ARROWS = {
     "node/redis/keyless": (*REDIS, "base/env/posix", "node/service/activity"),
     "node/redis/lua": (*BASE, "redis_formats", "redis_formats/dump", "node/redis/commands",
                        "node/redis/formats"),
+    "node/redis/merging": (*RING, "node/redis/commands", "node/redis/formats", "node/registers"),
     "node/redis/server": REDIS,
     "node/registers": (*RING, "storage/records", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
@@ -190,7 +191,7 @@ TESTS = "tests"
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging",
                 "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
-                "node/rest/formats",
+                "node/redis/merging", "node/rest/formats",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
