@@ -44,7 +44,7 @@ redis_lib = static_library('coterie_redis',
   'server/batch.cc',
   'server/blocked.cc', 'server/connection_commands.cc', 'server/context.cc', 'server/eventual.cc',
   'server/extension.cc', 'server/reader.cc', 'server/listings.cc', 'server/routing.cc', 'server/server.cc',
-  'server/session.cc', 'server/transaction.cc', 'server/waits.cc',
+  'server/merging_requests.cc', 'server/session.cc', 'server/transaction.cc', 'server/waits.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [node, accounts, redis_commands])
 redis = declare_dependency(link_with: redis_lib, include_directories: root,

@@ -153,6 +153,19 @@ class OneNode(Checks):
         self.fails(coterie("eye", "get", "app:1"), "lacks the role read")
         self.fails(coterie("app", "get", "app:1", "--bucket", "redis"), "whole bucket")
 
+    def test_a_merging_database_keeps_a_user_to_the_prefix(self):
+        self.works(self.cluster.admin(*"bucket create sums --resolver merge".split(),
+                                      "--redis-database", "9"))
+        app = self.cluster.redis("app")
+        wait_until(lambda: app("SELECT 9") == b"OK", "the new database")
+        self.assertEqual([app("INCR app:n"), app("SADD app:s a"), app("SUNION app:s app:t")],
+                         [1, 1, [b"a"]])
+        for command in ("INCR n", "SUNION app:s s", "MGET app:n n", "FLUSHDB"):
+            self.assertEqual(app(command), NOPERM)
+        self.assertEqual([app("MULTI"), app("INCR n"), app("EXEC")],
+                         [b"OK", NOPERM, "ExecAbortError"])
+        self.works(self.cluster.admin(*"bucket set sums --redis-database none".split()))
+
     def test_an_export_for_redis_logs_in_at_the_redis_port(self):
         words = [COTERIE, "export", "--format", "rdb", "--max-pause=2s", "--bucket", "redis",
                  *self.cluster.seeds()]

@@ -51,6 +51,7 @@ foreach name, options : {
   'owners': {},
   'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false},
   'redis_layout': {},
+  'redis_merging': {},
   'redis_port': {'suites': ['asan', 'tsan']},
   'redis_server': {'suites': ['asan', 'tsan']},
   'redis_tools': {'suites': ['asan', 'tsan']},

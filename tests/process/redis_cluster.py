@@ -5,7 +5,7 @@ import socket
 from cluster import DOORS, Cluster, Peer, wait_until
 from ports import free_ports
 
-PLAIN, ATOMIC, EVENTUAL = range(3)  # the numbers of the databases
+PLAIN, ATOMIC, EVENTUAL, MERGING = range(4)  # the numbers of the databases
 BUCKETS = """
 [[bucket]]
 name = "redis"
@@ -45,6 +45,12 @@ class RedisCluster(Cluster):
     def wait_ready(self):
         super().wait_ready()
         wait_until(lambda: all(map(answers_ping, self.redis_ports)), "every Redis port ready")
+
+
+def with_merging(settings="", **choices):
+    """Returns a RedisCluster that also has the database MERGING."""
+    return RedisCluster(extra=BUCKETS + '[[bucket]]\nname = "merging"\nresolver = "merge"\n',
+                        settings=SETTINGS.replace('"]', '", "merging"]', 1) + settings, **choices)
 
 
 def answers_ping(port):

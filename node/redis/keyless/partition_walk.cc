@@ -7,9 +7,11 @@
 
 #include "base/limits.h"
 #include "base/redis_limits.h"
+#include "base/wire/merging.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/redis/formats/numbers.h"
 #include "node/redis/formats/request.h"
+#include "node/redis/merging/reads.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -120,6 +122,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
       if (!entry.sort_key.empty()) continue;
       sight.key = entry.partition_key;
       sight.context = entry.context;
+      if (!entry.siblings.empty()) sight.type = type_of(entry.siblings[0].type);
     } else if (entry.siblings.empty()) {
       sight.kind = Sight::Kind::unread_register;
     } else if (const auto head = head_in(entry.sort_key, entry.siblings[0].value)) {
@@ -164,6 +167,14 @@ void PartitionWalk::plan_sample(Token reached) {
 
 /// Sends the request that erases, counts or lists the Redis keys under the current partition key.
 void PartitionWalk::visit() {
+  if (task_.database.is_merging) {
+    const Bytes change = merging::encode({.operations = {{.verb = merging::Verb::remove_key}}});
+    return context_.requests.put(
+        {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},
+         .value = change,
+         .is_change = true},
+        then(&PartitionWalk::on_erased));
+  }
   if (!task_.database.is_linearizable) {
     return context_.requests.put(
         {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},

@@ -9,18 +9,32 @@
 #include "base/redis_limits.h"
 #include "base/wire/batch.h"
 #include "node/redis/server/eventual.h"
+#include "node/redis/server/merging_requests.h"
 
 namespace coterie::redis {
 
-void Batch::add(const Command& command, Words words) {
-  if (!database_.is_linearizable && !works_when_eventual(command)) {
-    return add_refused(needs_linearizable(command.name));
-  }
+bool Batch::can_take(const Command& command, Words words) const {
+  if (!database_.is_merging || keys_.empty()) return true;
   const Route route = route_of(database_, command, words);
+  if (route.is_spread) return !runs_alone(command);
+  return !context_.config.redis.ordered_pipelines || route.key == keys_.back();
+}
+
+/// In a merging database, a request has only one key. So commands on different keys keep their
+/// order by going into different batches. This tells whether one with several keys needs its own.
+bool Batch::runs_alone(const Command& command) const {
+  return context_.config.redis.ordered_pipelines || command.split == Split::never;
+}
+
+void Batch::add(const Command& command, Words words) {
+  if (const auto why = refusal_in(database_, command, words)) return add_refused(*why);
+  const Route route = route_of(database_, command, words);
+  is_closed_ = database_.is_merging && route.is_spread && runs_alone(command);
   Part part{.key_at = keys_.size(),
             .only_reads = !may_write(command),
             .may_find_keys = command.has_any(finds_keys)};
-  if (!route.is_spread) {
+  part.is_fold = is_closed_ && command.split == Split::never;
+  if (!route.is_spread || part.is_fold) {
     keys_.push_back(database_.partition_key(route.key.value_or("")));
   } else if (database_.may_spread) {
     is_ordered_ = true;
@@ -114,7 +128,7 @@ void Batch::make_ready(Lane& lane) {
 }
 
 bool Batch::is_full() const {
-  return parts_.size() >= limits::redis_batch_commands ||
+  return is_closed_ || parts_.size() >= limits::redis_batch_commands ||
          commands_.size() >= limits::redis_window_bytes;
 }
 
@@ -181,9 +195,7 @@ void Batch::isolate_first(Lane& lane, service::LocalClient::Call& call) {
 
 void Batch::send(Lane& lane) {
   ++in_flight_;
-  const auto text_of = [this](std::size_t part) {
-    return BytesView(commands_).substr(parts_[part].at, parts_[part].size);
-  };
+  if (database_.is_merging) return send_merging(lane);
   if (!database_.is_linearizable) {
     ByteReader reader(text_of(lane.first));
     return run_eventual(context_, database_.bucket, version_, read_command(reader),
@@ -225,6 +237,28 @@ void Batch::send(Lane& lane) {
                self->on_answer(lane, answer_in(reply));
                self->end_request(lane);
              });
+}
+
+/// Neighbouring reads of the lane's key share one get, and neighbouring writes one change.
+void Batch::send_merging(Lane& lane) {
+  const Part& first = parts_[lane.first];
+  Bytes commands;
+  lane.sent = 0;
+  for (std::size_t part = lane.first;
+       part != none && lane.sent < lane.most && parts_[part].only_reads == first.only_reads;
+       part = parts_[part].next, ++lane.sent) {
+    commands += text_of(part);
+  }
+  Answered then = [self = shared_from_this(), &lane](const Result<Answer>& answer) {
+    self->on_answer(lane, answer);
+    self->end_request(lane);
+  };
+  if (first.is_fold) {
+    fold_merging_sets(context_, database_.bucket, version_, std::move(commands), std::move(then));
+  } else {
+    run_on_merging_key(context_, database_.bucket, {.version = version_}, std::move(commands),
+                       std::move(then));
+  }
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {

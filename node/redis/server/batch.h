@@ -31,6 +31,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
         proven_keys_(proven),
         fitting_keys_(has_little_memory_ ? proven : limits::redis_batch_commands) {}
 
+  /// Returns false if the command must wait for the end of this batch.
+  [[nodiscard]] bool can_take(const Command& command, Words words) const;
+  [[nodiscard]] const Database& database() const { return database_; }
   /// Adds a copy of the command to the batch. Call this only before the first advance().
   void add(const Command& command, Words words);
   /// Adds a command that is answered with this error.
@@ -58,7 +61,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
     Split split = Split::never;
     bool only_reads = true;
     bool may_find_keys = false;
-    Bytes reply = {};  // the reply in RESP; empty until it has arrived
+    bool is_fold = false;  // true if it combines several sets of a merging database
+    Bytes reply = {};      // the reply in RESP; empty until it has arrived
   };
   struct Lane {
     std::size_t first = none;  // the index of this Lane's first unanswered Part
@@ -71,6 +75,10 @@ class Batch : public std::enable_shared_from_this<Batch> {
     std::uint64_t spared_home = 0;
   };
 
+  [[nodiscard]] bool runs_alone(const Command& command) const;
+  [[nodiscard]] BytesView text_of(std::size_t part) const {
+    return BytesView(commands_).substr(parts_[part].at, parts_[part].size);
+  }
   [[nodiscard]] Part make_part(Words words, Part part);
   [[nodiscard]] std::vector<Part> split(const Command& command, Words words);
   [[nodiscard]] bool split_first(Lane& lane);
@@ -82,6 +90,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   void isolate_first(Lane& lane, service::LocalClient::Call& call);
   [[nodiscard]] std::size_t most_in_flight() const;
   void send(Lane& lane);
+  void send_merging(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
   void note_replies(const Lane& lane, std::size_t replies, std::size_t bytes);
@@ -94,6 +103,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Version version_;
   std::move_only_function<void()> on_progress_;
   bool is_ordered_;
+  bool is_closed_ = false;  // true if no command may follow the last one in this batch
   bool has_little_memory_;
   std::size_t proven_keys_;
   // How many keys fit into one reply, judging by the last one. An owner reads all keys of a

@@ -29,7 +29,7 @@ void Blocked::start(const Command& command, Words words, Done done) {
 }
 
 Refusable<void> Blocked::plan(Words words) {
-  if (!database_.is_linearizable) return std::unexpected(needs_linearizable(command_->name));
+  if (const auto why = refusal_in(database_, *command_, words)) return std::unexpected(*why);
   const Route route = route_of(database_, *command_, words);
   // BLMOVE waits for its source alone. The source is its home, and it locks the destination only
   // when it has an element.

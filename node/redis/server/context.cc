@@ -18,6 +18,7 @@ Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layou
   return {.bucket = bucket.id,
           .is_linearizable = bucket.is_linearizable(),
           .is_atomic = layout == RedisLayout::atomic,
+          .is_merging = bucket.is_merging(),
           .may_spread = epoch.contents().has_transactions && bucket.is_linearizable() &&
                         layout != RedisLayout::atomic};
 }
@@ -49,7 +50,8 @@ Refusable<const Bucket*> bucket_in_file(const Context& context, std::size_t numb
     return refuse("is eventual; remove it from the setting redis.atomic");
   }
   if (!bucket->suits_redis()) {
-    return refuse("keeps siblings; name a linearizable bucket, or one with the resolver lww");
+    return refuse(
+        "keeps siblings; name a linearizable bucket, or one with the resolver lww or merge");
   }
   return bucket;
 }

@@ -80,6 +80,7 @@ struct Database {
   BucketId bucket;
   bool is_linearizable = true;
   bool is_atomic = false;
+  bool is_merging = false;
   /// The user's encoded grants for this database, which limit the commands that scripts may call.
   /// Null if the user may do everything.
   std::shared_ptr<const Bytes> permits = {};

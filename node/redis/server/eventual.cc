@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "node/redis/formats/numbers.h"
+#include "node/redis/merging/key_request.h"
+#include "node/redis/merging/refusals.h"
 
 namespace coterie::redis {
 namespace {
@@ -83,9 +85,13 @@ void refuse_later(Timers& timers, BytesView error, Done done) {
 
 }  // namespace
 
-bool works_when_eventual(const Command& command) {
-  return is_among(eventual_reads, command.name) || is_among(eventual_writes, command.name) ||
-         is_among(eventual_deletes, command.name);
+std::optional<Bytes> refusal_in(const Database& database, const Command& command, Words words) {
+  if (database.is_linearizable) return std::nullopt;
+  if (database.is_merging) return refusal_when_merging(command, words);
+  const bool is_served = is_among(eventual_reads, command.name) ||
+                         is_among(eventual_writes, command.name) ||
+                         is_among(eventual_deletes, command.name);
+  return is_served ? std::nullopt : std::optional(needs_linearizable(command.name));
 }
 
 Bytes needs_linearizable(BytesView what) {
@@ -97,11 +103,8 @@ Bytes needs_linearizable(BytesView what) {
 void run_eventual(Context& context, BucketId bucket, Version version, Words words, Done done) {
   const BytesView name = find_command(words[0])->name;
   const wire::Key key{.bucket = bucket, .partition_key = words[1]};
-  if (words[1].empty() || words[1].size() > limits::key_bytes) {
-    return refuse_later(context.timers,
-                        "ERR a key in an eventual bucket must have 1 to " +
-                            std::to_string(limits::key_bytes) + " bytes",
-                        std::move(done));
+  if (const auto why = refusal_of_key(words[1])) {
+    return refuse_later(context.timers, *why, std::move(done));
   }
   if (is_among(eventual_deletes, name)) {
     return read_and_delete(context.requests, key, std::move(done));

@@ -1,12 +1,16 @@
 #pragma once
 
+#include <optional>
+
 #include "node/redis/server/context.h"
 
 /// Implements simple Redis string reads and writes for eventually consistent lww buckets. The Redis
 /// key is the record's partition key, so clients of the native protocol see the same data.
 namespace coterie::redis {
 
-[[nodiscard]] bool works_when_eventual(const Command& command);
+/// Returns an error if the database is eventual, and does not serve this call.
+[[nodiscard]] std::optional<Bytes> refusal_in(const Database& database, const Command& command,
+                                              Words words);
 /// Returns the error reply for a command or option that requires a linearizable bucket.
 [[nodiscard]] Bytes needs_linearizable(BytesView what);
 

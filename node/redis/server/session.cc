@@ -215,6 +215,7 @@ void Session::begin_batch(const Command& first, Words words) {
     const Words next = input_.peek().value_or(Words());
     const Command* command = next.empty() ? nullptr : accepted_command(next);
     if (command == nullptr || !goes_in_batch(*command, next)) return;
+    if (!batch_->can_take(*command, next)) return;
     if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
     const auto is_ready = [next](const auto& extension) { return extension->is_ready_for(next); };
     if (command->has_any(scripted) && !std::ranges::all_of(parts_.extensions, is_ready)) return;
@@ -225,7 +226,9 @@ void Session::begin_batch(const Command& first, Words words) {
 }
 
 void Session::add_to_batch(const Command& command, Words words) {
-  if (!may_be_rewritten(command)) return batch_->add(command, words);
+  if (!may_be_rewritten(command) || batch_->database().is_merging) {
+    return batch_->add(command, words);
+  }
   const auto changed = rewritten(command, words);
   changed ? batch_->add(*find_command(changed->front()), *changed)
           : batch_->add_refused(changed.error());
@@ -324,7 +327,9 @@ void Session::extend_transaction(const Command& command, Words words) {
   }
   if (control == Control::watch) return transaction_->watch(*database, command, words, await());
   if (control == Control::exec) return transaction_->execute(*database, caller_.version, await());
-  if (!may_be_rewritten(command)) return answer(transaction_->queue(*database, command, words));
+  if (!may_be_rewritten(command) || database->is_merging) {
+    return answer(transaction_->queue(*database, command, words));
+  }
   const auto changed = rewritten(command, words);
   answer(changed ? transaction_->queue(*database, *find_command(changed->front()), *changed)
                  : transaction_->queue_failed(changed.error()));

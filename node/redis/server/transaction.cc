@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "node/redis/merging/refusals.h"
 #include "node/redis/server/eventual.h"
+#include "node/redis/server/merging_requests.h"
 
 namespace coterie::redis {
 namespace {
@@ -31,8 +33,19 @@ bool Transaction::join(const Database& database, const Route& route) {
           database.are_together(first_key_->second, *route.key));
 }
 
+std::optional<Bytes> Transaction::join_merging(const Database& database, const Command& command,
+                                               Words words) {
+  if (auto why = refusal_when_merging(command, words)) return why;
+  if (!join(database, {})) return Bytes(other_database);
+  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+    if (!first_key_) first_key_.emplace(database.bucket, key);
+    if (first_key_->second != key) return refusal_of_several_keys();
+  }
+  return std::nullopt;
+}
+
 void Transaction::watch(const Database& database, const Command& command, Words words, Done done) {
-  if (!database.is_linearizable) return done(error_reply(needs_linearizable("watch")));
+  if (const auto why = refusal_in(database, command, words)) return done(error_reply(*why));
   if (!join(database, {})) return done(error_reply(other_database));
   if (!join(database, route_of(database, command, words))) return done(error_reply(cross_slot));
   std::size_t more = 0;
@@ -70,7 +83,12 @@ Bytes Transaction::queue(const Database& database, const Command& command, Words
   }
   if (command.control == Control::unwatch) return add({.reply = Bytes(ok_reply)});
   Queued queued{.is_on_data = command.run != nullptr};
-  if (queued.is_on_data) {
+  if (queued.is_on_data && database.is_merging) {
+    // The connection can run the commands that use no key, such as PUBLISH.
+    queued.is_on_data = takes_keys(command) || command.has_any(readonly | write | scripted);
+    const auto why = queued.is_on_data ? join_merging(database, command, words) : std::nullopt;
+    if (why) return refuse(*why);
+  } else if (queued.is_on_data) {
     if (!database.is_linearizable)
       return refuse(needs_linearizable("multi").append(plain_pipeline_hint));
     if (failure_.empty() && !join(database, route_of(database, command, words))) {
@@ -116,19 +134,28 @@ void Transaction::execute(const Database& database, Version version, Done done) 
   const bool uses_data = !watched_.empty() || std::ranges::any_of(queued_, &Queued::is_on_data);
   if (!failure_.empty() || !uses_data) return done({});
   Request request{.version = version, .is_transaction = true, .only_reads = only_reads_};
+  Bytes commands;
+  for (const Queued& each : queued_) {
+    if (each.is_on_data) commands += each.command;
+  }
+  auto then = [self = shared_from_this(), bucket = database.bucket,
+               tell = std::move(done)](const Result<Answer>& answer) mutable {
+    self->on_executed(bucket, answer);
+    tell({});
+  };
+  if (database.is_merging) {
+    return run_on_merging_key(context_, database.bucket, std::move(request), std::move(commands),
+                              std::move(then));
+  }
   for (const auto& [key, revision] : watched_) {
     request.watched.push_back({key, revision});
     reach_.add(database.partition_key(key));
   }
   auto call = reach_.call(context_, database, std::move(request));
-  for (const Queued& each : queued_) {
-    if (each.is_on_data) call.arguments += each.command;
-  }
+  call.arguments += commands;
   reach_.send(context_, database, std::move(call),
-              [self = shared_from_this(), bucket = database.bucket,
-               tell = std::move(done)](const Result<wire::ApplyReply>& reply) mutable {
-                self->on_executed(bucket, answer_in(reply));
-                tell({});
+              [tell = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
+                tell(answer_in(reply));
               });
 }
 

@@ -49,6 +49,9 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
 
   /// Returns false if the keys of `route` cannot be used together with the earlier keys.
   [[nodiscard]] bool join(const Database& database, const Route& route);
+  /// Returns an error if a merging database cannot run the command together with the earlier ones.
+  [[nodiscard]] std::optional<Bytes> join_merging(const Database& database, const Command& command,
+                                                  Words words);
   [[nodiscard]] Bytes add(Queued queued);
   void on_executed(BucketId bucket, const Result<Answer>& answer);
 
