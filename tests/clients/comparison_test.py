@@ -13,12 +13,13 @@ import unittest
 
 from generated_commands import (ALL_FORMS, FORMS_OF_SEVERAL_KEYS, KEYS, MIXED_KEYS,
                                 SORT_BY_PATTERNS, Generator)
+from merging_commands import MERGING_FORMS, MERGING_KEYS, MergingGenerator, OneKeyGenerator
 from sample_scripts import FUNCTION_COMMANDS, LIBRARIES, SCRIPTS
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import PATIENCE, wait_until  # noqa: E402
 from ports import free_ports  # noqa: E402
-from redis_cluster import ATOMIC, PLAIN, RedisCluster, answers_ping  # noqa: E402
+from redis_cluster import ATOMIC, MERGING, PLAIN, answers_ping, with_merging  # noqa: E402
 
 SEED = int(os.environ.get("COTERIE_SEED", "1"))
 ROUNDS = int(os.environ.get("COTERIE_ROUNDS", "1"))
@@ -144,7 +145,7 @@ def can_be_grouped(form):
 class Comparison(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(RedisCluster())
+        cls.cluster = cls.enterClassContext(with_merging())
         cls.cluster.start()
         cls.port, = free_ports(1)
         server = cls.enterClassContext(subprocess.Popen(
@@ -216,12 +217,12 @@ class Comparison(unittest.TestCase):
         for words in (self.read_all(key), ["PEXPIRETIME", key], *generator.refill(key)):
             self.compare(words)
 
-    def generated(self, version, database, count, size, **choices):
+    def generated(self, version, database, count, size, kind=Generator, **choices):
         """Yields a generator `count` times, and meanwhile compares and refills its keys."""
         for client in (self.ours, self.theirs):
             self.assertNotEqual(client("HELLO", str(version))[0], "-")
             self.assertEqual(client("SELECT", str(database)), ("+", "OK"))
-        generator = Generator(SEED * 10 + version, size, **choices)
+        generator = kind(SEED * 10 + version, size, **choices)
         keys = generator.keys
         for key in keys:
             self.renew(generator, key)
@@ -241,13 +242,17 @@ class Comparison(unittest.TestCase):
         forms = list(filter(can_be_grouped, forms))
         # The counters are left out, because equal counters may have different bytes.
         keys = [key.replace("counter", "string") for key in MIXED_KEYS]
-        for generator in self.generated(version, PLAIN, count, size, forms=forms, keys=keys):
-            group = [generator.command(0) for _ in range(generator.random.randint(2, 8))]
+        self.compare_groups(send, self.generated(version, PLAIN, count, size, forms=forms,
+                                                 keys=keys))
+
+    def compare_groups(self, send, generators):
+        for generator in generators:
+            group = generator.group()
             answers = [send(client, group) for client in (self.ours, self.theirs)]
             self.same(group, *map(len, answers))
             for words, *both in zip(group, *answers):
                 self.same([words, "in", group], *(comparable(each, words) for each in both))
-            key = generator.random.choice(keys)
+            key = generator.random.choice(generator.keys)
             self.compare(self.read_all(key))
 
     def test_resp2_in_an_atomic_database(self):
@@ -278,6 +283,21 @@ class Comparison(unittest.TestCase):
 
     def test_scripts_with_undeclared_keys(self):
         self.run_groups(Client.script, version=2, count=150, size=6)
+
+    def test_commands_in_a_merging_database(self):
+        for version, count, size, wrong_share in ((2, 1000, 6, 0.3), (3, 1000, 6, 0.1),
+                                                  (2, 60, 1500, 0)):
+            self.run_commands(version, MERGING, count, size, wrong_share, kind=MergingGenerator,
+                              forms=MERGING_FORMS, keys=MERGING_KEYS)
+
+    def test_pipelines_and_transactions_in_a_merging_database(self):
+        forms = list(filter(can_be_grouped, MERGING_FORMS))
+        for send, version, kind in ((Client.pipeline, 2, MergingGenerator),
+                                    (Client.pipeline, 3, OneKeyGenerator),
+                                    (Client.transaction, 2, OneKeyGenerator),
+                                    (Client.transaction, 3, OneKeyGenerator)):
+            self.compare_groups(send, self.generated(version, MERGING, 100, 6, kind, forms=forms,
+                                                     keys=MERGING_KEYS))
 
     def test_a_script_follows_the_keys_that_it_reads(self):
         script = """local key, path = KEYS[1], {}

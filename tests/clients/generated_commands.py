@@ -229,6 +229,9 @@ class Generator:
             if is_comparable(words):
                 return words
 
+    def group(self) -> list[list[str]]:
+        return [self.command(0) for _ in range(self.random.randint(2, 8))]
+
 
 def is_comparable(words: list[str]) -> bool:
     """Returns False if the command waits long, or its effect depends on timing or on a limit."""
