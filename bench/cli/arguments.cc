@@ -206,8 +206,9 @@ void add_work_options(CLI::App& app, Settings& out, Raw& raw) {
         return text.size() <= limits::key_bytes / 2 ? std::string() : "it is too long";
       })
       ->capture_default_str();
-  app.add_flag("--add", out.is_adding,
-               "add 1 to a record instead of putting a value; the bucket must be linearizable");
+  app.add_flag(
+      "--add", out.is_adding,
+      "add 1 to a record instead of putting a value; the bucket must be linearizable or merge");
   app.add_flag("--load", out.is_loading,
                "write all records before the run, as fast as the cluster takes them");
   app.add_flag(

@@ -5,6 +5,7 @@
 #include "base/env/posix/system.h"
 #include "base/env/uv/uv_transport.h"
 #include "client/core/log_in.h"
+#include "client/values.h"
 
 namespace coterie::bench {
 namespace {
@@ -54,7 +55,7 @@ class CoterieSession final : public Session {
   }
 
   void write(const Flight& flight, const client::Context& context) {
-    if (is_adding_) return add(flight);
+    if (is_adding_) return is_linearizable_ ? add(flight) : add_to_counter(flight);
     // Send no context with a put to a linearizable bucket. There the context acts as a condition,
     // so concurrent puts would fail.
     core_.write(client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
@@ -75,6 +76,12 @@ class CoterieSession final : public Session {
                   if (!result) return listener_.on_failed(flight, result.error());
                   listener_.on_answered(flight, false);
                 });
+  }
+
+  void add_to_counter(const Flight& flight) {
+    core_.write(
+        client::ValueChange().add(1).of(space_.key(flight.operation.record)), {.w = w_, .r = r_},
+        [this, flight](const Result<client::PutResult>& result) { on_written(flight, result); });
   }
 
   void on_read(const Flight& flight, Result<client::GetResult> result) {

@@ -219,6 +219,11 @@ class SideBySide(unittest.TestCase):
                          for method in ("none", "zstd"))
         self.assertLess(packed, plain)
 
+    def test_merging_measures_additions_and_sets(self):
+        rows = self.rows("merging", "--duration", "0.3", "--records", "1000", "--members", "10")
+        self.assertGreater(float(rows["addition"][0]), 0)
+        self.assertGreater(float(rows["10"][0]), 0)
+
     def test_feed_measures_cost_and_delay(self):
         rows = self.rows("feed", "--duration", "1.5", "--records", "1000", "--kinds", "eventual")
         without, feeding, ratio = map(float, rows["eventual"])
