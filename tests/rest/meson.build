@@ -3,6 +3,7 @@ foreach name, options : {
   'api': {'suites': ['asan', 'tsan']},
   'access': {'suites': 'asan'},
   'faults': {'suites': 'asan'},
+  'merging': {},
   'typescript': {'sanitize': false},
 }
   process_tests += [['http ' + name, files(name + '_test.py'), options]]
