@@ -53,14 +53,14 @@ class Commands(WithCluster):
 
     def test_a_pipeline_takes_effect_in_its_order(self):
         pipeline, reader = self.db.pipeline(transaction=False), self.client(1)
-        for number in range(100):
-            pipeline.set(f"job{number}", "payload").set("latest", number)
+        for _ in range(300):
+            pipeline.incr("steps").get("steps")
+        pipeline.set("done", "yes")
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            written = pool.submit(pipeline.execute)
-            while not written.done():
-                if latest := reader.get("latest"):
-                    self.assertEqual(reader.get(f"job{latest}"), "payload")
-        self.assertEqual(written.result(), [True] * 200)
+            answers = pool.submit(pipeline.execute)
+            wait_until(lambda: reader.get("done"), "the last write")
+            self.assertEqual(reader.get("steps"), "300")
+        self.assertEqual(answers.result()[1::2], [str(count) for count in range(1, 301)])
 
     def test_refusals_name_the_reason_and_the_remedy(self):
         for command, reason in (("SET k v NX", "condition holds"), ("WATCH k", "condition holds"),
