@@ -83,24 +83,55 @@ class TwoSites(unittest.TestCase):
         self.assertEqual(code, 0, out + errors)
         return json.loads(out)
 
-    def test_sessions_and_limits_go_on_through_a_cut(self):
-        directory = tempfile.mkdtemp(prefix="coterie-cut-")
-        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
-        self.addCleanup(run, [ADMIN, "local", "delete", "--directory", directory])
-        nodes = self.admin(f"local start --free-ports --sites east=2,west=2 "
-                           f"--directory {directory}")["nodes"]
+    def setUp(self):
+        self.directory = tempfile.mkdtemp(prefix="coterie-cut-")
+        self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
+        self.addCleanup(run, [ADMIN, "local", "delete", "--directory", self.directory])
+        nodes = self.local("start --free-ports --sites east=2,west=2")["nodes"]
         for name, number in (("sessions", SESSIONS), ("limits", LIMITS)):
             self.admin(f"bucket create {name} --w local --resolver merge --redis-database {number} "
                        f"--node {nodes[0]['addresses']['admin']}")
-        east, west = sites = Site(self, nodes[0]), Site(self, nodes[2])
-        wait_until(lambda: east.serves() and west.serves(), "the databases in both sites")
+        self.sites = Site(self, nodes[0]), Site(self, nodes[2])
+        wait_until(lambda: all(map(Site.serves, self.sites)), "the databases in both sites")
 
+    def local(self, words):
+        return self.admin(f"local {words} --directory {self.directory}")
+
+    def test_concurrent_commands_merge_as_the_guide_says(self):
+        # A row has a command before the cut, one in the east, a later one in the west, and a read.
+        rows = (("SET a 10", "INCRBY a 2", "INCRBY a 3", "GET a", b"15"),
+                ("HSET b n 10", "HINCRBY b n 2", "HINCRBY b n 3", "HGET b n", b"15"),
+                ("INCRBY c 10", "INCR c", "DEL c", "GET c", b"1"),
+                ("INCRBY d 10", "INCR d", "SET d 0", "GET d", b"1"),
+                ("SADD e x y", "SADD e x", "SREM e x y", "SMEMBERS e", {b"x"}),
+                ("SADD f x y", "SADD f x", "DEL f", "SMEMBERS f", {b"x"}),
+                ("HSET g x 0", "HSET g x 1", "HSET g y 2", "HVALS g", [b"1", b"2"]),
+                ("SET h old", "SET h early", "SET h late", "GET h", b"late"),
+                ("SET i old", "SET i new", "DEL i", "GET i", b"new"),
+                ("SET j old", "EXPIREAT j 4000000001", "EXPIREAT j 4000000000", "EXPIRETIME j",
+                 4000000000))
+        east, west = (site.limits for site in self.sites)
+
+        def ask(client, column):
+            return [client.execute_command(*row[column].split()) for row in rows]
+
+        ask(east, 0)
+        wait_until(lambda: west.exists(*"abcdefghij") == len(rows), "the keys in the west")
+        self.local("cut")
+        ask(east, 1)
+        ask(west, 2)
+        self.local("heal")
+        for client in (east, west):
+            wait_until(lambda: ask(client, 3) == [row[4] for row in rows], "the merged values")
+
+    def test_sessions_and_limits_go_on_through_a_cut(self):
+        east, west = sites = self.sites
         ann, bob = east.visit("/login/ann"), east.visit("/login/bob")
         self.assertEqual(east.statuses("10.0.0.1", 2), [200] * 2)
         wait_until(lambda: west.has_session(ann) and west.has_session(bob)
                    and west.counted("10.0.0.1") == 2, "the east's writes in the west")
 
-        self.admin(f"local cut --directory {directory}")
+        self.local("cut")
         self.assertEqual([site.visit("/name", ann) for site in sites], ["ann", "ann"])
         eve, kim = east.visit("/login/eve"), west.visit("/login/kim")
         west.visit("/logout", bob)
@@ -113,7 +144,7 @@ class TwoSites(unittest.TestCase):
             # Each site enforces the whole limit on its own.
             self.assertEqual(site.statuses("10.0.0.2", 11), [200] * 10 + [429])
 
-        self.admin(f"local heal --directory {directory}")
+        self.local("heal")
         for site in sites:
             wait_until(lambda: site.has_session(eve) and site.has_session(kim)
                        and not site.has_session(bob) and site.counted("10.0.0.1") == 8
