@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/planted.h"
 #include "storage/merging/changes.h"
 #include "storage/records/versions.h"
 
@@ -46,7 +47,8 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
   if (!outcomes) return std::unexpected(outcomes.error());
   const Dot last = draft.last_dot();
   while (copy.last_sequence() < last.sequence) (void)copy.next_dot();
-  const Record after = draft.record();
+  Record after = draft.record();
+  if (is_planted("context joined")) after.context.join(context->seen);
   Minted minted{.record = encode_record(key, after),
                 .dot = last,
                 .timestamp = timestamp,

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/planted.h"
 #include "base/wire/merging.h"
 
 namespace coterie::merging {
@@ -20,6 +21,7 @@ Chains chains_in(const Cell& cell) {
       chain = chains.begin() + place;
     }
     Tally& known = element.kind == ElementKind::share ? chain->share : chain->cancel;
+    if (tally.step == known.step && is_planted("equal tallies add up")) known.total += tally.total;
     if (tally.step <= known.step) continue;
     known = tally;
     if (element.kind == ElementKind::share) chain->written = element.sibling->timestamp;

@@ -17,8 +17,8 @@ Draft::Draft(const Record& record, const Author& author)
     : before_(record), author_(author), next_(author.first) {
   entries_.reserve(record.siblings.size() + 2);
   for (const Sibling& sibling : record.siblings) take(sibling);
-  drop_cancelled_shares();
-  if (author.is_repetition) adopt_earlier_attempts();
+  if (!is_planted("cancelled share stays")) drop_cancelled_shares();
+  if (author.is_repetition && !is_planted("attempts not adopted")) adopt_earlier_attempts();
 }
 
 std::size_t Draft::place_of(Scope scope) {
@@ -159,10 +159,12 @@ void Draft::cancel(const Cell& cell) {
   // Old cancels get new dots, too. A concurrent fold drops the old ones, but their chains may go
   // on.
   drop(cell, ElementKind::share);
-  drop(cell, ElementKind::cancel);
+  if (!is_planted("old cancels kept")) drop(cell, ElementKind::cancel);
   if (is_planted("no cancels")) return;
-  for (const Chain& chain : chains_in(cell))
+  for (const Chain& chain : chains_in(cell)) {
+    if (!chain.is_live() && is_planted("old cancels kept")) continue;
     add(slot, ElementKind::cancel, encode_tally(chain.last()));
+  }
   if (is_planted("delete ignores seals")) return;
   for (const Element& seal : cell) {
     if (seal.kind != ElementKind::seal) continue;
@@ -177,6 +179,7 @@ bool Draft::expire(std::uint64_t now_ms) {
   const Cell expiries = cell({.scope = Scope::expiry});
   const Timestamp set_at = newest(expiries, ElementKind::expiry)->sibling->timestamp;
   const auto is_later = [&](const Element& element) {
+    if (is_planted("expiry ends later writes")) return false;
     const Timestamp written = element.sibling->timestamp;
     return element.is_value() && written.wall_ms() >= end_ms && written > set_at;
   };
@@ -188,7 +191,8 @@ bool Draft::expire(std::uint64_t now_ms) {
         if (element.kind == ElementKind::share) has_later_share |= is_later(element);
         if (!is_of_counter(element.kind) && !is_later(element)) drop(element);
       }
-      if (!has_later_share) cancel(same);
+      if (has_later_share) return;
+      is_planted("expiry without cancels") ? drop(same, ElementKind::share) : cancel(same);
     });
   }
   drop(expiries, ElementKind::expiry);
@@ -209,7 +213,7 @@ Dot Draft::last_dot() const {
 Record Draft::record() const {
   Record out{.context = before_.context, .optional_fields = before_.optional_fields};
   out.context.add(last_dot());
-  if (author_.is_repetition) {
+  if (author_.is_repetition && !is_planted("attempts stay")) {
     out.context.add(dot_of_attempt({.high = author_.request.high, .low = author_.request.low - 1}));
   }
   out.siblings.reserve(entries_.size());

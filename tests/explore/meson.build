@@ -133,3 +133,35 @@ explore_feed = executable('explore_feed', 'feed_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_feed_lib, dependencies: [unit_main, client])
 test('unit explore feed', explore_feed, timeout: 900)
+
+# The counters, sets and maps of merging buckets.
+explore_merging_lib = static_library('coterie_explore_merging',
+  'merging/shown.cc', 'merging/truth.cc', 'merging/world.cc',
+  include_directories: root, implicit_include_directories: false,
+  link_with: explore_lib, dependencies: [base, wire, storage, replica, transfer])
+explore_merging = executable('explore_merging', 'merging_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_merging_lib, dependencies: explore_all)
+test('unit explore merging', explore_merging, timeout: 900)
+foreach bug, cases : {
+  'no cancels': 'additions count once*',
+  'equal tallies add up': 'a chain goes on*',
+  'add keeps dot': 'an add to a set*',
+  'context joined': 'an add to a set*',
+  'sealed chain goes on': 'a seal and a fold*',
+  'delete ignores seals': 'a seal and a fold*',
+  'cancelled share stays': 'a seal and a fold*',
+  'fold of unequal owners': 'a seal and a fold*',
+  'old cancels kept': 'a chain goes on*',
+  'erase cancels': 'a deleted counter*',
+  'fold compares once': '*sent and lost*',
+  'fold after restart': '*sent and lost*',
+  'purge ungenerated': '*sent and lost*',
+  'purge skips fallbacks': '*hints of a fallback',
+  'expiry without cancels': 'an expiry ends*',
+  'expiry ends later writes': 'an expiry ends*',
+  'attempts not adopted': 'a repeated write*',
+  'attempts stay': 'a repeated write*',
+}
+  plants += [['unit explore merging', bug, explore_merging, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach

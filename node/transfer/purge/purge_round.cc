@@ -65,7 +65,7 @@ void PurgeRound::on_applied(std::uint64_t id, const PurgeCompared& compared) {
   if (!owner) return;
   // An owner that has restarted may have passed a late addition on, and then lost it.
   const bool is_same_copy = compared.actor == actor(*owner) || is_planted("fold after restart");
-  if (!is_planted("fold compares once")) {
+  if (!is_planted("fold compares once") && !is_planted("fold of unequal owners")) {
     std::erase_if(foldable_, [&](std::uint16_t entry) {
       return !is_same_copy || !std::ranges::binary_search(compared.foldable, entry);
     });
@@ -101,7 +101,7 @@ void PurgeRound::advance() {
     // reveals the restore. If it only missed a purge, it catches up. Until then, its records cannot
     // be used to replace damaged ones on other owners.
     if (!batch_.empty() || is_one_behind_) return ask(Step::raise);
-  } else if (step_ == Step::raise && bystanders_ > 0) {
+  } else if (step_ == Step::raise && bystanders_ > 0 && !is_planted("purge skips fallbacks")) {
     return ask(Step::clear);
   } else if (step_ == Step::raise || step_ == Step::clear) {
     return ask(Step::apply);
@@ -167,9 +167,11 @@ void PurgeRound::compare() {
   }
   for (const PurgeEntry& entry : first->entries) {
     const auto found = listed.find(entry.key);
-    if (found == listed.end() || found->second.alike != asked) continue;
-    if (entry.what == wire::Purging::fold)
-      foldable_.push_back(static_cast<std::uint16_t>(batch_.size()));
+    if (found == listed.end()) continue;
+    const bool is_fold = entry.what == wire::Purging::fold;
+    if (found->second.alike != asked && !(is_fold && is_planted("fold of unequal owners")))
+      continue;
+    if (is_fold) foldable_.push_back(static_cast<std::uint16_t>(batch_.size()));
     batch_.push_back(entry);
     listed.erase(found);
   }
