@@ -4,23 +4,33 @@
 #include <set>
 #include <vector>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/planted.h"
 #include "base/wire/merging_limits.h"
 #include "storage/merging/draft.h"
 
 namespace coterie::merging {
 namespace {
 
-/// Seals and folds always use these two actors, so a busy counter's context does not grow.
-constexpr ActorId sealing_actor{0x7365616c73656173};
-constexpr ActorId folding_actor{0x666f6c64666f6c64};
 /// One round seals at most this many counters of a map. Their number is the low part of a dot.
 constexpr std::size_t seals_a_round = 4095;
 
-/// Two rounds may run at once under one generation. The digest keeps their dots apart.
-Dot first_dot(ActorId actor, Generation generation, std::uint64_t work) {
-  return {.actor = actor, .sequence = generation.value << 24 | (work & 4095) << 12 | 1};
+/// Returns the dot of the first element that the work makes.
+Dot first_dot(const Record& record, const Due& work, Generation generation) {
+  if (work.what == wire::Purging::expire) return {.actor = ActorId{work.digest}, .sequence = 1};
+  // Two rounds may run at once under one generation. The digest keeps their seals apart.
+  const std::uint64_t of_round = generation.value << 24 | (work.digest & 4095) << 12 | 1;
+  if (work.what == wire::Purging::seal) return {.actor = sealing_actor, .sequence = of_round};
+  // Owners may fold the same seals in different rounds. Their shares must get the same dots, or a
+  // later fold of another counter would cover each owner's share with the other's context.
+  const auto seal = std::ranges::find_if(record.siblings, [](const Sibling& sibling) {
+    return element_of(sibling).kind == ElementKind::seal;
+  });
+  check(seal != record.siblings.end(), "a record that is due for a fold has a seal");
+  return {.actor = folding_actor,
+          .sequence = is_planted("fold dots by round") ? of_round : seal->dot.sequence};
 }
 
 bool needs_seal(const Chains& chains) {
@@ -79,7 +89,7 @@ void fold(Draft& draft, const Cell& cell, const Chains& chains) {
     if (!chain.is_sealed || !chain.is_live()) continue;
     sum.step = 1;
     sum.total += chain.value();
-    latest = std::max(latest, chain.written);
+    if (!is_planted("fold forgets time")) latest = std::max(latest, chain.written);
   }
   for (const Element& element : cell) {
     if (is_folded(element, chains)) draft.drop(element);
@@ -112,12 +122,13 @@ bool may_be_due(const Record& outline, std::uint64_t expired_ms) {
 
 std::optional<Bytes> tidied(BytesView key, const Record& record, const Due& work,
                             Generation generation) {
-  const Dot first =
-      work.what == wire::Purging::expire
-          ? Dot{.actor = ActorId{work.digest}, .sequence = 1}
-          : first_dot(work.what == wire::Purging::seal ? sealing_actor : folding_actor, generation,
-                      work.digest);
+  const Dot first = first_dot(record, work, generation);
   if (record.context.covers(first)) return std::nullopt;
+  // A trim may have forgotten the later seal, but the dots of its fold would block this one's.
+  if (work.what == wire::Purging::seal && !is_planted("late seal") &&
+      record.context.sequence(folding_actor) >= first.sequence) {
+    return std::nullopt;
+  }
   Draft draft(record, {.first = first});
   if (work.what == wire::Purging::expire) {
     draft.expire(UINT64_MAX);

@@ -10,6 +10,10 @@
 /// the same new elements with the same dots, so no record has to be sent.
 namespace coterie::merging {
 
+/// Seals and folds always use these two actors, so a busy counter's context does not grow.
+inline constexpr ActorId sealing_actor{0x7365616c73656173};
+inline constexpr ActorId folding_actor{0x666f6c64666f6c64};
+
 struct Due {
   wire::Purging what = wire::Purging::expire;
   /// Covers only the elements that the work depends on. So the owners can agree on a seal and a

@@ -168,6 +168,29 @@ TEST_CASE("a fold waits for the hints of a fallback") {
                .has_fallback = true});
 }
 
+TEST_CASE("rounds that overtake each other lose no counter of a map") {
+  const Actions other_field = {
+      {Act::whole_round}, {Act::add, 1, 'y'}, {Act::remove, 1, 'y'}, {Act::spread}};
+  explore_all("4 rounds, 2 at once", {.type = ValueType::map,
+                                      .before = then(untidy(0, 'x'), other_field),
+                                      .budget = {.rounds = 4},
+                                      .rounds_at_once = 2});
+}
+
+TEST_CASE("a seal that comes after a later fold and a trim blocks no purge") {
+  Actions before = then({{Act::add, 1, 'y'}, {Act::remove, 1, 'y'}, {Act::spread}}, steps(2));
+  for (int i = 0; i < 4; ++i) {
+    before = then(before, {{Act::add, 2, 'x'}, {Act::remove, 2, 'x'}, {Act::restart, 2}});
+  }
+  before = then(before, {{Act::add, 1, 'y'}, {Act::add, 0, 'x'}, {Act::spread}});
+  before.insert(before.end(), 3, {Act::whole_round});
+  explore_all("the seal's messages, and 1 operation", {.type = ValueType::map,
+                                                       .before = before,
+                                                       .operations = {Act::remove},
+                                                       .names = "xy",
+                                                       .budget = {.operations = 1, .rests = 1}});
+}
+
 TEST_CASE("an expiry ends only what was written before it") {
   const std::vector operations = {Act::add, Act::expire, Act::persist};
   explore_all("a counter", {.before = {{Act::add, 0}, {Act::spread}},

@@ -158,8 +158,11 @@ foreach bug, cases : {
   'fold after restart': '*sent and lost*',
   'purge ungenerated': '*sent and lost*',
   'purge skips fallbacks': '*hints of a fallback',
+  'fold dots by round': 'rounds that overtake*',
+  'late seal': '*later fold and a trim*',
   'expiry without cancels': 'an expiry ends*',
   'expiry ends later writes': 'an expiry ends*',
+  'fold forgets time': 'an expiry ends*',
   'attempts not adopted': 'a repeated write*',
   'attempts stay': 'a repeated write*',
 }
