@@ -136,7 +136,11 @@ void Exchange::advance() {
     if (!fits(body_.size() + piece.size())) return;
     counted_bytes_ += piece.size();
     context_.body_bytes += piece.size();
-    body_.empty() ? body_ = std::move(piece) : body_ += piece;
+    if (body_.empty()) {
+      body_.swap(piece);
+    } else {
+      body_ += piece;
+    }
     if (body_.size() <= limits::http_early_body_bytes) continue;
     if (context_.is_short_of_memory && context_.is_short_of_memory())
       return refuse(MemoryBrake::refusal());

@@ -51,7 +51,8 @@ Result<void> Guard::check_page(const http::Request& request) {
     return fail(ErrorCode::forbidden,
                 "web pages of other sites may not use this port; this request came from " +
                     shown(*origin) +
-                    ". If the site is yours, add its host name to http.allowed_hosts");
+                    ". If the site is yours, let its server pass the requests on, and add its name "
+                    "to http.allowed_hosts");
   }
   // A page on another port of this host may send a form without asking first, but no JSON.
   const std::string type = lower_case(trimmed(cut_at(request.header("content-type"), ';').first));

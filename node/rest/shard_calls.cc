@@ -30,7 +30,10 @@ void ShardCalls::Switchboard::send(ShardIndex shard, Bytes frame) {
 }
 
 ShardCalls::ShardCalls(const Port::Parts& parts, std::shared_ptr<Switchboard> switchboard)
-    : shard_(parts.shard), timers_(parts.timers), switchboard_(std::move(switchboard)) {
+    : shard_(parts.shard),
+      timers_(parts.timers),
+      switchboard_(std::move(switchboard)),
+      sending_(parts.shard.clock(), parts.timers, [this] { send_waiting(); }) {
   const auto take = lifeline_.guard([this](const Bytes& frame) { on_frame(frame); });
   switchboard_->add(shard_.options().shard, [mailbox = parts.mailbox, take](Bytes frame) {
     (void)mailbox->post([own = take, kept = std::move(frame)]() mutable { own(kept); });
@@ -58,7 +61,7 @@ void ShardCalls::send(std::optional<Target> to, Bytes frame, std::chrono::millis
   Call& call = calls_[id] = {to.value_or(own), std::move(frame), patience, timer, std::move(done)};
   if (call.to.node != own.node) {
     waiting_.push_back(id);
-    return send_waiting();
+    return sending_.set(Instant());
   }
   wire::FrameHeader header = wire::decode_header(call.frame).value();
   header.request_id = id;
@@ -76,7 +79,7 @@ void ShardCalls::send_waiting() {
     auto take = lifeline_.guard([this, id](const Result<BytesView>& body) {
       --in_flight_;
       end(id, body ? Result<Bytes>(Bytes(*body)) : std::unexpected(body.error()));
-      send_waiting();
+      if (!waiting_.empty()) sending_.set(Instant());
     });
     if (shard_.calls().ask_for_client({call.to.node, call.to.shard}, std::move(call.frame),
                                       call.patience, std::move(take))) {

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/lifeline.h"
+#include "node/common/alarm.h"
 #include "node/common/port.h"
 
 namespace coterie::rest {
@@ -71,6 +72,8 @@ class ShardCalls {
   std::deque<std::uint64_t> waiting_;  // the calls to other nodes that are not sent yet
   std::size_t in_flight_ = 0;          // at other nodes
   std::uint64_t serial_ = 0;
+  // Sending may end calls whose link is lost, so it must not happen while a caller is on the stack.
+  Alarm sending_;
   Lifeline lifeline_;
 };
 

@@ -188,15 +188,22 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
 
 void JsonWriter::quote(std::string_view words, bool keeps_high_bytes) {
   open('"');
-  for (const char letter : words) {
-    const auto byte = static_cast<unsigned char>(letter);
+  const char* plain = words.data();  // the start of the bytes that are not appended yet
+  const char* const end = plain + words.size();
+  for (const char* at = plain; at != end; ++at) {
+    const auto byte = static_cast<unsigned char>(*at);
+    if (byte >= ' ' && byte != '"' && byte != '\\' && (byte < 128 || keeps_high_bytes)) continue;
+    out_.append(plain, at);
+    plain = at + 1;
     if (byte < ' ') {
-      out_.append("\\u00").append(hex_of({&letter, 1}));
-      continue;
+      out_.append("\\u00").append(hex_of({at, 1}));
+    } else if (byte < 128) {
+      out_.append(1, '\\').append(1, *at);
+    } else {
+      out_ += '?';
     }
-    if (letter == '"' || letter == '\\') out_ += '\\';
-    out_ += byte < 128 || keeps_high_bytes ? letter : '?';
   }
+  out_.append(plain, end);
   close('"');
 }
 
