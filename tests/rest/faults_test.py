@@ -3,11 +3,13 @@
 import concurrent.futures
 import signal
 import unittest
+from http.client import IncompleteRead
 
 from http_cluster import HttpCluster
 from cluster import wait_until
 
 KEYS = [f"k{i}" for i in range(40)]
+LARGE = b"v" * (16 << 20)
 
 
 class Faults(unittest.TestCase):
@@ -56,6 +58,25 @@ class Faults(unittest.TestCase):
             self.assertEqual(self.cluster.peers[0].terminate(), 0)
             self.assertEqual(waits.result().json["revision"], revision)
         self.assertTrue(list(lines)[-1]["error"]["retryable"])
+
+    def test_large_answers_are_bounded(self):
+        self.cluster = self.enterContext(HttpCluster(peers=1))
+        with open(self.cluster.peers[0].config, "a", encoding="utf-8") as config:
+            config.write(f"[limits]\nvalue_bytes = {len(LARGE)}\n")
+        self.cluster.start()
+        http = self.client()
+        http.put("newest", "large", LARGE)
+        results = http.batch("newest", [{"op": "get", "key": "large"}] * 3)
+        self.assertEqual(["record" in result for result in results], [True, True, False])
+        self.assertTrue(results[-1]["error"]["retryable"])
+        unread = []
+        for _ in range(24):  # a shard keeps 256 MiB, and the kernel some more
+            idle = self.client().connection
+            idle.request("GET", "/v1/buckets/newest/keys/large")
+            unread.append(self.enterContext(idle.getresponse()))
+        self.assertTrue(unread.pop().read() == LARGE)
+        self.assertRaises((IncompleteRead, ConnectionError),
+                          lambda: [len(answer.read()) for answer in unread])
 
     def test_errors_say_whether_a_write_may_have_happened(self):
         self.start(peers=3)
