@@ -233,6 +233,9 @@ Extent extent_of(Draft& draft, Scope scope) {
   draft.for_each_cell(scope, [&out](const Cell& cell) {
     if (!has_value(cell)) return;
     const Element* text = newest(cell, ElementKind::text);
+    // A number beside a share is a part of a counter, and only a counter's name counts.
+    const bool is_counter = newest(cell, ElementKind::share) != nullptr;
+    if (text != nullptr && is_counter && whole_number(text->body)) text = nullptr;
     ++out.entries;
     out.bytes += cell.front().slot.name.size() + (text == nullptr ? 0 : text->body.size());
   });

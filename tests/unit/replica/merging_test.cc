@@ -325,6 +325,7 @@ TEST_CASE("a collection stops at its limits, but one that a merge has made large
   CHECK(a.change(std::vector(500, Operation{Verb::read})).error().code == ErrorCode::too_large);
   const Bytes large(limits::merging_bytes, 'x');
   CHECK(Owner().change({{Verb::set_field, "f", large}}).error().code == ErrorCode::too_large);
+  CHECK(Owner().change({{Verb::set_field, large, "12"}, add_to(large, 0)}) == 12);
 }
 
 TEST_CASE("a counter stays below 1 KiB through a thousand restarts") {
