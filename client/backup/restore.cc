@@ -79,8 +79,10 @@ class Restorer {
   void add_puts(const std::string& bucket, const ItemKey& key, const wire::SiblingViews& siblings) {
     std::uint32_t index = 0;
     for (const wire::SiblingView& sibling : siblings) {
-      const wire::RestoredSibling origin{
-          .index = index++, .timestamp = sibling.timestamp, .expires_ms = sibling.expires_ms};
+      const wire::RestoredSibling origin{.index = index++,
+                                         .timestamp = sibling.timestamp,
+                                         .expires_ms = sibling.expires_ms,
+                                         .type = sibling.type};
       puts_.push_back(client::Write::put({.bucket = bucket,
                                           .partition_key = Bytes(key.partition_key),
                                           .sort_key = Bytes(key.sort_key)},
