@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/wire/batch.h"
+#include "node/admin/api/merging_values.h"
 #include "node/admin/api/reading_limits.h"
 #include "node/shard/shard.h"
 
@@ -39,14 +40,19 @@ Result<RecordPage> page_of_range(const Result<wire::ApplyReply>& reply) {
   return out;
 }
 
+Bytes newest_value(const wire::SiblingViews& siblings) {
+  const auto newest = std::ranges::max_element(siblings, {}, &wire::SiblingView::timestamp);
+  if (newest == siblings.end()) return {};
+  return newest->type == wire::ValueType::text ? Bytes(newest->value) : value_in_words(*newest);
+}
+
 Result<RecordPage> page_of_scan(const Result<wire::ScanReply>& reply) {
   if (!reply) return std::unexpected(reply.error());
   RecordPage out{.next = Bytes(reply->cursor)};
   for (const wire::ScanEntry& entry : reply->entries) {
-    const auto newest = std::ranges::max_element(entry.siblings, {}, &wire::SiblingView::timestamp);
     out.records.push_back({.partition_key = Bytes(entry.partition_key),
                            .sort_key = Bytes(entry.sort_key),
-                           .value = newest == entry.siblings.end() ? "" : Bytes(newest->value)});
+                           .value = newest_value(entry.siblings)});
   }
   return out;
 }

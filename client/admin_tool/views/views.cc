@@ -177,7 +177,7 @@ std::vector<Cell> silent_owner(const Json& owner, std::string who) {
           {}};
 }
 
-/// Returns the state of an owner's copy, or the type of a Redis key that exists.
+/// Returns the state of an owner's copy, or the type of a key that has one.
 std::string holds_text(const Json& owner) {
   const std::string state = text_or_dash(owner.at("state"));
   return state == "value" ? owner.value("type", state) : state;
@@ -233,6 +233,24 @@ std::string siblings_table(const Json& document, ActorNames& actors, bool use_co
   return has_any ? "\n" + table.text(use_color) : "";
 }
 
+/// Shows the values of a merging bucket. Concurrent writes can give a key one of each type.
+std::string values_table(const Json& document, bool use_color) {
+  Table table({{"owner"}, {"type"}, {"written"}, {"expires"}, {"value"}});
+  bool has_any = false;
+  for (const auto& owner : document.at("owners")) {
+    for (const auto& value : owner.value("values", Json::array())) {
+      has_any = true;
+      const bool is_hidden = value.at("type") != owner.at("type");
+      table.add({{shown_node(owner.at("id").get<std::string>())},
+                 {text_or_dash(value.at("type")) + (is_hidden ? " (hidden)" : "")},
+                 {text_or_dash(value.at("written"))},
+                 {value.at("expires").is_null() ? "never" : text_or_dash(value.at("expires"))},
+                 {text_or_dash(value.at("value"))}});
+    }
+  }
+  return has_any ? "\n" + table.text(use_color) : "";
+}
+
 std::string explain_text(const Json& document, bool use_color) {
   const auto& placement = document.at("placement");
   const auto& equal = document.at("equal");
@@ -259,7 +277,7 @@ std::string explain_text(const Json& document, bool use_color) {
          ", whole partition " + mark(equal.at("root")) + "\n\n";
   ActorNames actors;
   out += owners_table(document, actors, use_color);
-  out += siblings_table(document, actors, use_color);
+  out += siblings_table(document, actors, use_color) + values_table(document, use_color);
   const std::string legend = actors.legend();
   if (!legend.empty()) out += "\nactors: " + legend + "\n";
   return out;

@@ -1,6 +1,7 @@
 #include "node/admin/api/explain.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 
 #include <fmt/chrono.h>
@@ -10,9 +11,11 @@
 #include "base/text/base64.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/handoff_admin.h"
+#include "node/admin/api/merging_values.h"
 #include "node/admin/api/versions.h"
 #include "node/admin/health/facts.h"
 #include "redis_formats/partition_key.h"
+#include "storage/merging/values.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
@@ -89,6 +92,25 @@ void describe_register(Json& out, BytesView key, BytesView bytes, BytesView sort
   out["promised"] = attempt_of(found->promised);
 }
 
+/// Describes a key of a merging bucket. Its siblings are only the parts of its values.
+void describe_values(Json& out, const Record& record, std::uint64_t now_ms) {
+  std::deque<Bytes> room;
+  const auto values = merging::all_values(record, now_ms, room);
+  if (values.empty()) {
+    out["state"] = merging::all_values(record, 0, room).empty() ? "deleted" : "expired";
+    return;
+  }
+  out["state"] = "value";
+  out["type"] = merging::name_of(values[0].type);
+  for (const wire::SiblingView& value : values) {
+    out["values"].push_back(
+        {{"type", merging::name_of(value.type)},
+         {"value", value_in_words(value)},
+         {"written", time_text(value.timestamp.wall_ms())},
+         {"expires", value.expires_ms == 0 ? Json() : Json(time_text(value.expires_ms))}});
+  }
+}
+
 void describe_record(Json& out, const Question& question, const LocalCopies::Inspected& found,
                      std::uint64_t now_ms) {
   const BytesView key = question.key;
@@ -96,6 +118,7 @@ void describe_record(Json& out, const Question& question, const LocalCopies::Ins
   out["record_bytes"] = found.record.size();
   out["context"] = Json::array();
   out["siblings"] = Json::array();
+  if (question.bucket->is_merging()) out["values"] = Json::array();
   if (found.record.empty()) return;
   if (question.bucket->is_linearizable()) {
     return describe_register(out, key, found.record, question.sort_key, now_ms);
@@ -106,10 +129,11 @@ void describe_record(Json& out, const Question& question, const LocalCopies::Ins
     out["error"] = record.error().message;
     return;
   }
-  out["state"] = state_of(*record, now_ms);
   for (const auto& [actor, sequence] : record->context.entries()) {
     out["context"].push_back({{"actor", to_hex(actor.value)}, {"sequence", sequence}});
   }
+  if (question.bucket->is_merging()) return describe_values(out, *record, now_ms);
+  out["state"] = state_of(*record, now_ms);
   for (const auto& sibling : record->siblings) {
     out["siblings"].push_back(sibling_of(sibling, now_ms));
   }
@@ -361,9 +385,10 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   }
   out["equal"] = {{"record", json_of(record)}, {"leaf", json_of(leaf)}, {"root", json_of(root)}};
   std::string text = verdict_text(owners, record, root) + redis_text(question, now_ms);
-  const auto lacking = question.bucket->is_linearizable()
-                           ? lacking_revisions(question.key, owners)
-                           : lacking_versions(question.key, owners, now);
+  const auto lacking =
+      question.bucket->is_linearizable()
+          ? lacking_revisions(question.key, owners)
+          : lacking_versions(question.key, owners, now, question.bucket->is_merging());
   Json of_owners = Json::array();
   for (std::size_t i = 0; i < owners.size(); ++i) {
     auto owner = owner_of(status, question, owners[i], now_ms);

@@ -30,14 +30,15 @@ struct Lacking {
   bool has_delete = false;
 };
 
-Lacking lacking(const Record& copy, std::span<const Record> others) {
+Lacking lacking(const Record& copy, std::span<const Record> others, bool is_merging) {
   Lacking out;
   for (const Record& other : others) {
     if (copy.context.covers(other.context)) continue;
     const auto writes_before = out.writes.size();
     for (const auto& sibling : other.siblings) {
       if (copy.context.covers(sibling.dot)) continue;
-      out.writes.insert(sibling.dot);
+      // All elements of one change in a merging bucket have its timestamp.
+      out.writes.insert(is_merging ? Dot{sibling.dot.actor, sibling.timestamp.value} : sibling.dot);
       out.latest = std::max(out.latest, sibling.timestamp);
     }
     out.has_delete = out.has_delete || out.writes.size() == writes_before;
@@ -59,7 +60,7 @@ std::string words(const Record& copy, const Lacking& lacking, WallTime now) {
 
 std::vector<std::optional<std::string>> lacking_versions(BytesView key,
                                                          std::span<const Inspection> owners,
-                                                         WallTime now) {
+                                                         WallTime now, bool is_merging) {
   std::vector<Record> records;
   std::vector<std::optional<Record>> of_owner;
   for (const auto& owner : owners) {
@@ -76,7 +77,7 @@ std::vector<std::optional<std::string>> lacking_versions(BytesView key,
     out.emplace_back();
     if (owners[i].found && !of_owner[i]) out.back() = "has a damaged record";
     if (!of_owner[i]) continue;
-    const auto missing = lacking(*of_owner[i], records);
+    const auto missing = lacking(*of_owner[i], records, is_merging);
     if (!missing.writes.empty() || missing.has_delete) {
       out.back() = words(*of_owner[i], missing, now);
     }

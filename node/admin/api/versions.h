@@ -15,7 +15,7 @@ namespace coterie::admin {
 /// An example is "has an older version: the write of 12:03:04 UTC is missing". The entry is nullopt
 /// if the copy lacks nothing or the owner did not answer.
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_versions(
-    BytesView key, std::span<const Inspection> owners, WallTime now);
+    BytesView key, std::span<const Inspection> owners, WallTime now, bool is_merging = false);
 
 /// Returns one entry for each of `owners`, which says what that owner's copy of a register lacks,
 /// as lacking_versions() does for a record. An example is "has an older version: revision 3".

@@ -9,8 +9,9 @@ const fields = form.elements;
 let currentView = null;
 let questionsAsked = 0;
 
-function versionOf({revision, siblings}) {
+function versionOf({revision, siblings, values}) {
   if (revision !== undefined) return `revision ${revision}`;
+  if (values) return values.map(({value}) => value).join(", which hides ");
   const newest = siblings.map(sibling => sibling.written).sort().at(-1);
   return [siblings.length > 1 && `${counted(siblings.length, "sibling")}, newest `, newest];
 }
@@ -18,7 +19,7 @@ function versionOf({revision, siblings}) {
 function ownerRow(owner) {
   const start = [nodeName(currentView, owner.id), owner.zone];
   if (owner.error) return [...start, el("span", {class: "bad"}, sentence(owner.error))];
-  // Only a Redis key has a type.
+  // Only a Redis key and a key of a merging bucket have a type.
   const holds = owner.state === "value" ? owner.type ?? "value" : owner.state;
   return [...start, pill(holds, owner.lacks ? "warning" : "faint"), versionOf(owner),
     bytes(owner.record_bytes), el("code", {}, owner.digest)];
