@@ -132,6 +132,19 @@ Result<void> check_ids(const CollectionIds& ids, const std::string& bucket,
                   bucket + "\", so nothing was written. Import into an empty bucket");
 }
 
+Result<void> check_types(const RecordFile& file, const std::string& bucket,
+                         client::Client& client) {
+  if (!file.has_typed_values() || client.is_merging(bucket)) return {};
+  // The seed may not have heard of a new bucket yet. A read makes the client ask again.
+  const auto read = client.get({.bucket = bucket, .partition_key = "?"});
+  if (!read && read.error().code == ErrorCode::unknown_bucket) return std::unexpected(read.error());
+  if (client.is_merging(bucket)) return {};
+  return fail(ErrorCode::invalid_argument,
+              "the file has counters, sets or maps, but the bucket \"" + bucket +
+                  "\" does not merge, so nothing was written. Create one with: cluster-admin "
+                  "bucket create NAME --resolver merge");
+}
+
 /// If the command stopped before it was finished, prints how to resume it.
 void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
                   const RecordFile& file) {
@@ -190,11 +203,14 @@ Exit run_import_or_compare(const Arguments& arguments, client::Client& client) {
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
   if (imports) {
-    const auto fine = check_ids(file.collections(), arguments.bucket, client);
+    auto fine = check_types(file, arguments.bucket, client);
+    if (fine) fine = check_ids(file.collections(), arguments.bucket, client);
     if (!fine) return complain(arguments, fine.error());
   }
   const SystemClock clock;
-  ClientCalls calls(client, {.r = arguments.r}, {.w = arguments.w});
+  // The read before each write to a merging bucket must not need more owners than the write.
+  const bool reads_first = imports && client.is_merging(arguments.bucket);
+  ClientCalls calls(client, {.r = reads_first ? arguments.w : arguments.r}, {.w = arguments.w});
   const Patience patience{std::chrono::seconds(arguments.retry_for_s)};
   const BulkOptions options{.bucket = arguments.bucket,
                             .overwrite = arguments.overwrite,

@@ -34,11 +34,14 @@ void report_to_flow(RecordFlow& flow, RecordFlow::Job& job, const RecordCalls& c
 
 RecordFlow import_flow(BulkOptions options, RecordCalls& calls, RecordFlow::Source source,
                        const Clock& clock) {
-  options.flow.keeps_order = options.overwrite;  // the last record of a key must win
+  // The last record of a key must win. Without `overwrite`, a merging bucket keeps the first.
+  options.flow.keeps_order = options.overwrite || calls.is_merging(options.bucket);
   RecordWriter writer(calls, clock);
   const auto perform = [options, &calls, writer](RecordFlow& flow, RecordFlow::Job& job) mutable {
     if (job.failures == 0) {
-      job.value = {.value = std::move(job.record.value), .expires_ms = job.record.expires_ms};
+      job.value = {.value = std::move(job.record.value),
+                   .expires_ms = job.record.expires_ms,
+                   .type = job.record.type};
       job.write = {key_of(options.bucket, job.record), {&job.value, 1}, options.overwrite};
     }
     report_to_flow(flow, job, calls);
@@ -53,7 +56,9 @@ RecordFlow compare_flow(const BulkOptions& options, RecordCalls& calls, RecordFl
     calls.get(key_of(bucket, job.record), false, [&flow, &job](Result<client::GetResult> found) {
       if (!found) return flow.failed(job, found.error());
       if (!found->is_found()) return flow.different(job, &Tally::missing, "missing");
-      const auto is_equal = [&job](const auto& each) { return each.value == job.record.value; };
+      const auto is_equal = [&job](const auto& each) {
+        return each.type == job.record.type && each.value == job.record.value;
+      };
       if (std::ranges::all_of(found->siblings, is_equal)) return flow.good(job);
       flow.different(job, &Tally::different, "different");
     });

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "client/callback.h"
@@ -22,6 +23,7 @@ class RecordCalls {
                      client::Callback<client::PutResult> done) = 0;
   /// Returns true if a write replaces the key's last write whose outcome is unknown.
   [[nodiscard]] virtual bool replaces_in_doubt() const = 0;
+  [[nodiscard]] virtual bool is_merging(const std::string& bucket) const = 0;
 };
 
 class ClientCalls final : public RecordCalls {
@@ -36,12 +38,21 @@ class ClientCalls final : public RecordCalls {
              client::Callback<client::PutResult> done) override {
     client::PutOptions put = put_;
     put.time_to_live = time_to_live;
-    put.replaces_in_doubt = true;
+    put.replaces_in_doubt = is_repeatable(write);
     client_.write(std::move(write), put, std::move(done));
   }
   [[nodiscard]] bool replaces_in_doubt() const override { return client_.can_replace_in_doubt(); }
+  [[nodiscard]] bool is_merging(const std::string& bucket) const override {
+    return client_.is_merging(bucket);
+  }
 
  private:
+  static bool is_repeatable(const client::Write& write) {
+    if (!write.is_change) return true;
+    const auto change = merging::decode_change(write.value);
+    return change && merging::is_repeatable(*change);
+  }
+
   client::Client& client_;
   client::GetOptions get_;
   client::PutOptions put_;

@@ -9,8 +9,10 @@
 namespace coterie::tool {
 
 void RecordWriter::attempt(RecordWrite& write) {
+  const bool merges = calls_.is_merging(write.key.bucket);
+  if (write.context && merges && !write.values.empty()) return assign(write);
   if (write.context) return send(write, *write.context, write.values);
-  if (!write.overwrites && !write.is_in_doubt) return send(write, {}, write.values);
+  if (!write.overwrites && !write.is_in_doubt && !merges) return send(write, {}, write.values);
   // A write in doubt may be on one owner only. If the read missed it, older nodes would keep it.
   read(write, write.is_in_doubt && !calls_.replaces_in_doubt());
 }
@@ -23,11 +25,32 @@ void RecordWriter::read(RecordWrite& write, bool asks_all) {
     // A write in doubt is repeated even if the read shows its value. The value may come from
     // another write, and only a repetition keeps a hidden attempt from coming back.
     const auto is_own = [&write](const client::Sibling& stored) {
-      return std::ranges::count(write.values, stored.value, &client::Sibling::value) > 0;
+      return std::ranges::any_of(write.values, [&stored](const client::Sibling& own) {
+        return own.type == stored.type && own.value == stored.value;
+      });
     };
     const bool replaces = write.overwrites || std::ranges::all_of(found->siblings, is_own);
+    if (!replaces && calls_.is_merging(write.key.bucket)) {
+      return std::exchange(write.done, {})(
+          fail(ErrorCode::refused, "it has another value, which stays; --overwrite replaces it"));
+    }
     write.context = replaces ? std::move(found->context) : client::Context();
     attempt(write);
+  });
+}
+
+/// Gives a key of a merging bucket the first value. A repetition does no harm, at any owner.
+void RecordWriter::assign(RecordWrite& write) {
+  const auto value = client::decode_value(write.values.front());
+  if (!value) return std::exchange(write.done, {})(std::unexpected(value.error()));
+  client::ValueChange change;
+  change.assign(*value);
+  // Changes since the read stay. But the read may have missed an own attempt, which must go.
+  if (!write.overwrites && !write.is_in_doubt) change.only_seen(*write.context);
+  write.context.reset();
+  calls_.write(change.of(write.key), {}, [&write](Result<client::PutResult> written) {
+    write.is_in_doubt |= !written && client::in_doubt(written.error());
+    std::exchange(write.done, {})(std::move(written));
   });
 }
 

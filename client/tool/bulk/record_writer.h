@@ -28,12 +28,15 @@ class RecordWriter {
  public:
   RecordWriter(RecordCalls& calls, const Clock& clock) : calls_(calls), clock_(clock) {}
 
-  /// Starts an attempt. It reads the key first only if the write overwrites or is in doubt.
+  /// Starts an attempt. It reads the key first only if the write overwrites or is in doubt, or if
+  /// the bucket merges. A key of such a bucket has one value, so a write that must keep another
+  /// value fails with `refused`.
   void attempt(RecordWrite& write);
 
  private:
   void read(RecordWrite& write, bool asks_all);
   void send(RecordWrite& write, client::Context context, std::span<const client::Sibling> values);
+  void assign(RecordWrite& write);
 
   RecordCalls& calls_;
   const Clock& clock_;

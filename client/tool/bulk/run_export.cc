@@ -35,7 +35,8 @@ class Printer {
       print_line({.key = record.partition_key,
                   .sort_key = record.sort_key,
                   .value = std::move(sibling.value),
-                  .expires_ms = sibling.expires_ms},
+                  .expires_ms = sibling.expires_ms,
+                  .type = sibling.type},
                  {});
     }
   }

@@ -3,6 +3,7 @@
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/files/json.h"
 
 namespace coterie::tool {
 namespace {
@@ -26,7 +27,9 @@ const char* short_escape(char byte) {
 }
 
 void append_value_members(std::string& out, const FeedEvent& event, const client::Sibling& one) {
-  if (event.fields.empty()) {
+  if (one.is_collection()) {
+    out.append("\"value\":").append(readable_value(one.type, one.value));
+  } else if (event.fields.empty()) {
     append_json_member(out, "value", one.value);
   } else {
     append_json_member(out, "value", fields_as_json(event));
@@ -52,7 +55,8 @@ void append_record_members(std::string& out, const FeedEvent& event) {
   }
   out.append("],\"version\":\"").append(to_base64(event.context.bytes())).append("\"");
   if (event.revision != 0) out.append(",\"revision\":").append(std::to_string(event.revision));
-  if (!event.redis_type.empty()) out.append(",\"type\":\"").append(event.redis_type).append("\"");
+  const std::string type = type_name_of(event);
+  if (!type.empty()) out.append(",\"type\":\"").append(type).append("\"");
   out += event.values.empty() ? ",\"deleted\":true" : ",\"deleted\":false";
 }
 
@@ -61,6 +65,11 @@ std::string first_and_last(OwnPartitions own, char between) {
 }
 
 }  // namespace
+
+std::string type_name_of(const FeedEvent& event) {
+  const auto type = event.values.empty() ? client::ValueType::text : event.values.front().type;
+  return type == client::ValueType::text ? event.redis_type : std::string(merging::name_of(type));
+}
 
 void append_json_string(std::string& out, std::string_view text) {
   out += '"';
@@ -155,7 +164,8 @@ void append_plain_lines(std::string& out, const FeedEvent& event, OwnPartitions 
         field(event.key);
         field(event.sort_key);
         if (!event.values.empty()) {
-          field(event.fields.empty() ? event.values[i].value : fields_as_json(event));
+          const client::Sibling& one = event.values[i];
+          field(event.fields.empty() ? readable_value(one.type, one.value) : fields_as_json(event));
         }
         out += '\n';
       }

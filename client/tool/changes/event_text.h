@@ -22,6 +22,10 @@ void append_plain_lines(std::string& out, const client::FeedEvent& event, OwnPar
 /// the value are in Base64, and the name ends with "_base64_base64".
 [[nodiscard]] std::string fields_as_json(const client::FeedEvent& event);
 
+/// Returns the type of a Redis key, or "counter", "set" or "map" in a merging bucket. Otherwise
+/// returns an empty string.
+[[nodiscard]] std::string type_name_of(const client::FeedEvent& event);
+
 /// Appends `text`, which must be UTF-8, as a JSON string.
 void append_json_string(std::string& out, std::string_view text);
 /// Appends "name":"bytes", or "name_base64":"..." if the bytes are not UTF-8.

@@ -10,6 +10,7 @@
 #include "client/tool/changes/event_text.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/changes/wall_clock.h"
+#include "client/tool/files/json.h"
 
 namespace coterie::tool {
 namespace {
@@ -211,6 +212,7 @@ Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t p
   const SqlParameter sort_key(event.sort_key);
   const std::string fields = event.fields.empty() ? "" : fields_as_json(event);
   const std::int64_t now_ms = wall_clock_ms();
+  const std::string type = type_name_of(event);
   std::int64_t siblings = 0;
   std::set<BytesView> seen;
   for (const client::Sibling& one : event.values) {
@@ -218,11 +220,11 @@ Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t p
     if (!seen.insert(one.value).second) continue;
     const auto written_ms = static_cast<std::int64_t>(one.timestamp.wall_ms());
     const auto put = database_.run(
-        put_sql_, {key, sort_key, siblings++, fields.empty() ? one.value : fields,
-                   written_ms != 0 ? written_ms : now_ms, null_if_zero(one.expires_ms),
-                   null_if_zero(event.revision),
-                   event.redis_type.empty() ? SqlParameter() : SqlParameter(event.redis_type),
-                   event.partition.value, pass});
+        put_sql_,
+        {key, sort_key, siblings++, fields.empty() ? readable_value(one.type, one.value) : fields,
+         written_ms != 0 ? written_ms : now_ms, null_if_zero(one.expires_ms),
+         null_if_zero(event.revision), type.empty() ? SqlParameter() : SqlParameter(type),
+         event.partition.value, pass});
     if (!put) return std::unexpected(put.error());
   }
   return without_rows(database_.run(trim_sql_, {key, sort_key, siblings}));

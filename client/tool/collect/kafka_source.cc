@@ -3,12 +3,23 @@
 
 #include "client/tool/collect/sources.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/files/json.h"
 #include "client/tool/files/json_record.h"
 #include "client/tool/kafka/record_names.h"
 #include "client/tool/kafka/topic_reader.h"
 
 namespace coterie::tool {
 namespace {
+
+Result<FileRecord> typed_record_in(const Item& item, client::ValueType type) {
+  auto value = parse_value(type, item.values.front().value);
+  if (!value) return std::unexpected(value.error());
+  return FileRecord{.key = item.key,
+                    .sort_key = item.sort_key,
+                    .value = *std::move(value),
+                    .expires_ms = item.values.front().expires_ms,
+                    .type = type};
+}
 
 class KafkaSource final : public Source {
  public:
@@ -51,7 +62,10 @@ class KafkaSource final : public Source {
     if (origin_of(message)) std::tie(item.key, item.sort_key) = split_message_key(item.key);
     if (!message.value) return item;
     if (item.key.empty()) item.key = reader_.topic() + ":" + partition + ":" + offset;
-    if (!choice_.has_columns() && !choice_.format) return item;
+    if (!choice_.has_columns() && !choice_.format) {
+      if (const auto type = merging_type_of(message)) item.typed = typed_record_in(item, *type);
+      return item;
+    }
     auto record = record_of_fields(*message.value, choice_, item.key);
     if (!record) {
       item.problem = record.error().message;

@@ -108,7 +108,7 @@ void LineItems::end_line(std::vector<Item>& out) {
   } else if (position_.lines >= choice_.title_lines.value_or(0) &&
              line.find_first_not_of(" \t") != std::string_view::npos) {
     if (choice_.format == Format::tsv && !choice_.has_header) look_for_title(line);
-    if (auto record = parse(line); !record) {
+    if (auto record = parse(line, item); !record) {
       item.problem = record.error().message;
     } else if (!record->stored.empty()) {
       item.problem = "it is Redis data, which import reads only without --follow";
@@ -125,8 +125,13 @@ void LineItems::end_line(std::vector<Item>& out) {
   begun_.clear();
 }
 
-Result<FileRecord> LineItems::parse(std::string_view line) const {
-  if (choice_.format == Format::tsv) return record_of_tsv_line(line, choice_);
+Result<FileRecord> LineItems::parse(std::string_view line, Item& item) const {
+  if (choice_.format == Format::tsv) {
+    auto record = record_of_tsv_line(line, choice_);
+    if (!record || record->type == client::ValueType::text) return record;
+    item.typed = std::move(record);
+    return fail(ErrorCode::invalid_argument, "a counter, a set or a map needs a merging bucket");
+  }
   // The hash of the line keeps it from replacing another line, if a file was truncated unseen.
   std::array<char, 64> place{};
   std::snprintf(place.data(), place.size(), ":%016" PRIx64 ":%012" PRIu64 ":%08" PRIx64, origin_.id,
@@ -135,7 +140,11 @@ Result<FileRecord> LineItems::parse(std::string_view line) const {
   if (!choice_.format)
     return FileRecord{.key = std::move(key), .sort_key = {}, .value = Bytes(line)};
   if (!choice_.has_columns()) {
-    if (auto exported = from_json_line(line)) return exported;
+    bool names_type = false;
+    auto exported = from_json_line(line, &names_type);
+    if (exported && !names_type) return exported;
+    // The lines of other programs have types, too.
+    if (exported) item.typed = std::move(exported);
   }
   return record_of_fields(line, choice_, std::move(key));
 }

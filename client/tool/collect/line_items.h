@@ -46,7 +46,7 @@ class LineItems {
   void look_for_title(std::string_view line);
   void end_line(std::vector<Item>& out);
   [[nodiscard]] Item begun_item() const;
-  [[nodiscard]] Result<FileRecord> parse(std::string_view line) const;
+  [[nodiscard]] Result<FileRecord> parse(std::string_view line, Item& item) const;
 
   FileChoice choice_;
   Origin origin_;

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "client/results.h"
+#include "client/tool/files/file_record.h"
 
 namespace coterie::tool {
 
@@ -24,6 +25,8 @@ struct Item {
   /// For a delete whose key is a guess: its problem if the record does not exist.
   std::string problem_if_absent{};
   bool is_stored = false;
+  /// If the input names a type, this is the record that it becomes in a merging bucket.
+  std::optional<Result<FileRecord>> typed{};
 };
 
 /// An input from which the collector reads.

@@ -38,6 +38,17 @@ struct ItemJob {
   RecordWrite write{};
 };
 
+void take_typed_record(Item& item) {
+  if (!item.typed) return;
+  Result<FileRecord>& record = *item.typed;
+  item.problem = record ? "" : record.error().message;
+  if (!record) return;
+  item.key = std::move(record->key);
+  item.sort_key = std::move(record->sort_key);
+  item.values = {
+      {.value = std::move(record->value), .expires_ms = record->expires_ms, .type = record->type}};
+}
+
 std::vector<ItemJob> jobs_for(std::vector<Item>& items, const std::string& bucket) {
   std::vector<ItemJob> jobs;
   std::map<std::pair<BytesView, BytesView>, std::size_t> job_of_key;
@@ -88,6 +99,7 @@ Result<void> store_items(std::vector<Item>& items, const Arguments& arguments,
   const SystemClock clock;
   ClientCalls calls(client, {}, {.w = arguments.w});
   RecordWriter writer(calls, clock);
+  if (client.is_merging(arguments.bucket)) std::ranges::for_each(items, take_typed_record);
   std::vector<ItemJob> jobs = jobs_for(items, arguments.bucket);
   const auto run_round = [&] {
     Result<void> round;

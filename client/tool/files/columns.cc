@@ -10,6 +10,7 @@
 
 #include "base/text/text.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/files/json.h"
 #include "client/tool/files/json_record.h"
 #include "client/tool/files/redis_lines.h"
 
@@ -39,6 +40,17 @@ std::string quotes_help(const Row& row) {
 
 std::unexpected<Error> wrong_columns(const std::string& what) {
   return fail(ErrorCode::invalid_argument, what);
+}
+
+Result<FileRecord> typed_record_of(std::vector<Bytes>& fields) {
+  const auto type = type_named(std::string_view(fields[3]).substr(tsv_type_prefix.size()));
+  if (!type) return wrong_columns("its type is not text, counter, set or map");
+  auto value = parse_value(*type, fields[2]);
+  if (!value) return std::unexpected(value.error());
+  return FileRecord{.key = std::move(fields[0]),
+                    .sort_key = std::move(fields[1]),
+                    .value = *std::move(value),
+                    .type = *type};
 }
 
 }  // namespace
@@ -162,6 +174,8 @@ Result<FileRecord> Columns::record(Row& row) const {
                         .value = std::move(fields[2]),
                         .stored = std::move(fields[3])};
     }
+    if (fields.size() == 4 && fields[3].starts_with(tsv_type_prefix))
+      return typed_record_of(fields);
     if (fields.size() < 2 || fields.size() > 3) {
       return wrong_columns(
           "it has " + fields_of(fields.size()) +

@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/bytes.h"
+#include "client/results.h"
 
 namespace coterie::tool {
 
@@ -19,9 +21,14 @@ struct FileRecord {
   std::string stored{};
   /// For an element of a Redis collection: when the collection's key expires. 0 means never.
   std::uint64_t owner_expires_ms = 0;
+  /// Says how `value` is encoded, as in client::Sibling.
+  client::ValueType type = client::ValueType::text;
 
   bool operator==(const FileRecord&) const = default;
 };
+
+/// Begins the fourth field of a TSV line with a counter, a set or a map. The type's name follows.
+inline constexpr std::string_view tsv_type_prefix = "merge:";
 
 enum class Format : std::uint8_t { tsv, csv, json_lines };
 

@@ -395,6 +395,7 @@ Result<void> RecordFile::check(Reading& reading) {
     if (entry.problem.empty()) {
       ++reading.good;
       reading.has_plain_keys = reading.has_plain_keys || entry.record.sort_key.empty();
+      reading.has_typed_values |= entry.record.type != client::ValueType::text;
     } else if (++reading.problems.count <= problems_shown) {
       reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
                                        ": " + entry.problem);

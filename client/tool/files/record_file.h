@@ -46,6 +46,8 @@ class RecordFile {
   [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
   /// Returns true if a record has no sort key. All records of Redis data have one.
   [[nodiscard]] bool has_plain_keys() const { return reading_.has_plain_keys; }
+  /// Returns true if a record is a counter, a set or a map.
+  [[nodiscard]] bool has_typed_values() const { return reading_.has_typed_values; }
   /// Returns the Redis lists, sets, hashes, sorted sets and streams of the file.
   [[nodiscard]] const CollectionIds& collections() const { return *reading_.collections; }
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
@@ -77,6 +79,7 @@ class RecordFile {
     bool has_escapes = true;
     bool has_header = false;
     bool has_plain_keys = false;
+    bool has_typed_values = false;
     std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
     std::vector<std::string> notes{};
     std::optional<Error> refusal{};

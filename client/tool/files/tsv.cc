@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "client/tool/files/json.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -34,9 +36,14 @@ std::string to_tsv(const FileRecord& record) {
   line.reserve(record.key.size() + record.sort_key.size() + record.value.size() + 2);
   append_escaped(line, record.key);
   line.push_back('\t');
-  if (!record.sort_key.empty() || !record.stored.empty()) {
+  const bool is_typed = record.type != client::ValueType::text;
+  if (!record.sort_key.empty() || !record.stored.empty() || is_typed) {
     append_escaped(line, record.sort_key);
     line.push_back('\t');
+  }
+  if (is_typed) {
+    append_escaped(line, readable_value(record.type, record.value));
+    return line.append("\t").append(tsv_type_prefix).append(merging::name_of(record.type));
   }
   append_escaped(line, record.value);
   if (!record.stored.empty()) line += '\t' + record.stored;

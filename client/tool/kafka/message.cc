@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "base/text/base64.h"
+#include "client/tool/changes/event_text.h"
+#include "client/tool/files/json.h"
 #include "client/tool/files/tsv.h"
 
 namespace coterie::tool {
@@ -12,6 +14,8 @@ namespace {
 constexpr const char* bucket_header = "coterie-bucket";
 constexpr const char* partition_header = "coterie-partition";
 constexpr const char* pass_header = "coterie-pass";
+constexpr const char* revision_header = "coterie-revision";
+constexpr const char* type_header = "coterie-type";
 constexpr const char* sibling_header = "coterie-sibling";
 /// It belongs to the sibling before it, or to the message's value if no sibling is before it.
 constexpr const char* expiry_header = "coterie-expires-ms";
@@ -53,14 +57,14 @@ KafkaMessage message_of(const client::FeedEvent& event, const MessageOrigin& ori
   };
   add("coterie-sort-key", event.sort_key);
   add("coterie-version", to_base64(event.context.bytes()));
-  if (event.revision != 0) add("coterie-revision", std::to_string(event.revision));
-  add("coterie-type", event.redis_type);
+  if (event.revision != 0) add(revision_header, std::to_string(event.revision));
+  add(type_header, type_name_of(event));
   if (event.values.empty()) return out;
   const auto add_expiry = [&add](const client::Sibling& sibling) {
     if (sibling.expires_ms != 0) add(expiry_header, std::to_string(sibling.expires_ms));
   };
   const auto& newest = *std::ranges::max_element(event.values, {}, &client::Sibling::timestamp);
-  out.value = newest.value;
+  out.value = readable_value(newest.type, newest.value);
   add_expiry(newest);
   for (const auto& sibling : event.values) {
     if (&sibling == &newest) continue;
@@ -91,6 +95,15 @@ std::vector<client::Sibling> values_of(const KafkaMessage& message) {
     if (name == expiry_header) values.back().expires_ms = header_number(value);
   }
   return values;
+}
+
+std::optional<client::ValueType> merging_type_of(const KafkaMessage& message) {
+  std::optional<client::ValueType> type;
+  for (const auto& [name, value] : message.headers) {
+    if (name == revision_header) return std::nullopt;  // a linearizable bucket has Redis' sets
+    if (name == type_header) type = type_named(value);
+  }
+  return type;
 }
 
 }  // namespace coterie::tool

@@ -43,5 +43,7 @@ struct MessageOrigin {
 [[nodiscard]] std::optional<MessageOrigin> origin_of(const KafkaMessage& message);
 /// Returns the message's value and then the siblings in its headers, each with its expiry.
 [[nodiscard]] std::vector<client::Sibling> values_of(const KafkaMessage& message);
+/// Returns nullopt unless the message has a counter, a set or a map of a merging bucket.
+[[nodiscard]] std::optional<client::ValueType> merging_type_of(const KafkaMessage& message);
 
 }  // namespace coterie::tool

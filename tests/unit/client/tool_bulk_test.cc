@@ -39,6 +39,7 @@ class FakeStore final : public RecordCalls {
   bool has_old_nodes = false;
 
   [[nodiscard]] bool replaces_in_doubt() const override { return !has_old_nodes; }
+  [[nodiscard]] bool is_merging(const std::string&) const override { return false; }
   void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
     ++gets;
     if (asks_all) ++gets_from_all;

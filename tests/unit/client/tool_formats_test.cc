@@ -8,6 +8,7 @@
 #include "client/tool/collect/log_cursor.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/tsv.h"
+#include "client/values.h"
 
 using namespace coterie;
 using namespace coterie::tool;
@@ -127,4 +128,36 @@ TEST_CASE("the cursor of logs has these bytes, and a cut one is refused") {
     CHECK(LogCursor::decode(envelope.seal(content.substr(0, size))).has_value() ==
           (size == head_bytes));
   }
+}
+
+TEST_CASE("any set or map survives its JSON line and its readable form") {
+  Random random(2);
+  for (int i = 0; i < 1000; ++i) {
+    client::TypedValue value{.type = i % 2 == 0 ? client::ValueType::set : client::ValueType::map};
+    for (std::uint64_t left = 1 + random.below(3); left > 0; --left) {
+      const Bytes name = random.chance(0.7) ? std::to_string(left) : draw(random, 0);
+      value.members.insert(name);
+      value.fields[name] = static_cast<std::int64_t>(random.next()) >> random.below(64);
+      if (random.chance(0.5)) value.fields[name] = draw(random, 0);
+    }
+    const Bytes encoded = client::encode_value(value).value;
+    const FileRecord record{.key = "k", .sort_key = {}, .value = encoded, .type = value.type};
+    CHECK(from_json_line(to_json_line(record)).value() == record);
+    CHECK(parse_value(value.type, readable_value(value.type, encoded)).value() == encoded);
+  }
+}
+
+TEST_CASE("a value that does not fit its type is refused") {
+  for (const std::string rest :
+       {R"("counter","value":"1x")", R"("counter","value":9223372036854775808)",
+        R"("counter","value":1.0)", R"("counter")", R"("set","value":[])", R"("set","value":[1])",
+        R"("set","value":"a")", R"("set","value":[{"base64":"?"}])", R"("map","value":{})",
+        R"("map","value":{"a":null})", R"("map","value":{"a":1e30})", R"("map","value":[["a"]])",
+        R"("map","value":[["a",1],["a",2]])", R"("list","value":"a")", R"(1,"value":"a")"}) {
+    CAPTURE(rest);
+    CHECK_FALSE(from_json_line(R"({"key":"k","type":)" + rest + "}"));
+  }
+  CHECK(from_json_line(R"({"key":"k","type":"counter","value":-5})")->value == "-5");
+  CHECK_FALSE(parse_value(client::ValueType::counter, "\xff"));
+  CHECK_FALSE(parse_value(client::ValueType::set, R"(["a")"));
 }
