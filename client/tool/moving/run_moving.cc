@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "client/tool/moving/cluster_access.h"
 #include "client/tool/moving/key_writer.h"
 #include "client/tool/moving/library_writer.h"
+#include "client/tool/moving/merging_keys.h"
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/report.h"
 #include "client/tool/moving/server_keys.h"
@@ -218,12 +220,46 @@ Exit run_dry(const Arguments& arguments, Origin& origin) {
   return preview_import(arguments, origin, &cluster);
 }
 
-Exit import_keys(const Arguments& arguments, Origin& origin, const client::Client& client) {
+/// Passes each key to the writer for its database.
+class DatabaseWriters {
+ public:
+  DatabaseWriters(const Arguments& arguments, client::Client& client, Server& cluster,
+                  const Patience& patience, KeyTally& tally)
+      : options_{.overwrites = arguments.overwrite, .batch = arguments.in_flight},
+        others_(cluster, options_, tally) {
+    for (const auto& [bucket, number] : client.redis_databases()) {
+      if (!client.is_merging(bucket)) continue;
+      merging_.try_emplace(number, client,
+                           MergingWriter::Options{bucket, options_, arguments.w, patience}, tally);
+    }
+  }
+
+  Result<void> add(Saved saved, std::uint32_t database) {
+    const auto found = merging_.find(database);
+    if (found == merging_.end()) return others_.add(std::move(saved), database);
+    return found->second.add(std::move(saved));
+  }
+
+  Result<void> flush() {
+    for (auto& [number, writer] : merging_) {
+      if (auto good = writer.flush(); !good) return good;
+    }
+    return others_.flush();
+  }
+
+ private:
+  KeyWriter::Options options_;
+  KeyWriter others_;
+  std::map<std::uint32_t, MergingWriter> merging_;
+};
+
+Exit import_keys(const Arguments& arguments, Origin& origin, client::Client& client) {
   auto options = redis_ports_of(arguments, client);
   if (!options) return complain(arguments, options.error());
   const Interruption interruption;
   options->patience.interruption = &interruption;
   options->waits_out_doubt = true;
+  const Patience patience = options->patience;
   Server cluster(*std::move(options));
   if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
   const auto target = check_databases(arguments, origin, cluster, client);
@@ -232,8 +268,7 @@ Exit import_keys(const Arguments& arguments, Origin& origin, const client::Clien
   const Instant begun = clock.now();
   Progress progress(arguments.progress, "imported", begun);
   KeyTally tally;
-  KeyWriter writer(cluster, {.overwrites = arguments.overwrite, .batch = arguments.in_flight},
-                   tally);
+  DatabaseWriters writer(arguments, client, cluster, patience, tally);
   LibraryWriter libraries(&cluster, {.overwrites = arguments.overwrite}, tally);
   Result<void> outcome;
   while (outcome && !cluster.is_stopped()) {

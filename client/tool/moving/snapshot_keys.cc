@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "client/tool/moving/merging_keys.h"
 #include "redis_formats/catalog_records.h"
 #include "redis_formats/dump/stored_value.h"
 #include "redis_formats/partition_key.h"
@@ -44,8 +45,13 @@ Result<void> SnapshotKeys::add_eventual(BytesView value) {
   if (!siblings) return std::unexpected(siblings.error());
   if (siblings->empty()) return {};
   const wire::SiblingView& winner = (*siblings)[0];
-  return add_head({.key = partition_key_, .type = redis::Type::string, .text = winner.value},
-                  winner.expires_ms);
+  if (has_expired(winner.expires_ms)) return {};
+  auto dumped = dumped_of(winner);
+  if (!dumped) return std::unexpected(dumped.error());
+  redis::Saved saved{
+      .database = database_.number, .key = partition_key_, .expires_ms = winner.expires_ms};
+  saved.value = *std::move(dumped);
+  return sink_(std::move(saved));
 }
 
 Result<void> SnapshotKeys::add_record(BytesView sort_key, BytesView value) {

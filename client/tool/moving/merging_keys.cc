@@ -1,0 +1,135 @@
+#include "client/tool/moving/merging_keys.h"
+
+#include <utility>
+
+#include "base/limits.h"
+#include "base/redis_limits.h"
+#include "base/wire/merging_limits.h"
+#include "client/core/lock_rules.h"
+
+namespace coterie::tool {
+namespace {
+
+client::TypedValue typed_value_of(const redis::Saved& saved) {
+  const std::vector<Bytes>& items = saved.value.items;
+  client::TypedValue out{.expires_ms = saved.expires_ms};
+  if (saved.value.type == redis::Type::string) {
+    out.text = items[0];
+  } else if (saved.value.type == redis::Type::set) {
+    out.type = client::ValueType::set;
+    out.members.insert(items.begin(), items.end());
+  } else {
+    out.type = client::ValueType::map;
+    for (std::size_t i = 0; i + 1 < items.size(); i += 2) out.fields[items[i]] = items[i + 1];
+  }
+  return out;
+}
+
+/// Returns an empty string if a merging bucket can take the key.
+std::string objection_to(const redis::Saved& saved) {
+  using enum redis::Type;
+  const redis::Type type = saved.value.type;
+  if (type != string && type != set && type != hash) {
+    return "a merging bucket has strings, sets and hashes; a " + std::string(redis::name_of(type)) +
+           " needs a linearizable bucket";
+  }
+  if (saved.key.empty() || saved.key.size() > limits::key_bytes) {
+    return "a key of a merging bucket has 1 to " + std::to_string(limits::key_bytes) + " bytes";
+  }
+  const std::size_t entries = saved.value.items.size() / (type == hash ? 2 : 1);
+  if (entries <= limits::merging_entries) return {};
+  return "it has " + std::to_string(entries) + " elements; a merging bucket takes at most " +
+         std::to_string(limits::merging_entries);
+}
+
+}  // namespace
+
+Result<redis::Dumped> dumped_of(const wire::SiblingView& value) {
+  redis::Dumped out;
+  if (value.type == wire::ValueType::set) {
+    const auto members = merging::decode_set(value.value);
+    if (!members) return std::unexpected(members.error());
+    out.type = redis::Type::set;
+    out.items.assign(members->begin(), members->end());
+  } else if (value.type == wire::ValueType::map) {
+    const auto fields = merging::decode_map(value.value);
+    if (!fields) return std::unexpected(fields.error());
+    out.type = redis::Type::hash;
+    for (const merging::Field& field : *fields) {
+      out.items.emplace_back(field.name);
+      out.items.emplace_back(field.value);
+    }
+  } else {
+    out.items.emplace_back(value.value);
+  }
+  return out;
+}
+
+Result<void> MergingWriter::add(redis::Saved saved) {
+  if (tally_.leaves_out(saved)) return {};
+  if (const std::string why = objection_to(saved); !why.empty()) {
+    tally_.complain(saved, why);
+    return {};
+  }
+  for (const Bytes& item : saved.value.items) waiting_bytes_ += item.size();
+  waiting_.push_back(std::move(saved));
+  const bool is_full =
+      waiting_.size() >= options_.keys.batch || waiting_bytes_ >= limits::redis_moved_part_bytes;
+  return is_full ? flush() : Result<void>();
+}
+
+Result<void> MergingWriter::flush() {
+  waiting_bytes_ = 0;
+  Outage outage("the cluster", options_.patience);
+  if (!options_.keys.overwrites) {
+    if (auto good = outage.insist([this] { return leave_out_existing(); }); !good) return good;
+  }
+  return outage.insist([this] { return write_waiting(); });
+}
+
+Result<void> MergingWriter::leave_out_existing() {
+  std::vector<client::Key> keys;
+  keys.reserve(waiting_.size());
+  for (const redis::Saved& saved : waiting_) keys.push_back({options_.bucket, saved.key});
+  const bool is_local = options_.w.count == client::Quorum::local;
+  const auto reads = client_.get_many(keys, {.r = is_local ? options_.w : client::Quorum{}});
+  for (const auto& read : reads) {
+    if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
+  }
+  std::vector<redis::Saved> all = std::exchange(waiting_, {});
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (!reads[i]) {
+      tally_.complain(all[i], reads[i].error().message);
+    } else if (reads[i]->is_found()) {
+      ++tally_.existed;
+    } else {
+      waiting_.push_back(std::move(all[i]));
+    }
+  }
+  return {};
+}
+
+Result<void> MergingWriter::write_waiting() {
+  std::vector<redis::Saved> all = std::exchange(waiting_, {});
+  std::vector<client::Write> writes;
+  writes.reserve(all.size());
+  for (const redis::Saved& saved : all) {
+    writes.push_back(
+        client::ValueChange().assign(typed_value_of(saved)).of({options_.bucket, saved.key}));
+  }
+  const auto results = client_.write_many(std::move(writes), {.w = options_.w});
+  Result<void> outcome;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (results[i]) {
+      ++tally_.moved;
+    } else if (client::may_pass(results[i].error())) {
+      outcome = std::unexpected(results[i].error());
+      waiting_.push_back(std::move(all[i]));
+    } else {
+      tally_.complain(all[i], results[i].error().message);
+    }
+  }
+  return outcome;
+}
+
+}  // namespace coterie::tool
