@@ -177,6 +177,12 @@ bool complain_of_command(const CLI::App& app, const std::vector<std::string>& wo
   return true;
 }
 
+void take_words(CLI::Option& option) {
+  // CLI11 takes a word in brackets apart if a list allows "extra" words. So this list allows none,
+  // but expects more words than a command line can have, and takes as many as there are.
+  option.required()->take_all()->expected(1 << 24, -1)->allow_extra_args(false);
+}
+
 void take_time(CLI::Option& option, const TimeRule& rule) {
   option.type_name("TIME")->transform(CLI::Validator(
       [&option, rule](std::string& text) {

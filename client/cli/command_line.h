@@ -50,6 +50,9 @@ struct TimeRule {
 /// options.
 void take_time(CLI::Option& option, const TimeRule& rule);
 
+/// Lets a positional argument take all further words as they are, and at least one.
+void take_words(CLI::Option& option);
+
 /// Parses the command line. If it is invalid or asks for help, prints the error or the help text
 /// and returns the exit code (`usage_code` or 0). Otherwise returns nullopt.
 [[nodiscard]] std::optional<int> parse(CLI::App& app, const std::vector<std::string>& words,

@@ -42,7 +42,9 @@ constexpr const char* formats_help =
     "is not "
     "UTF-8 is called \"key_base64\", \"sort_key_base64\" or \"value_base64\". \"expires_ms\" is "
     "the "
-    "time when the value expires, in milliseconds since 1970. TSV has no such field.";
+    "time when the value expires, in milliseconds since 1970. TSV has no such field.\n\n"
+    "A counter, set or map of a merging bucket has a \"type\", and in TSV a fourth field such as "
+    "merge:set.";
 
 /// The options as the user typed them. They are validated once the whole command line is parsed.
 struct Raw {
@@ -117,6 +119,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   }
   if ((out.max_pause_ms != 0 || out.skips_snapshot) && !out.is_rdb) {
     return fail(ErrorCode::invalid_argument, "--max-pause and --no-snapshot need --format rdb");
+  }
+  if (out.typed.verb == merging::Verb::set_field && out.typed.words.size() % 2 != 0) {
+    return fail(ErrorCode::invalid_argument, "give a text after the name of each field");
   }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
@@ -228,6 +233,7 @@ struct Commands {
   CLI::App* put;
   CLI::App* remove;
   CLI::App* add;
+  std::vector<CLI::App*> typed;
   CLI::App* watch;
   CLI::App* lock;
   CLI::App* elect;
@@ -282,16 +288,48 @@ CLI::App* add_delete(CLI::App& app, Arguments& out, Raw& raw) {
   return command;
 }
 
+void add_new_expiry(CLI::App& command, Arguments& out) {
+  take_time(
+      *command.add_option("--time-to-live", out.time_to_live_ms,
+                          "in a merging bucket: also let the whole key expire after this time: "
+                          "500ms, 5s, 10m, 1h, 7d; a number without a unit is milliseconds"),
+      {.unit = 1ms});
+}
+
 CLI::App* add_add(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand(
       "add",
       "Add to the number that a key has, and print the sum\n\nA key without a value counts as 0. "
-      "The bucket must be linearizable.");
-  add_common(*command, out, raw, false, false);
-  add_names(*command, out);
+      "The bucket must be linearizable, or have the resolver merge.");
+  add_common(*command, out, raw, true, true);
+  add_key(*command, out, raw);
   add_amount(*command, out.coordination);
-  command->footer("Example:\n  coterie add --bucket counters visits 1");
+  command->add_option_function<std::string>(
+      "--field", [&out](const std::string& name) { out.typed.field = name; },
+      "in a merging bucket: add to this field of a map");
+  add_new_expiry(*command, out);
+  command->footer(
+      "Examples:\n  coterie add --bucket counters visits 1\n  coterie add --bucket shop --field "
+      "tea cart:ann 2");
   return command;
+}
+
+std::vector<CLI::App*> add_typed_commands(CLI::App& app, Arguments& out, Raw& raw) {
+  std::vector<CLI::App*> all;
+  for (const TypedCommand& each : typed_commands()) {
+    auto* command = all.emplace_back(app.add_subcommand(
+        each.name, std::string(each.help) + "\n\nThe bucket must have the resolver merge."));
+    add_common(*command, out, raw, true, true);
+    add_key(*command, out, raw);
+    add_typed_arguments(*command, each, out.typed);
+    if (each.words != nullptr) add_new_expiry(*command, out);
+    if (!each.removes()) continue;
+    add_context(*command, raw);
+    command->get_option("--context")
+        ->description(
+            "remove only what this context covers; coterie get --json prints the context");
+  }
+  return all;
 }
 
 CLI::App* add_watch(CLI::App& app, Arguments& out, Raw& raw) {
@@ -410,6 +448,7 @@ Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
           .put = add_put(app, out, raw),
           .remove = add_delete(app, out, raw),
           .add = add_add(app, out, raw),
+          .typed = add_typed_commands(app, out, raw),
           .watch = add_watch(app, out, raw),
           .lock = add_lock(app, out, raw),
           .elect = add_elect(app, out, raw),
@@ -424,6 +463,9 @@ Command command_of(const Commands& all) {
   if (all.put->parsed()) return Command::put;
   if (all.remove->parsed()) return Command::remove;
   if (all.add->parsed()) return Command::add;
+  for (const CLI::App* typed : all.typed) {
+    if (typed->parsed()) return Command::typed;
+  }
   if (all.watch->parsed()) return Command::watch;
   if (all.lock->parsed()) return Command::lock;
   if (all.elect->parsed()) return Command::elect;

@@ -15,6 +15,7 @@
 #include "client/tool/feed_options.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/progress.h"
+#include "client/tool/typed_options.h"
 
 namespace coterie::tool {
 
@@ -23,6 +24,7 @@ enum class Command : std::uint8_t {
   put,
   remove,
   add,
+  typed,  // one of typed_commands()
   watch,
   changes,
   analyze,
@@ -70,6 +72,7 @@ struct Arguments {
   std::optional<Bytes> context;
   std::int64_t time_to_live_ms = 0;  // the time to live of the value that `put` writes
   Coordination coordination;
+  TypedChoice typed;
   FeedChoice feed;
   // The fields from here on belong to the commands `import`, `export` and `compare`.
 

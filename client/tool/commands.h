@@ -16,6 +16,8 @@ namespace coterie::tool {
 [[nodiscard]] Exit run_conditional_put(const Arguments& arguments, client::Client& client,
                                        Bytes value);
 [[nodiscard]] Exit run_add(const Arguments& arguments, client::Client& client);
+/// Runs a command that changes a key of a merging bucket.
+[[nodiscard]] Exit run_typed(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_watch(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_changes(const Arguments& arguments, client::Client& client,
                                const Interruption& interruption);

@@ -33,13 +33,8 @@ void add_known_revision(CLI::App& watch, Coordination& out) {
 
 void add_lock_options(CLI::App& command, Coordination& out) {
   command.add_option("name", out.name, "the name, which is a key of the bucket")->required();
-  command.add_option("program", out.program, "the program to run, with its arguments, after --")
-      ->required()
-      // CLI11 takes a word in brackets apart if a list allows "extra" words. So this list allows
-      // none, but expects more words than a command line can have, and takes as many as there are.
-      ->take_all()
-      ->expected(1 << 24, -1)
-      ->allow_extra_args(false);
+  take_words(*command.add_option("program", out.program,
+                                 "the program to run, with its arguments, after --"));
   command.add_option("--value", out.value,
                      "what coterie get prints for the name while the program runs; the default is "
                      "the host and the process id");

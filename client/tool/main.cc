@@ -52,6 +52,8 @@ Exit run(Arguments arguments) {
       return run_remove(arguments, *client);
     case Command::add:
       return run_add(arguments, *client);
+    case Command::typed:
+      return run_typed(arguments, *client);
     case Command::watch:
       return run_watch(arguments, *client);
     case Command::changes:

@@ -11,7 +11,7 @@ command_line_lib = static_library('coterie_command_line', '../cli/command_line.c
   dependencies: [client, cli11, json_library, dependency('tomlplusplus', include_type: 'system')])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
-  'feed_options.cc',
+  'feed_options.cc', 'typed_options.cc',
   include_directories: root, implicit_include_directories: false, override_options: sparing,
   dependencies: [client, command_line, cli11, version])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.

@@ -1,4 +1,4 @@
-// The commands `get`, `put` and `delete`.
+// The commands `get`, `put` and `delete`, and those that change a key of a merging bucket.
 
 #include <unistd.h>
 
@@ -22,7 +22,8 @@ client::Key key_of(const Arguments& arguments) {
 client::PutOptions put_options(const Arguments& arguments) {
   return {.w = arguments.w,
           .sloppy = arguments.sloppy,
-          .time_to_live = std::chrono::milliseconds(arguments.time_to_live_ms)};
+          .time_to_live = std::chrono::milliseconds(arguments.time_to_live_ms),
+          .r = arguments.r};
 }
 
 /// Returns the context to send with a put or delete. Reads the key to get it, unless the user gave
@@ -48,18 +49,21 @@ void tell_of_site(const std::string& other_site) {
                other_site.c_str());
 }
 
+void tell_of_detours(const client::PutResult& result) {
+  tell_of_site(result.other_site);
+  if (result.stand_ins == 0) return;
+  std::fprintf(stderr,
+               "coterie: owners are away; %u other nodes store the write until they are back\n",
+               static_cast<unsigned>(result.stand_ins));
+}
+
 Exit report_write(const Arguments& arguments, const Result<client::PutResult>& result) {
   if (!result) return complain(arguments, result.error());
   if (arguments.json) {
     std::printf("%s\n", to_json(key_of(arguments), *result).c_str());
     return Exit::success;
   }
-  tell_of_site(result->other_site);
-  if (result->stand_ins > 0) {
-    std::fprintf(stderr,
-                 "coterie: owners are away; %u other nodes store the write until they are back\n",
-                 static_cast<unsigned>(result->stand_ins));
-  }
+  tell_of_detours(*result);
   if (result->siblings > 1) {
     std::fprintf(stderr,
                  "coterie: the key has %u concurrent values now. coterie get prints them; coterie "
@@ -73,8 +77,9 @@ void print_values(const client::GetResult& result) {
   const bool has_several = result.siblings.size() > 1;
   const bool ends_lines = has_several || isatty(STDOUT_FILENO) != 0;
   for (const auto& sibling : result.siblings) {
-    std::fwrite(sibling.value.data(), 1, sibling.value.size(), stdout);
-    if (ends_lines) std::fputc('\n', stdout);
+    const Bytes text = readable_value(sibling.type, sibling.value);
+    std::fwrite(text.data(), 1, text.size(), stdout);
+    if (ends_lines || sibling.type != client::ValueType::text) std::fputc('\n', stdout);
   }
   if (!has_several) return;
   std::fprintf(stderr,
@@ -82,6 +87,24 @@ void print_values(const client::GetResult& result) {
                "without --blind "
                "replaces them\n",
                result.siblings.size());
+}
+
+client::ValueChange change_of(const Arguments& arguments) {
+  using enum merging::Verb;
+  const TypedChoice& typed = arguments.typed;
+  const std::int64_t amount = arguments.coordination.amount;
+  client::ValueChange out;
+  if (arguments.context) out.only_seen(client::Context::from_bytes(*arguments.context));
+  if (typed.verb == add)
+    return typed.field ? out.add_to_field(*typed.field, amount) : out.add(amount);
+  if (typed.verb == expire_in) return out.expire_in(std::chrono::milliseconds(typed.expires_in_ms));
+  if (typed.verb == persist) return out.persist();
+  for (auto word = typed.words.begin(); word != typed.words.end(); ++word) {
+    merging::Operation operation{.verb = typed.verb, .name = *word};
+    if (typed.verb == set_field) operation.text = *++word;
+    out.append(operation);
+  }
+  return out;
 }
 
 }  // namespace
@@ -145,6 +168,27 @@ Exit run_remove(const Arguments& arguments, client::Client& client) {
   return report_write(arguments,
                       client.write(client::Write::remove(key_of(arguments), std::move(*context)),
                                    put_options(arguments)));
+}
+
+Exit run_typed(const Arguments& arguments, client::Client& client) {
+  const auto result =
+      client.change(key_of(arguments), change_of(arguments), put_options(arguments));
+  if (!result) return complain(arguments, result.error());
+  std::int64_t number = 0;
+  for (const client::ChangeOutcome& outcome : result->outcomes) number += outcome.number;
+  const merging::Verb verb = arguments.typed.verb;
+  const bool is_about_expiry = verb == merging::Verb::expire_in || verb == merging::Verb::persist;
+  if (is_about_expiry && number == 0 && result->siblings == 0) {
+    return complain(arguments, {.code = ErrorCode::not_found, .message = "not found"});
+  }
+  if (arguments.json) {
+    std::puts(
+        change_to_json(key_of(arguments), *result, number, verb == merging::Verb::add).c_str());
+    return Exit::success;
+  }
+  tell_of_detours(*result);
+  if (!is_about_expiry) std::puts(std::to_string(number).c_str());
+  return Exit::success;
 }
 
 }  // namespace coterie::tool

@@ -76,6 +76,8 @@ Exit run_conditional_put(const Arguments& arguments, client::Client& client, Byt
 }
 
 Exit run_add(const Arguments& arguments, client::Client& client) {
+  const bool needs_merging = arguments.typed.field || arguments.time_to_live_ms != 0;
+  if (needs_merging || client.is_merging(arguments.bucket)) return run_typed(arguments, client);
   warn_of_redis_database(arguments, client);
   const auto done = client.apply(
       batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
