@@ -45,6 +45,7 @@ foreach name, options : {
   'local': {},
   'local_cut': {},
   'lock_guard': {},
+  'merging_tools': {},
   'monitoring': {},
   'moving': {},
   'outages': {},
