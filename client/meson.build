@@ -28,6 +28,8 @@ if not meson.is_subproject()
   # The example of docs/guides/changes.md.
   feed_example = executable('coterie-feed-example', 'examples/feed_example.cc', override_options: ['optimization=0'],
     implicit_include_directories: false, dependencies: coterie_dep)
+  merging_example = executable('coterie-merging-example', 'examples/merging_example.cc', override_options: ['optimization=0'],
+    implicit_include_directories: false, dependencies: coterie_dep)
   # The example of docs/guides/coordination.md.
   coordination_example = executable('coterie-coordination-example', 'examples/coordination_example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)

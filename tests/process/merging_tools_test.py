@@ -10,7 +10,7 @@ import unittest
 
 import redis
 from backup_test import admin
-from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, run, wait_until
 from feed_commands import FeedCase, objects
 from mock_kafka import MockKafka
 from redis_cluster import RedisCluster
@@ -53,7 +53,7 @@ class MergingCase(FeedCase):
 
 
 class Tools(MergingCase):
-    def test_commands_change_and_print_each_type(self):
+    def test_commands_and_the_sdk_change_and_print_each_type(self):
         self.merging("shop")
 
         def shop(*words):
@@ -96,6 +96,13 @@ class Tools(MergingCase):
         for key in ("n", "tags", "cart"):
             shop("delete", key)
         wait_until(lambda: self.lines("shop") == [], "all keys gone")
+
+        example = [f"{BUILD}/client/coterie-merging-example",
+                   self.cluster.peers[0].address("client")]
+        self.assertEqual(run(example), (0, "visit 1\ntag red\ntag sale\ntea is now 3\nnote gift\n"
+                                           "tea 3\nthe key holds a set, not a counter\n", ""))
+        self.assertEqual([line["key"] for line in self.lines("shop") if "expires_ms" in line],
+                         ["cart:ann", "visits"])
 
     def test_an_export_is_imported_with_the_same_values_however_often(self):
         self.merging("from", LINES)

@@ -45,7 +45,7 @@ foreach name, options : {
   'local': {},
   'local_cut': {},
   'lock_guard': {},
-  'merging_tools': {},
+  'merging_tools': {'needs': merging_example},
   'monitoring': {},
   'moving': {},
   'outages': {},
