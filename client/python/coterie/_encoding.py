@@ -1,0 +1,80 @@
+"""Turns Python's values into those of the HTTP API, and back."""
+
+import base64
+import datetime
+import json
+import math
+import operator
+import re
+import urllib.parse
+from typing import Any
+
+from .errors import invalid
+
+#: A key or a value. A str stands for its UTF-8 bytes.
+Data = str | bytes
+#: A time span. A number counts seconds.
+Seconds = float | datetime.timedelta
+
+
+def to_bytes(data: Data) -> bytes:
+    if isinstance(data, str):
+        return data.encode()
+    if isinstance(data, (bytes, bytearray, memoryview)):
+        return bytes(data)
+    raise TypeError(f"keys and values must be str or bytes, not {type(data).__name__}")
+
+
+def to_json(data: Data) -> str | dict[str, str]:
+    raw = to_bytes(data)
+    try:
+        return raw.decode()
+    except UnicodeDecodeError:
+        return {"base64": base64.b64encode(raw).decode()}
+
+
+def from_json(data: Any) -> bytes:
+    return data.encode() if isinstance(data, str) else base64.b64decode(data["base64"])
+
+
+def to_url(key: Data) -> str:
+    """Encodes a key for a URL with key_encoding=base64."""
+    return base64.urlsafe_b64encode(to_bytes(key)).decode().rstrip("=")
+
+
+def to_segment(name: str) -> str:
+    """Encodes the name of a bucket or of a reader as one segment of a path."""
+    if name in ("", ".", ".."):
+        raise invalid(f"{name!r} is not a valid name")
+    return urllib.parse.quote(name, safe="")
+
+
+def to_int64(number: int) -> str:
+    return str(operator.index(number))
+
+
+def to_seconds(span: Seconds) -> float:
+    return span.total_seconds() if isinstance(span, datetime.timedelta) else float(span)
+
+
+def to_ms(ttl: Seconds) -> int:
+    """Never returns 0, which the API takes for "no expiry"."""
+    seconds = to_seconds(ttl)
+    if not 0 < seconds < math.inf:
+        raise invalid(f"a time to live must be positive and finite, but it is {ttl}")
+    return max(1, round(seconds * 1000))
+
+
+def checked_context(context: str) -> str:
+    if not re.fullmatch(r"[A-Za-z0-9+/_=-]+", context):
+        raise invalid("the context is damaged; pass the one that a read has returned")
+    return context
+
+
+def to_body(document: object) -> bytes:
+    return json.dumps(document, ensure_ascii=False, separators=(",", ":")).encode()
+
+
+def stated(**fields: object) -> dict[str, Any]:
+    """Returns the fields that are not None."""
+    return {name: value for name, value in fields.items() if value is not None}
