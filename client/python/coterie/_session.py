@@ -1,0 +1,235 @@
+"""Sends a call to a node, and repeats it at another one if that is safe."""
+
+from __future__ import annotations
+
+import contextlib
+import email.utils
+import json
+import random
+import ssl
+import time
+import urllib.parse
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+import httpx
+
+from ._io import Body, Io, now
+from ._nodes import Nodes
+from .errors import Error, Unavailable, UnknownOutcome, error_from, unavailable
+
+#: The seconds that a node has to accept a connection, or to answer a call that may be repeated.
+#: They double whenever a node has used them up.
+PATIENCE = 1.0
+#: The pause between two attempts doubles from the first of these seconds to the second.
+PAUSE_LEAST = 0.01
+PAUSE_MOST = 1.0
+#: The seconds that the nodes get to learn of a new bucket.
+NEW_BUCKET_PATIENCE = 2.0
+
+_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, ssl.SSLCertVerificationError)
+
+
+@dataclass(frozen=True)
+class Call:
+    method: str
+    path: str
+    query: Mapping[str, object] = field(default_factory=dict)
+    headers: Mapping[str, str] = field(default_factory=dict)
+    body: bytes | None = None
+    #: True if it does no harm to execute the call twice, even if the first attempt arrives a minute
+    #: after the second. That is false for nearly all writes: a late put would undo a newer one.
+    is_repeatable: bool = False
+    #: How many seconds the node may be silent on purpose.
+    waits: float = 0.0
+    patience: float = PATIENCE
+    #: If true, the error `not_found` is an answer.
+    may_be_absent: bool = False
+    #: If true, the caller reads Answer.stream.
+    is_stream: bool = False
+    #: If true, the call does not wait for its turn.
+    is_urgent: bool = False
+
+
+@dataclass(frozen=True)
+class Answer:
+    url: str
+    status: int
+    headers: Mapping[str, str]
+    body: bytes
+    stream: Body
+
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+    def time_ms(self) -> float:
+        """Returns the node's time. This machine's clock only adds the fraction of the second."""
+        if "Date" not in self.headers:
+            return time.time() * 1000
+        second = email.utils.parsedate_to_datetime(self.headers["Date"]).timestamp()
+        return min(max(time.time(), second), second + 1) * 1000
+
+
+class Attempts:
+    """The deadline of one call, and the pauses between its attempts."""
+
+    def __init__(self, timeout: float, patience: float = PATIENCE) -> None:
+        self._began = now()
+        self._ends = self._began + timeout
+        # A write that is sent just before the deadline would end in doubt for no reason.
+        self._last_start = self._ends - min(PATIENCE, timeout / 4)
+        self._pause = PAUSE_LEAST
+        self._patience = min(patience, timeout / 3)
+
+    def left(self) -> float:
+        return max(self._ends - now(), 0.001)
+
+    def is_late(self) -> bool:
+        return now() > self._last_start
+
+    def patience(self) -> float:
+        return min(self._patience, self.left())
+
+    def on_timeout(self) -> None:
+        self._patience *= 2
+
+    def next_pause(self, error: Error) -> float | None:
+        """Returns the seconds to wait before the next attempt, or None to give up."""
+        pause = max(error.retry_after, random.uniform(self._pause / 2, self._pause))
+        self._pause = min(2 * self._pause, PAUSE_MOST)
+        if error.code == "unknown_bucket" and now() + pause > self._began + NEW_BUCKET_PATIENCE:
+            return None
+        return pause if now() + pause <= self._last_start else None
+
+
+class Session:
+    """The connections of one client."""
+
+    def __init__(self, io: Io, nodes: Nodes, headers: Mapping[str, str]) -> None:
+        self.io = io
+        self._nodes = nodes
+        self._headers = headers
+        self._is_closed = False
+
+    async def close(self) -> None:
+        self._is_closed = True
+        await self.io.close()
+
+    def avoid(self, url: str) -> None:
+        self._nodes.on_failure(url, now())
+
+    async def send(self, call: Call, timeout: float) -> Answer:
+        """Returns the first good answer, or raises the error of the last attempt."""
+        turn: contextlib.AbstractAsyncContextManager[None] = \
+            contextlib.nullcontext() if call.is_urgent or call.waits else self.io.turn
+        async with turn:
+            attempts = Attempts(timeout + call.waits, call.patience)
+            while True:
+                try:
+                    return await self._attempt(await self._choose(call, attempts), call, attempts)
+                except Error as error:
+                    pause = attempts.next_pause(error) if error.retryable else None
+                    if pause is None:
+                        raise
+                await self.io.sleep(pause)
+
+    async def _choose(self, call: Call, attempts: Attempts) -> str:
+        await self._refresh(attempts)
+        if probed := self._nodes.begin_probe(now()):
+            with contextlib.suppress(Error):
+                await self._attempt(probed, _read("/readyz"),
+                                    Attempts(attempts.left(), attempts.patience()))
+        url = self._nodes.choose()
+        if not call.is_repeatable:
+            if self._nodes.has_failed(url):
+                # All nodes have failed. If this one still hangs, a write would end in doubt.
+                await self._attempt(url, _read("/livez"), attempts)
+            if attempts.is_late():
+                raise unavailable("no node has answered in time")
+        return url
+
+    async def _refresh(self, attempts: Attempts) -> None:
+        if url := self._nodes.begin_refresh(now()):
+            try:
+                answer = await self._attempt(url, _read("/v1/nodes"), attempts)
+                self._nodes.learn(url, _members_in(answer))
+            except Error:
+                if not self._nodes.are_known():
+                    raise
+        if not self._nodes.are_known():
+            raise unavailable("no node of the client's site has an HTTP port")
+
+    async def _attempt(self, url: str, call: Call, attempts: Attempts) -> Answer:
+        if self._is_closed:
+            raise Error("closed", "the client is closed")
+        request = self._request(url, call, attempts)
+        try:
+            response, stream = await self.io.open(request)
+            is_streamed = call.is_stream and response.status_code == 200
+            body = b"" if is_streamed else b"".join([piece async for piece in stream])
+        except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
+            # A node that accepts no connection says nothing about the time that the others need.
+            is_unreachable = isinstance(cause, _NOT_SENT) and not self._nodes.has_failed(url)
+            if isinstance(cause, httpx.TimeoutException) and not is_unreachable:
+                attempts.on_timeout()
+            self.avoid(url)
+            what = f"{url}: {str(cause) or type(cause).__name__}"
+            if isinstance(cause, httpx.RemoteProtocolError) and not self._nodes.are_known():
+                what += " Is this the node's `http.listen`, and does it need TLS?"
+            if call.is_repeatable or isinstance(cause, _NOT_SENT):
+                raise unavailable(what) from cause
+            raise _in_doubt(what) from cause
+        answer = Answer(url, response.status_code, response.headers, body, stream)
+        error = _error_in(answer, call)
+        if isinstance(error, (Unavailable, UnknownOutcome)):
+            self.avoid(url)
+        else:
+            self._nodes.on_success(url)
+        if error is not None:
+            raise error
+        return answer
+
+    def _request(self, url: str, call: Call, attempts: Attempts) -> httpx.Request:
+        query = urllib.parse.urlencode({name: str(value).lower() if isinstance(value, bool)
+                                        else value for name, value in call.query.items()})
+        answer_time = attempts.patience() + call.waits if call.is_repeatable else attempts.left()
+        timeout = httpx.Timeout(answer_time, connect=attempts.patience())
+        return httpx.Request(call.method, url + call.path + (query and "?" + query),
+                             headers={**self._headers, **call.headers}, content=call.body,
+                             extensions={"timeout": timeout.as_dict()})
+
+
+def _read(path: str) -> Call:
+    return Call("GET", path, is_repeatable=True)
+
+
+def _in_doubt(what: str) -> UnknownOutcome:
+    return UnknownOutcome("unknown_outcome", what + "; the write may have been executed")
+
+
+def _foreign(answer: Answer) -> str:
+    return (f"{answer.url} has answered with status {answer.status}, but not as a node's "
+            f"`http.listen` does: {answer.body[:200]!r}")
+
+
+def _members_in(answer: Answer) -> list[Any]:
+    try:
+        document = answer.json()
+        return list(document["nodes"])
+    except (ValueError, KeyError, TypeError):
+        raise Error("refused", _foreign(answer)) from None
+
+
+def _error_in(answer: Answer, call: Call) -> Error | None:
+    if answer.status <= 300:  # siblings have the status 300
+        return None
+    try:
+        error = error_from(answer.json()["error"])
+    except (ValueError, KeyError, TypeError):
+        # A proxy may fail after it has passed the request on.
+        is_refused = answer.status < 500
+        error = Error("refused", _foreign(answer)) if is_refused else _in_doubt(_foreign(answer))
+    if call.is_repeatable and isinstance(error, UnknownOutcome):
+        return unavailable(error.message)
+    return None if call.may_be_absent and error.code == "not_found" else error
