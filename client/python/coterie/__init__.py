@@ -1,0 +1,28 @@
+"""The client of Coterie, an always-writable key-value store.
+
+    with coterie.Client("127.0.0.1:8098") as client:
+        bucket = client.bucket("default")
+        bucket.put("greeting", "hello")
+        print(bucket.get("greeting").text)
+
+AsyncClient has the same calls for asyncio.
+"""
+
+from .blocking import Bucket, Client, Lock
+from .bucket import AsyncBucket
+from .client import AsyncClient
+from .errors import (AccessDenied, ConditionFailed, Error, InvalidArgument, LockLost,
+                     TooManySiblings, Unavailable, UnknownOutcome, WrongType)
+from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
+from .lock import AsyncLock
+from .records import Changed, Record, Resolver, Value, Written, keep_newest
+from .requests import Operation, Request
+from .transactions import Applied, Found, Step
+
+__all__ = [
+    "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "Bucket", "ChangePage",
+    "Changed", "Client", "Complete", "ConditionFailed", "Error", "Event", "Found", "Gap",
+    "InvalidArgument", "KeyDeleted", "Lock", "LockLost", "Operation", "Record", "RecordChanged",
+    "Request", "Resolver", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value",
+    "Written", "WrongType", "keep_newest",
+]

@@ -1,0 +1,315 @@
+"""The calls of a bucket. The blocking Bucket runs these coroutines too."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import socket
+from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
+from typing import Any, Literal, TypeVar
+
+from ._encoding import (Data, Seconds, checked_context, stated, to_body, to_bytes, to_int64, to_ms,
+                        to_seconds, to_segment, to_url)
+from ._session import Attempts, Call, Session
+from .errors import ConditionFailed, Error, error_from, invalid
+from .feed import ChangePage, Event, Feed
+from .lock import AsyncLock
+from .records import (Changed, Record, Resolver, Value, Written, changed_from, quorum_in,
+                      record_from, written_from, written_in)
+from .requests import Operation, Request
+from .transactions import Applied, Step, applied_from, transaction_call
+
+#: A number of owners, or a word. "local" is a majority in the client's site.
+Quorum = int | Literal["quorum", "all", "local", "each"]
+BatchResult = Record | Written | Changed | Error
+Field = TypeVar("Field", bound=Data)
+Text = TypeVar("Text", bound=Data)
+
+
+class AsyncBucket:
+    """A bucket, with the options of its calls. AsyncClient.bucket() makes it."""
+
+    def __init__(self, session: Session, name: str, timeout: float, read_options: dict[str, Any],
+                 write_options: dict[str, Any]) -> None:
+        self.name = name
+        self._session = session
+        self._path = "/v1/buckets/" + to_segment(name)
+        self._timeout = timeout
+        self._read_options = read_options
+        self._write_options = read_options | write_options
+
+    async def get(self, key: Data, *, sort_key: Data = b"",
+                  resolver: Resolver | None = None) -> Record:
+        """Reads a key. An absent key is no error.
+
+        If the key has siblings, `resolver` merges them, and the client writes the result back."""
+        record, ttl = await self._read(key, sort_key)
+        if resolver is None or len(record.values) < 2:
+            return record
+        merged, context = resolver(record.siblings), record.context
+        with contextlib.suppress(Error):  # the next read merges the siblings again
+            context = (await self._replace(record, merged, ttl)).context
+        values = () if merged is None else (Value(to_bytes(merged)),)
+        return dataclasses.replace(record, values=values, context=context)
+
+    async def put(self, key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
+                  ttl: Seconds | None = None, if_absent: bool = False,
+                  if_revision: int | None = None) -> Written:
+        """Writes a value. It replaces the values that the read with this `context` has seen, or
+        without a context those that the key has now.
+
+        The conditions need a linearizable bucket, and raise ConditionFailed."""
+        query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl))
+        call = Call("PUT", self._key_path(key), _key_query(sort_key, query),
+                    _headers(context, if_absent, if_revision), to_bytes(value))
+        return written_in((await self._session.send(call, self._timeout)).headers)
+
+    async def delete(self, key: Data, *, sort_key: Data = b"", context: str | None = None,
+                     if_revision: int | None = None) -> Written:
+        """Deletes a key. An absent key is no error. The options are those of put()."""
+        call = Call("DELETE", self._key_path(key), _key_query(sort_key, self._write_options),
+                    _headers(context, False, if_revision))
+        return written_in((await self._session.send(call, self._timeout)).headers)
+
+    async def update(self, key: Data, function: Callable[[bytes | None], Data | None], *,
+                     sort_key: Data = b"", resolver: Resolver | None = None,
+                     ttl: Seconds | None = None) -> bytes | None:
+        """Replaces the value by function(value), and returns the result. None stands for an absent
+        key. Without `ttl`, the value keeps its expiry.
+
+        If somebody else writes meanwhile, a linearizable bucket calls `function` again with the new
+        value. A bucket with siblings keeps both values, and the next `resolver` merges them."""
+        attempts = Attempts(self._timeout)
+        while True:
+            record, ttl_left = await self._read(key, sort_key)
+            if resolver is None or len(record.values) < 2:
+                value = function(record.value)
+            else:
+                merged = resolver(record.siblings)
+                value = function(None if merged is None else to_bytes(merged))
+            try:
+                await self._replace(record, value, ttl_left if ttl is None else ttl)
+                return None if value is None else to_bytes(value)
+            except ConditionFailed as conflict:
+                pause = attempts.next_pause(conflict)
+                if pause is None:
+                    raise
+            await self._session.io.sleep(pause)
+
+    async def change(self, key: Data, operations: Iterable[Operation], *, sort_key: Data = b"",
+                     context: str | None = None) -> Changed:
+        """Runs operations on one key of a bucket that merges. They take effect together or not at
+        all. With a `context`, they remove only the elements that its read has seen."""
+        documents = [operation.document for operation in operations]
+        if not documents:
+            return Changed((), ())
+        call = Call("POST", self._key_path(key), _key_query(sort_key, self._write_options),
+                    _headers(context), to_body({"operations": documents}),
+                    is_repeatable=all(document["op"] == "read" for document in documents))
+        return changed_from((await self._session.send(call, self._timeout)).json())
+
+    async def increment(self, key: Data, amount: int = 1, *, sort_key: Data = b"") -> int:
+        """Adds to a counter, and returns the new count. `amount` may be negative."""
+        return await self._total(key, sort_key, [Operation.increment(amount)])
+
+    async def add_members(self, key: Data, *members: Data, sort_key: Data = b"") -> int:
+        """Adds members to a set, and returns how many were new."""
+        return await self._total(key, sort_key, map(Operation.add_member, members))
+
+    async def remove_members(self, key: Data, *members: Data, sort_key: Data = b"",
+                             context: str | None = None) -> int:
+        """Removes members from a set, and returns how many it had. A concurrent add wins."""
+        return await self._total(key, sort_key, map(Operation.remove_member, members), context)
+
+    async def set_fields(self, key: Data, fields: Mapping[Field, Text], *,
+                         sort_key: Data = b"") -> None:
+        """Gives fields of a map these texts."""
+        await self._total(key, sort_key, [Operation.set_field(*pair) for pair in fields.items()])
+
+    async def increment_field(self, key: Data, field: Data, amount: int = 1, *,
+                              sort_key: Data = b"") -> int:
+        """Adds to a counter in a map, and returns the new count."""
+        return await self._total(key, sort_key, [Operation.increment_field(field, amount)])
+
+    async def remove_fields(self, key: Data, *fields: Data, sort_key: Data = b"",
+                            context: str | None = None) -> int:
+        """Removes fields from a map, and returns how many it had."""
+        return await self._total(key, sort_key, map(Operation.remove_field, fields), context)
+
+    async def expire(self, key: Data, ttl: Seconds | None, *, sort_key: Data = b"") -> bool:
+        """Lets a key of a bucket that merges expire after `ttl`, or never if it is None. Returns
+        True if that has changed something."""
+        return await self._total(key, sort_key, [Operation.expire(ttl)]) > 0
+
+    async def batch(self, requests: Iterable[Request]) -> list[BatchResult]:
+        """Runs up to 1,000 requests, and returns the result or the Error of each. The requests for
+        one record run in their order."""
+        listed = list(requests)
+        results: dict[int, BatchResult] = {}
+        pending, attempts = list(range(len(listed))), Attempts(self._timeout)
+        while pending:
+            try:
+                answers = await self._send_batch([listed[at] for at in pending], attempts.left())
+            except Error as error:
+                if not results:
+                    raise
+                results.update(dict.fromkeys(pending, error))
+                break
+            results.update(zip(pending, answers, strict=True))
+            errors = _repeatable_errors(listed, results)
+            if not errors:
+                break
+            pause = attempts.next_pause(max(errors.values(), key=lambda one: one.retry_after))
+            if pause is None:
+                break
+            pending = sorted(errors)
+            await self._session.io.sleep(pause)
+        return [results[at] for at in range(len(listed))]
+
+    async def transact(self, steps: Iterable[Step], *, after_revision: int | None = None,
+                       wait: Seconds = 5.0) -> Applied:
+        """Runs steps on any keys of a linearizable bucket at one moment. If a condition is false,
+        changes nothing and raises ConditionFailed.
+
+        With `after_revision`, all steps must read one key. The call then first waits until that
+        key's Applied.revision is greater, but at most for `wait`."""
+        call = transaction_call(self._path, list(steps), after_revision, to_seconds(wait))
+        return applied_from((await self._session.send(call, self._timeout)).json())
+
+    def lock(self, name: Data, *, ttl: Seconds = 15.0, wait: Seconds | None = None,
+             holder: Data | None = None,
+             on_losing: Callable[[Error], object] | None = None) -> AsyncLock:
+        """Returns a lock in a linearizable bucket. Take it with a `with` statement.
+
+        If the holder dies, the lock is free after `ttl`. `wait` limits the time to wait for it.
+        Other clients see the text `holder`. The renewing task or thread calls `on_losing` if the
+        lock was taken away, or if only a third of `ttl` is left; the holder must then stop."""
+        holder = f"{socket.gethostname()}:{os.getpid()}" if holder is None else holder
+        return AsyncLock(self._session, self._path, self._timeout, name=to_bytes(name),
+                         holder=to_bytes(holder), ttl_ms=to_ms(ttl), on_losing=on_losing,
+                         wait=None if wait is None else to_seconds(wait))
+
+    def range(self, key: Data, *, start: Data | None = None, end: Data | None = None,
+              page_size: int = 1000) -> AsyncGenerator[Record, None]:
+        """Yields the records of a key in the order of their sort keys, from `start` to before
+        `end`. Its pages may show different moments."""
+        bounds = {"key": key, "from": start, "to": end}
+        query = {name: to_url(bound) for name, bound in bounds.items() if bound is not None}
+        return self._records({**query, "key_encoding": "base64", "limit": page_size})
+
+    def scan(self, *, partition: int | None = None,
+             page_size: int = 1000) -> AsyncGenerator[Record, None]:
+        """Yields all records of the bucket, or of one of its partitions."""
+        return self._records(stated(partition=partition, limit=page_size))
+
+    async def changes(self, *, reader: str | None = None, from_now: bool = False,
+                      follow: bool = True, part: int = 1,
+                      parts: int = 1) -> AsyncGenerator[Event, None]:
+        """Yields the events of change_pages() one by one."""
+        pages = self.change_pages(reader=reader, from_now=from_now, follow=follow, part=part,
+                                  parts=parts)
+        async with contextlib.aclosing(pages):
+            async for page in pages:
+                for event in page.events:
+                    yield event
+
+    def change_pages(self, *, cursor: str | None = None, reader: str | None = None,
+                     from_now: bool = False, follow: bool = True, part: int = 1,
+                     parts: int = 1) -> AsyncGenerator[ChangePage, None]:
+        """Yields the changes of a bucket that has a feed, each at least once.
+
+        The feed goes on after `cursor`, or after the one that the cluster keeps for the name
+        `reader`. A page counts as handled when the caller asks for the next one. A new feed begins
+        with all present records; with `from_now` it begins at its first page, which is empty.
+        Without `follow`, it ends when it has caught up. `parts` readers can share a bucket."""
+        if cursor is not None and reader is not None:
+            raise invalid("pass either a cursor or the name of a reader")
+        return Feed(self._session, self._path, self._timeout, cursor, reader, from_now, follow,
+                    {"part": part, "parts": parts}).pages()
+
+    def _key_path(self, key: Data) -> str:
+        if not to_bytes(key):
+            raise invalid("a key must not be empty")
+        return f"{self._path}/keys/{to_url(key)}"
+
+    async def _read(self, key: Data, sort_key: Data) -> tuple[Record, float | None]:
+        """Also returns the seconds until the last value expires, or None if it never does."""
+        query = _key_query(sort_key, self._read_options | {"format": "json"})
+        call = Call("GET", self._key_path(key), query, is_repeatable=True, may_be_absent=True)
+        answer = await self._session.send(call, self._timeout)
+        if answer.status == 404:
+            return Record(to_bytes(key), to_bytes(sort_key), (), answer.headers["Coterie-Context"],
+                          0, *quorum_in(answer.headers)), None
+        record = record_from(answer.json())
+        ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
+        if not ends or len(ends) < len(record.values):
+            return record, None
+        return record, max(max(ends) - answer.time_ms(), 1) / 1000
+
+    async def _replace(self, record: Record, value: Data | None, ttl: Seconds | None) -> Written:
+        if value is None:
+            return await self.delete(record.key, sort_key=record.sort_key, context=record.context)
+        return await self.put(record.key, value, sort_key=record.sort_key, context=record.context,
+                              ttl=ttl)
+
+    async def _total(self, key: Data, sort_key: Data, operations: Iterable[Operation],
+                     context: str | None = None) -> int:
+        return sum((await self.change(key, operations, sort_key=sort_key,
+                                      context=context)).outcomes)
+
+    async def _send_batch(self, requests: list[Request], timeout: float) -> list[BatchResult]:
+        documents = [request.document for request in requests]
+        call = Call("POST", self._path + "/batch", self._write_options,
+                    body=to_body({"requests": documents}),
+                    is_repeatable=all(document["op"] == "get" for document in documents))
+        answer = await self._session.send(call, timeout)
+        return [_batch_result_from(result) for result in answer.json()["results"]]
+
+    async def _records(self, query: dict[str, Any]) -> AsyncGenerator[Record, None]:
+        while True:
+            call = Call("GET", self._path + "/keys", self._read_options | query, is_repeatable=True)
+            page = (await self._session.send(call, self._timeout)).json()
+            for record in page["records"]:
+                yield record_from(record)
+            if page["cursor"] is None:
+                return
+            query["cursor"] = page["cursor"]
+
+
+def _key_query(sort_key: Data, options: dict[str, Any]) -> dict[str, Any]:
+    return options | stated(key_encoding="base64", sort_key=to_url(sort_key) or None)
+
+
+def _headers(context: str | None, if_absent: bool = False,
+             if_revision: int | None = None) -> dict[str, str]:
+    headers = {} if context is None else {"Coterie-Context": checked_context(context)}
+    if if_absent:
+        headers["If-None-Match"] = "*"
+    if if_revision is not None:
+        headers["If-Match"] = f'"{to_int64(if_revision)}"'
+    return headers
+
+
+def _batch_result_from(document: Any) -> BatchResult:
+    if "record" in document:
+        return record_from(document["record"])
+    if "written" in document:
+        return written_from(document["written"])
+    if "changed" in document:
+        return changed_from(document["changed"])
+    return error_from(document["error"])
+
+
+def _repeatable_errors(requests: list[Request],
+                       results: Mapping[int, BatchResult]) -> dict[int, Error]:
+    """Returns the errors of the requests that may be sent again, by their index. A request must not
+    run after a later one for the same record."""
+    errors, overtaken = {}, set()
+    for at in reversed(range(len(requests))):
+        result, record = results[at], (requests[at].key, requests[at].sort_key)
+        if isinstance(result, Error) and result.retryable and record not in overtaken:
+            errors[at] = result
+        else:
+            overtaken.add(record)
+    return errors
