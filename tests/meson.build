@@ -40,6 +40,7 @@ subdir('fuzz')
 process_tests = []
 subdir('process')
 subdir('clients')
+subdir('python')
 subdir('s3')
 subdir('rest')
 subdir('console')

@@ -1,0 +1,60 @@
+"""Types the commands and runs the programs of two guides. They use the usual ports, so the test has
+a network namespace of its own."""
+
+import os
+import pathlib
+import re
+import sys
+import tempfile
+import unittest
+
+from local_nodes import SOURCE
+
+import namespaces
+from cluster import BUILD, run
+
+
+def blocks(page, language):
+    return re.findall(rf"^```{language}\n(.*?)^```", page, re.S | re.M)
+
+
+class Guides(unittest.TestCase):
+    def setUp(self):
+        if namespaces.outside:
+            self.skipTest(namespaces.outside)
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.folder / "python3").symlink_to(sys.executable)
+        self.addCleanup(self.shell, "cluster-admin local delete")
+
+    def shell(self, commands):
+        path = f"{self.folder}:{os.path.abspath(BUILD)}:{os.environ['PATH']}"
+        code, out, errors = run(["bash", "-ec", commands], cwd=self.folder,
+                                env={"PATH": path, "HOME": self.folder,
+                                     "PYTHONDONTWRITEBYTECODE": "1",
+                                     "PYTHONPATH": SOURCE / "client/python"})
+        self.assertEqual(code, 0, out + errors)
+        return out
+
+    def test_the_cart_loses_nothing(self):
+        page = (SOURCE / "docs/guides/carts.md").read_text()
+        program, = blocks(page, "python")
+        self.assertLessEqual(len(program.splitlines()), 20)
+        (self.folder / "cart.py").write_text(program)
+        start, story, end = blocks(page, "sh")
+        self.shell(start)
+        for _ in range(2):
+            self.assertEqual([self.shell(story)], blocks(page, "text"))
+        self.shell(end)
+
+    def test_the_examples_print_what_their_comments_say(self):
+        page = (SOURCE / "docs/guides/python.md").read_text()
+        self.shell("\n".join(blocks(page, "sh")))
+        program = "\n".join(blocks(page, "python"))
+        (self.folder / "examples.py").write_text(program)
+        self.assertEqual(self.shell("python3 examples.py").splitlines(),
+                         re.findall(r"print\(.*\) +# (.*)", program))
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    unittest.main()
