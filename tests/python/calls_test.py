@@ -299,9 +299,9 @@ class Asyncio(Blocking):
         self.plain.put(self.key, "right")
         with self.locks.lock(self.key, ttl=PATIENCE):
             waiter = self.locks.inner.lock(self.key)
-            for turn in range(50):
-                on_loop(cancel(waiter.acquire(), turn / 5000))
-                on_loop(cancel(self.plain.inner.get("other"), turn / 20_000))
+            for turn in range(100):
+                on_loop(cancel(waiter.acquire(), turn / 10_000))
+                on_loop(cancel(self.plain.inner.get("other"), turn / 40_000))
                 self.assertEqual(self.plain.get(self.key).text, "right")
         self.assertFalse(waiter.is_held)
 

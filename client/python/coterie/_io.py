@@ -24,6 +24,8 @@ T = TypeVar("T")
 CALLS_AT_ONCE = 32
 #: The client keeps at most this many idle connections to one node.
 IDLE_MOST = 32
+#: A request that has ignored its cancellation is cancelled again after this many seconds.
+_CANCEL_AGAIN = 0.01
 
 #: Yields the pieces of an answer's body. Closing it frees the connection.
 Body = AsyncGenerator[bytes, None]
@@ -169,9 +171,16 @@ class AsyncIo(Io):
                 if not self._connections.keeps(request.url, transport):
                     await transport.aclose()
 
+        # anyio can swallow a cancellation that arrives while it connects. In a task of its own, it
+        # cannot keep the caller running, and a cancelled waiter never goes on to take a lock.
+        sending = asyncio.create_task(transport.handle_async_request(request))
         try:
-            response = await transport.handle_async_request(request)
+            response = await asyncio.shield(sending)
         except BaseException:
+            while sending.cancel():
+                await asyncio.wait([sending], timeout=_CANCEL_AGAIN)
+            if not sending.cancelled():
+                sending.exception()  # marks an error as seen
             self._connections.all.discard(transport)
             await transport.aclose()
             raise
