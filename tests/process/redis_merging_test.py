@@ -114,6 +114,27 @@ class OwnClusters(WithCluster):
         self.assertEqual(answers[2::4], [[str(count), None] for count in range(1, 31)])
         self.assertEqual(list(map(len, answers[3::4])), list(range(1, 31)))
 
+    def test_a_pipeline_does_not_go_on_after_a_write_that_lacks_its_owners(self):
+        cluster = self.enterContext(RedisCluster(
+            peers=4, extra='[[bucket]]\nname = "redis"\nresolver = "merge"\nw = 3\n', settings=""))
+        cluster.start()
+        db = self.enterContext(redis.Redis("127.0.0.1", cluster.redis_ports[0],
+                                           socket_timeout=PATIENCE))
+        cluster.peers[1].kill()
+        keys = {}
+        for number in range(100):
+            try:
+                db.set(f"key{number}", "old")
+                keys["writable"] = f"key{number}"
+            except redis.ResponseError:
+                keys["stuck"] = f"key{number}"
+            if len(keys) == 2:
+                break
+        pipeline = db.pipeline(transaction=False).set(keys["stuck"], "payload")
+        _, later = pipeline.set(keys["writable"], "ready").execute(raise_on_error=False)
+        self.assertIn("was not executed", str(later))
+        self.assertEqual(db.get(keys["writable"]), b"old")
+
     def test_cluster_clients_use_a_sloppy_database(self):
         cluster = self.enterContext(RedisCluster(
             extra='[[bucket]]\nname = "redis"\nresolver = "merge"\nsloppy = true\n',

@@ -15,13 +15,12 @@ namespace coterie::redis {
 
 bool Batch::can_take(const Command& command, Words words) const {
   if (!database_.is_merging || keys_.empty()) return true;
-  const Route route = route_of(database_, command, words);
-  if (route.is_spread) return !runs_alone(command);
-  return !context_.config.redis.ordered_pipelines || route.key == keys_.back();
+  return !route_of(database_, command, words).is_spread || !runs_alone(command);
 }
 
-/// In a merging database, a request has only one key. So commands on different keys keep their
-/// order by going into different batches. This tells whether one with several keys needs its own.
+/// Returns true if a command with several keys needs a batch of its own in a merging database.
+/// There, a request has only one key. The requests of MGET or MSET run concurrently, so only the
+/// ends of the batch order them with other commands. A fold must follow the lanes of all its keys.
 bool Batch::runs_alone(const Command& command) const {
   return context_.config.redis.ordered_pipelines || command.split == Split::never;
 }
@@ -30,6 +29,7 @@ void Batch::add(const Command& command, Words words) {
   if (const auto why = refusal_in(database_, command, words)) return add_refused(*why);
   const Route route = route_of(database_, command, words);
   is_closed_ = database_.is_merging && route.is_spread && runs_alone(command);
+  if (is_closed_) is_ordered_ = false;
   Part part{.key_at = keys_.size(),
             .only_reads = !may_write(command),
             .may_find_keys = command.has_any(finds_keys)};
@@ -239,13 +239,16 @@ void Batch::send(Lane& lane) {
              });
 }
 
-/// Neighbouring reads of the lane's key share one get, and neighbouring writes one change.
+/// Neighbouring reads of one key share one get, and neighbouring writes one change.
 void Batch::send_merging(Lane& lane) {
   const Part& first = parts_[lane.first];
+  const auto joins_first = [&](const Part& part) {
+    return part.only_reads == first.only_reads && keys_[part.key_at] == keys_[first.key_at];
+  };
   Bytes commands;
   lane.sent = 0;
   for (std::size_t part = lane.first;
-       part != none && lane.sent < lane.most && parts_[part].only_reads == first.only_reads;
+       part != none && lane.sent < lane.most && joins_first(parts_[part]);
        part = parts_[part].next, ++lane.sent) {
     commands += text_of(part);
   }

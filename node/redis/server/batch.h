@@ -13,8 +13,9 @@ namespace coterie::redis {
 
 /// Executes a pipeline of data commands from one client. The commands of a *lane* run in order, and
 /// as many as possible are sent in one request. Normally all commands form one lane, and a request
-/// is a transaction over their keys. If commands may overtake each other, each partition key has a
-/// lane, and the lanes run concurrently. The answers are returned in the order of the commands.
+/// is a transaction over their keys; in a merging database, a request has one key. If commands may
+/// overtake each other, each partition key has a lane, and the lanes run concurrently. The answers
+/// are returned in the order of the commands.
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
   /// `on_progress` tells the caller to call advance() again, because there are answers to output or
@@ -26,7 +27,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
         database_(database),
         version_(version),
         on_progress_(std::move(on_progress)),
-        is_ordered_(database.may_spread && context.config.redis.ordered_pipelines),
+        is_ordered_((database.may_spread || database.is_merging) &&
+                    context.config.redis.ordered_pipelines),
         has_little_memory_(context.memory.redis_bytes < limits::redis_shard_bytes),
         proven_keys_(proven),
         fitting_keys_(has_little_memory_ ? proven : limits::redis_batch_commands) {}
