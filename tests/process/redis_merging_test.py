@@ -81,6 +81,15 @@ class Commands(WithCluster):
         self.assertEqual(self.db.pipeline().incr("k").publish("news", "k").get("k").execute(),
                          [1, 0, "1"])
 
+    def test_a_transaction_may_read_many_fields_of_a_large_hash(self):
+        self.db.hset("hash", mapping={field: f"{field:01000}" for field in range(500)})
+        transaction = self.db.pipeline().hget("hash", "n").hincrby("hash", "n")
+        for field in range(100):
+            transaction.hget("hash", field)
+        transaction.hget("hash", "n").hincrby("hash", "n").hget("hash", "n")
+        self.assertEqual(transaction.execute(),
+                         [None, 1, *(f"{field:01000}" for field in range(100)), "1", 2, "2"])
+
     def test_a_limit_fails_only_its_command(self):
         self.db.sadd("set", *range(9_999))
         pipeline = self.db.pipeline(transaction=False).sadd("set", "last").sadd("set", "more")

@@ -38,22 +38,33 @@ void KeyRequest::plan(Step& step, Scratch& scratch) {
   const auto keys = keys_of(step.command, step.words).value_or(std::vector<BytesView>());
   if (const auto why = refusal_when_merging(step.command, step.words)) call.fail(*why);
   if (const auto why = keys.empty() ? std::nullopt : refusal_of_key(keys[0])) call.fail(*why);
+  if (!call.has_failed) step.command.has_any(write) ? plan_write(step, call) : plan_read(step);
+  if (call.has_failed) {
+    step.error = error.take();
+  } else if (!keys.empty()) {
+    key_ = keys[0];
+  }
+}
+
+void KeyRequest::plan_write(Step& step, Invocation& call) {
   auto& operations = change_.operations;
   operations.push_back({.verb = merging::Verb::step});
   step.first = operations.size();
-  if (!call.has_failed && step.command.has_any(write)) {
-    step.write = Write::plan(step.command, call, operations);
-  } else {
-    operations.push_back({.verb = merging::Verb::read});
-  }
-  if (call.has_failed) {
-    operations.resize(step.first - 1);
-    step.error = error.take();
-    return;
-  }
+  step.write = Write::plan(step.command, call, operations);
+  if (call.has_failed) return operations.resize(step.first - 1);
   step.count = operations.size() - step.first;
-  writes_ = writes_ || step.write.has_value();
-  if (!keys.empty()) key_ = keys[0];
+  writes_ = true;
+  last_read_.reset();
+}
+
+/// A read fetches the whole value, so the reads between two writes share one operation.
+void KeyRequest::plan_read(Step& step) {
+  if (!last_read_) {
+    change_.operations.push_back({.verb = merging::Verb::step});
+    last_read_ = change_.operations.size();
+    change_.operations.push_back({.verb = merging::Verb::read});
+  }
+  step.first = *last_read_;
 }
 
 Answer KeyRequest::answer_value(const std::optional<wire::SiblingView>& value, WallTime now) {
@@ -73,14 +84,16 @@ Result<Answer> KeyRequest::answer_outcomes(BytesView encoded, WallTime now) {
   if (!outcomes || outcomes->size() != change_.operations.size()) {
     return fail(ErrorCode::unknown_outcome, "the owner's answer is malformed");
   }
+  std::optional<ValueReader> reader;  // for the reads since the last write
   for (const Step& step : steps_) {
     if (!step.error.empty()) {
       reply_.append(step.error);
     } else if (step.write) {
       step.write->answer(std::span(*outcomes).subspan(step.first, step.count), reply_);
+      reader.reset();
     } else {
-      ValueReader reader(key_, (*outcomes)[step.first].value, now, seed_ + step.first);
-      read(step, reader);
+      if (!reader) reader.emplace(key_, (*outcomes)[step.first].value, now, seed_ + step.first);
+      read(step, *reader);
     }
     end_reply();
   }

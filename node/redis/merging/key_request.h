@@ -42,11 +42,13 @@ class KeyRequest {
     std::vector<BytesView> words;
     Bytes error = {};  // the reply, if the command has failed before it was sent
     std::optional<Write> write = {};
-    std::size_t first = 0;  // the command's operations, without the one that begins the step
-    std::size_t count = 0;
+    std::size_t first = 0;  // the index of the command's first operation after Verb::step
+    std::size_t count = 0;  // the number of operations of a write
   };
 
   void plan(Step& step, Scratch& scratch);
+  void plan_write(Step& step, Invocation& call);
+  void plan_read(Step& step);
   void read(const Step& step, ValueReader& reader);
   void end_reply();
   [[nodiscard]] Answer answer() const;
@@ -58,6 +60,7 @@ class KeyRequest {
   bool writes_ = false;
   std::vector<Step> steps_;
   merging::Change change_;
+  std::optional<std::size_t> last_read_;  // the index of a read that no write has followed yet
   Reply reply_;
   std::vector<std::size_t> sizes_;  // of the replies in reply_
   std::size_t answered_bytes_ = 0;
