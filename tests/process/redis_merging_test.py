@@ -102,6 +102,18 @@ class Commands(WithCluster):
         cursor, members = self.db.sscan("set")
         self.assertEqual((cursor, len(members)), (0, 10_000))
 
+    def test_a_running_intersection_counts_as_memory_of_its_connection(self):
+        self.db.sadd("set", *(letter * 50_000 for letter in "abcd"))
+        pool = self.client().connection_pool
+        connection = pool.get_connection("SINTERCARD")
+        connection.send_command("CLIENT", "ID")
+        number = connection.read_response()
+        for _ in range(10):
+            connection.send_command("SINTERCARD", 1000, *["set"] * 1000)
+        wait_until(lambda: any(int(client["id"]) == number and int(client["tot-mem"]) > 200_000
+                               for client in self.db.client_list()), "the result so far")
+        self.db.client_kill_filter(_id=number)
+
     def test_a_dump_moves_a_key_to_another_database(self):
         self.db.pipeline().hset("hash", "a", "b").hincrby("hash", "n", 3).execute()
         ours, plain = (redis.Redis("127.0.0.1", self.cluster.redis_ports[0], number)

@@ -22,6 +22,9 @@ class SetFold {
   [[nodiscard]] std::optional<BytesView> next_key() const;
   void take(const std::optional<wire::SiblingView>& value);
   [[nodiscard]] BytesView reply() const { return reply_.bytes(); }
+  [[nodiscard]] std::size_t held_bytes() const {
+    return command_.size() + result_.size() + reply_.bytes().size();
+  }
 
  private:
   void finish(const std::vector<BytesView>& members);

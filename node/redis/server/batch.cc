@@ -33,8 +33,8 @@ void Batch::add(const Command& command, Words words) {
   Part part{.key_at = keys_.size(),
             .only_reads = !may_write(command),
             .may_find_keys = command.has_any(finds_keys)};
-  part.is_fold = is_closed_ && command.split == Split::never;
-  if (!route.is_spread || part.is_fold) {
+  if (is_closed_ && command.split == Split::never) return add_fold(words, std::move(part));
+  if (!route.is_spread) {
     keys_.push_back(database_.partition_key(route.key.value_or("")));
   } else if (database_.may_spread) {
     is_ordered_ = true;
@@ -48,6 +48,15 @@ void Batch::add(const Command& command, Words words) {
     return;
   }
   parts_.push_back(make_part(words, std::move(part)));
+}
+
+/// Adds a union, an intersection or a difference of several keys in a merging database.
+void Batch::add_fold(Words words, Part part) {
+  parts_.push_back(make_part(words, std::move(part)));
+  keys_.emplace_back();
+  fold_ = std::make_unique<SetFold>(version_, Bytes(text_of(parts_.size() - 1)));
+  parts_.back().reply = fold_->reply();  // an error, if the arguments are invalid
+  reply_bytes_ += fold_->reply().size();
 }
 
 void Batch::add_refused(BytesView error) {
@@ -135,7 +144,8 @@ bool Batch::is_full() const {
 std::size_t Batch::held_bytes() const {
   // Count the commands twice, because requests in flight hold a duplicate of them.
   return 2 * commands_.size() + reply_bytes_ + parts_.size() * sizeof(Part) +
-         lanes_.size() * sizeof(Lane) + keys_.size() * sizeof(Bytes);
+         lanes_.size() * sizeof(Lane) + keys_.size() * sizeof(Bytes) +
+         (fold_ == nullptr ? 0 : fold_->held_bytes());
 }
 
 std::size_t Batch::most_in_flight() const {
@@ -195,6 +205,7 @@ void Batch::isolate_first(Lane& lane, service::LocalClient::Call& call) {
 
 void Batch::send(Lane& lane) {
   ++in_flight_;
+  if (fold_ != nullptr) return send_fold(lane);
   if (database_.is_merging) return send_merging(lane);
   if (!database_.is_linearizable) {
     ByteReader reader(text_of(lane.first));
@@ -252,16 +263,27 @@ void Batch::send_merging(Lane& lane) {
        part = parts_[part].next, ++lane.sent) {
     commands += text_of(part);
   }
-  Answered then = [self = shared_from_this(), &lane](const Result<Answer>& answer) {
-    self->on_answer(lane, answer);
-    self->end_request(lane);
-  };
-  if (first.is_fold) {
-    fold_merging_sets(context_, database_.bucket, version_, std::move(commands), std::move(then));
-  } else {
-    run_on_merging_key(context_, database_.bucket, {.version = version_}, std::move(commands),
-                       std::move(then));
-  }
+  run_on_merging_key(context_, database_.bucket, {.version = version_}, std::move(commands),
+                     [self = shared_from_this(), &lane](const Result<Answer>& answer) {
+                       self->on_answer(lane, answer);
+                       self->end_request(lane);
+                     });
+}
+
+/// Reads the fold's next key. The lane becomes ready again until the fold has its reply.
+void Batch::send_fold(Lane& lane) {
+  lane.sent = 1;
+  context_.requests.get(
+      {.key = {.bucket = database_.bucket, .partition_key = fold_->next_key().value_or("")}},
+      [self = shared_from_this(), &lane](const Result<wire::GetReply>& read) {
+        if (read) {
+          self->fold_->take(value_in(*read));
+          if (!self->fold_->next_key()) self->answer_first(lane, self->fold_->reply());
+        } else {
+          self->on_answer(lane, std::unexpected(read.error()));
+        }
+        self->end_request(lane);
+      });
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {

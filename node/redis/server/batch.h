@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/redis_limits.h"
+#include "node/redis/merging/set_fold.h"
 #include "node/redis/server/routing.h"
 
 namespace coterie::redis {
@@ -63,8 +64,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
     Split split = Split::never;
     bool only_reads = true;
     bool may_find_keys = false;
-    bool is_fold = false;  // true if it combines several sets of a merging database
-    Bytes reply = {};      // the reply in RESP; empty until it has arrived
+    Bytes reply = {};  // the reply in RESP; empty until it has arrived
   };
   struct Lane {
     std::size_t first = none;  // the index of this Lane's first unanswered Part
@@ -78,6 +78,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   };
 
   [[nodiscard]] bool runs_alone(const Command& command) const;
+  void add_fold(Words words, Part part);
   [[nodiscard]] BytesView text_of(std::size_t part) const {
     return BytesView(commands_).substr(parts_[part].at, parts_[part].size);
   }
@@ -93,6 +94,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   [[nodiscard]] std::size_t most_in_flight() const;
   void send(Lane& lane);
   void send_merging(Lane& lane);
+  void send_fold(Lane& lane);
   void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
   void note_replies(const Lane& lane, std::size_t replies, std::size_t bytes);
@@ -114,6 +116,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::vector<Bytes> keys_;
   Bytes commands_;  // the encoded commands of all Parts, one after the other
   std::vector<Part> parts_;
+  std::unique_ptr<SetFold> fold_;  // if not null, the batch sends requests for this command alone
   std::map<Bytes, Lane> lanes_;
   // The lanes that are waiting to send a request. This is a heap, with the
   // lane of the oldest unanswered command on top.

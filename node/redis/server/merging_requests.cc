@@ -5,34 +5,12 @@
 #include <utility>
 
 #include "node/redis/merging/key_request.h"
-#include "node/redis/merging/set_fold.h"
 
 namespace coterie::redis {
-namespace {
 
 std::optional<wire::SiblingView> value_in(const wire::GetReply& reply) {
   return reply.siblings.empty() ? std::nullopt : std::optional(reply.siblings[0]);
 }
-
-void continue_fold(Context& context, BucketId bucket, std::unique_ptr<SetFold> fold,
-                   Answered then) {
-  const auto key = fold->next_key();
-  if (!key) {
-    context.timers.start({}, [ended = std::move(fold), tell = std::move(then)]() mutable {
-      tell(Answer{.reply = ended->reply(), .replies = {ended->reply()}});
-    });
-    return;
-  }
-  context.requests.get({.key = {.bucket = bucket, .partition_key = *key}},
-                       [&context, bucket, begun = std::move(fold),
-                        tell = std::move(then)](const Result<wire::GetReply>& read) mutable {
-                         if (!read) return tell(std::unexpected(read.error()));
-                         begun->take(value_in(*read));
-                         continue_fold(context, bucket, std::move(begun), std::move(tell));
-                       });
-}
-
-}  // namespace
 
 void run_on_merging_key(Context& context, BucketId bucket, Request request, Bytes commands,
                         Answered then) {
@@ -60,12 +38,6 @@ void run_on_merging_key(Context& context, BucketId bucket, Request request, Byte
                            tell(unsent->answer_value(std::nullopt, clock.wall_now()));
                          });
   }
-}
-
-void fold_merging_sets(Context& context, BucketId bucket, Version version, Bytes command,
-                       Answered then) {
-  continue_fold(context, bucket, std::make_unique<SetFold>(version, std::move(command)),
-                std::move(then));
 }
 
 }  // namespace coterie::redis

@@ -1,22 +1,22 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "node/redis/formats/request.h"
 #include "node/redis/server/context.h"
 
-/// Sends the gets and puts that serve commands in a merging database. The commands were encoded by
-/// append_command(). A callback runs later, never from within the call, and its answer is valid
-/// only meanwhile.
 namespace coterie::redis {
+
+/// Returns the value of a key of a merging bucket, or nullopt if it has none.
+[[nodiscard]] std::optional<wire::SiblingView> value_in(const wire::GetReply& reply);
 
 using Answered = std::move_only_function<void(const Result<Answer>&)>;
 
-/// Runs commands whose keys are all equal; see KeyRequest.
+/// Sends the get or the put that serves commands on one key of a merging database; see KeyRequest.
+/// The commands were encoded by append_command(). `then` runs later, never from within this call.
+/// The answer is valid only while `then` runs.
 void run_on_merging_key(Context& context, BucketId bucket, Request request, Bytes commands,
                         Answered then);
-/// Runs one union, intersection or difference of several keys; see SetFold.
-void fold_merging_sets(Context& context, BucketId bucket, Version version, Bytes command,
-                       Answered then);
 
 }  // namespace coterie::redis
