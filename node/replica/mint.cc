@@ -111,7 +111,8 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
 }  // namespace
 
 bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
-  if (request.is_restore || request.resolver == Resolver::merge) return false;
+  if (request.is_restore) return false;
+  if (request.resolver == Resolver::merge) return is_planted("change from outline");
   const Result<ClientContext> context = decode_context(key, request.context);
   const Result<Record> before = decode_record(key, local);
   if (!context || !before) return false;

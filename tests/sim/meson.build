@@ -48,6 +48,7 @@ sim_mix = executable('sim_mix',
   'backups/activity.cc', 'backups/bank.cc',
   'feed/activity.cc', 'feed/mirror.cc', 'feed/writers.cc',
   'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
+  'merging/activity.cc', 'merging/ledger.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
   'ports/key_journal.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
@@ -62,6 +63,7 @@ foreach run : [
   ['sites', 'sites', '27', '1'],
   ['ports', 'ports', '6', '1'],
   ['backups', 'backups', '16', '2'],
+  ['merging', 'merging', '16', '2'],
 ]
   test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
     suite: 'sim', timeout: 300)
@@ -71,6 +73,8 @@ foreach row : [
   ['files', 'swept upload', '1', '30'],
   ['ports', 'late attempt', '1', '6'],
   ['backups', 'snapshot without a pause', '1', '30'],
+  ['merging', 'change reads one', '1', '30'],
+  ['merging', 'change from outline', '1', '30'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
 ]

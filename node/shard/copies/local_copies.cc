@@ -26,8 +26,9 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     if (auto taken = take_seen(copy, put); !taken) return std::unexpected(taken.error());
   }
   const auto request = mint_request(put, minted_keys_.sequence(put.key, copy.actor()));
-  auto stored = put.resolver == Resolver::merge ? store_.read(Space::records, put.key)
-                                                : store_.read_outline(put.key);
+  auto stored = put.resolver == Resolver::merge && !is_planted("change from outline")
+                    ? store_.read(Space::records, put.key)
+                    : store_.read_outline(put.key);
   if (stored && stored->is_outline && !replica::replaces_all(put.key, *stored->value, request)) {
     stored = store_.read(Space::records, put.key);
   }

@@ -7,7 +7,7 @@ namespace coterie::sim {
 namespace {
 
 constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions",
-                                      "files",   "feeds",     "backups"};
+                                      "files",   "feeds",     "backups",    "merging"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -124,9 +124,12 @@ Recipe mixed_recipe(std::uint64_t seed) {
       if (random.chance(0.5)) recipe.features.insert(static_cast<Feature>(i));
     }
   }
+  // This feature has its own random numbers, so that it changes nothing else in the recipe.
+  if (Random(seed ^ 0x6d657267).chance(0.5)) recipe.features.insert(Feature::merging);
   recipe.leisure = 2;
   recipe.cluster.encrypts_gossip = random.chance(0.4);
   recipe.feeds = feeds_of(random.next());
+  recipe.feeds.of_merging = recipe.has(Feature::feeds);
   recipe.storm.seconds = static_cast<int>(10 + random.below(16));
   if (recipe.has(Feature::transactions)) add_episodes(recipe, Episode::slow_node, 1);
   add_episodes(recipe, Episode::stall, random.below(4));
@@ -202,6 +205,28 @@ Recipe backups_recipe(std::uint64_t seed) {
   if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
   if (random.chance(0.5)) allow_damage(recipe);
   add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+Recipe merging_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6d657267);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::merging};
+  recipe.episodes = {Episode::calm, Episode::calm, Episode::stall};
+  recipe.storm.seconds = 20;
+  if (seed % 4 == 0) {
+    mix_sites(recipe, random);
+  } else {
+    if (seed % 4 == 1) {
+      recipe.cluster.sloppy = true;
+      recipe.cluster.nodes = std::max<std::size_t>(recipe.cluster.nodes, 4);
+    }
+    if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+    if (random.chance(0.3)) allow_damage(recipe);
+    add_episodes(recipe, random.chance(0.3) ? Episode::slow_node : Episode::stall, 1);
+    add_episodes(recipe, Episode::storm, 1);
+  }
+  recipe.feeds.of_merging = recipe.cluster.anti_entropy.enabled && random.chance(0.4);
   return recipe;
 }
 

@@ -20,6 +20,7 @@ enum class Feature : std::uint8_t {
   files,
   feeds,
   backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
+  merging,  // counters, sets and maps
 };
 
 /// What happens to the cluster while the clients work.
@@ -69,6 +70,7 @@ struct Recipe {
     bool uses_lww = false;
     bool is_short = false;  // the nodes keep their notes for only three seconds
     bool starts_in_peace = true;
+    bool of_merging = false;  // the merging bucket has a feed and a reader
   };
   Feeds feeds;
 
@@ -86,6 +88,7 @@ struct Recipe {
 [[nodiscard]] Recipe sites_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe backups_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe merging_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for
 /// good. The readers must not wait for it.
 [[nodiscard]] Recipe lost_notes_recipe(std::uint64_t seed);

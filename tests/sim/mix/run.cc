@@ -10,6 +10,7 @@
 #include "tests/sim/backups/activity.h"
 #include "tests/sim/feed/activity.h"
 #include "tests/sim/files/activity.h"
+#include "tests/sim/merging/activity.h"
 #include "tests/sim/mix/episodes.h"
 #include "tests/sim/mix/records.h"
 #include "tests/sim/ports/overwrites.h"
@@ -81,6 +82,8 @@ class MixRun {
         return std::make_unique<FeedActivity>(scene_);
       case Feature::backups:
         return make_backups(scene_);
+      case Feature::merging:
+        return make_merging(scene_);
       case Feature::records:
         break;
     }

@@ -21,6 +21,7 @@ constexpr Floor mixed_floors[] = {
     {"runs with transactions", 2},
     {"runs with files", 2},
     {"runs with feeds", 2},
+    {"runs with merging", 2},
     {"runs with sites", 1},
     {"runs with encrypted disks", 1},
     {"runs with encrypted gossip", 1},
@@ -82,6 +83,12 @@ constexpr Floor backups_floors[] = {
     {"snapshots during a change", 5}, {"banks restored", 8},
     {"runs with sites", 1},           {"runs with more nodes than copies", 3},
 };
+constexpr Floor merging_floors[] = {
+    {"additions acknowledged", 5000},      {"additions in doubt", 30},
+    {"additions that fallbacks hold", 20}, {"removals acknowledged", 500},
+    {"merging keys folded", 50},           {"merging keys compared with the feed", 30},
+    {"changes of the ring proposed", 5},   {"cuts", 2},
+};
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
 struct Focus {
@@ -98,11 +105,12 @@ constexpr Focus focuses[] = {
     {"sites", sites_recipe, sites_floors, 27},
     {"ports", ports_recipe, ports_floors, 6},
     {"backups", backups_recipe, backups_floors, 16},
+    {"merging", merging_recipe, merging_floors, 16},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
 };
 
 constexpr const char* mix_usage =
-    "--focus NAME: all (the default), files, feed, sites, ports, backups or lost-notes\n"
+    "--focus NAME: all (the default), files, feed, sites, ports, backups, merging or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 
