@@ -27,10 +27,12 @@ client::PutOptions put_options(const Arguments& arguments) {
 }
 
 /// Returns the context to send with a put or delete. Reads the key to get it, unless the user gave
-/// a context or asked for a blind put. A delete fails with `not_found` if that read finds no value.
+/// a context or asked for a blind put, or the bucket merges. A delete fails with `not_found` if
+/// that read finds no value.
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
   if (arguments.is_blind) return client::Context();
+  if (client.is_merging(arguments.bucket)) return client::Context();  // the node reads the key
   // A local write must not wait for other sites to read its context.
   const bool is_local =
       arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
@@ -95,8 +97,8 @@ client::ValueChange change_of(const Arguments& arguments) {
   const std::int64_t amount = arguments.coordination.amount;
   client::ValueChange out;
   if (arguments.context) out.only_seen(client::Context::from_bytes(*arguments.context));
-  if (typed.verb == add)
-    return typed.field ? out.add_to_field(*typed.field, amount) : out.add(amount);
+  if (typed.verb == add && typed.field) return out.add_to_field(*typed.field, amount);
+  if (typed.verb == add) return out.add(amount);
   if (typed.verb == expire_in) return out.expire_in(std::chrono::milliseconds(typed.expires_in_ms));
   if (typed.verb == persist) return out.persist();
   for (auto word = typed.words.begin(); word != typed.words.end(); ++word) {
@@ -163,6 +165,14 @@ Exit run_put(const Arguments& arguments, client::Client& client) {
 
 Exit run_remove(const Arguments& arguments, client::Client& client) {
   warn_of_redis_database(arguments, client);
+  if (!arguments.context && client.is_merging(arguments.bucket)) {
+    auto removed = client.change(key_of(arguments), client::ValueChange().remove_key(),
+                                 put_options(arguments));
+    if (removed && removed->outcomes.front().number == 0) {
+      removed = fail(ErrorCode::not_found, "not found");
+    }
+    return report_write(arguments, removed);
+  }
   auto context = context_for(arguments, client);
   if (!context) return complain(arguments, context.error());
   return report_write(arguments,

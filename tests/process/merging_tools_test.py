@@ -213,7 +213,7 @@ class Tools(MergingCase):
                                    delta=PATIENCE * 1000 if words else 0)
 
 
-class WithFaults(MergingCase):
+class FaultCase(MergingCase):
     def apart(self, *peers):
         """Lets only these peers run."""
         for peer in self.cluster.peers:
@@ -222,9 +222,28 @@ class WithFaults(MergingCase):
         for peer in peers:
             if not peer.is_running():
                 peer.start()
-        wait_until(lambda: run(self.command("get", "-b", "shop", f"--r={len(peers)}", "none"))[0]
-                   == NOT_FOUND, "the peers answer")
+        wait_until(lambda: run(self.command("get", f"--r={len(peers)}", "none"))[0] == NOT_FOUND,
+                   "the peers answer")
 
+
+class WithOneOwner(FaultCase):
+    def test_a_repeated_import_undoes_nothing_of_the_other_side(self):
+        self.merging("shop")
+        self.coterie("import", "-b", "shop", "--w=all", self.file_of(LINES))
+        first, second, _ = self.cluster.peers
+        self.apart(first)
+        self.coterie("delete", "-b", "shop", "--w=1", "visits")
+        self.refused(NOT_FOUND, "not found", "delete", "-b", "shop", "--w=1", "visits")
+        self.coterie("put", "-b", "shop", "--w=1", "text", "newer")
+        self.coterie("remove-fields", "-b", "shop", "--w=1", "cart", "note")
+        expected = self.lines("shop", "--r=1")
+        self.apart(second)
+        self.coterie("import", "-b", "shop", "--w=1", self.file_of(LINES))
+        self.apart(*self.cluster.peers)
+        self.assertEqual(self.lines("shop", "--r=all"), expected)
+
+
+class WithFaults(FaultCase):
     def test_concurrent_imports_count_once_and_a_backup_keeps_hidden_types(self):
         self.merging("shop")
         first, *others = self.cluster.peers

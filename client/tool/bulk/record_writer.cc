@@ -2,16 +2,24 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/merging_limits.h"
 
 namespace coterie::tool {
+namespace {
+
+std::unexpected<Error> has_another_value() {
+  return fail(ErrorCode::refused, "it has another value, which stays; --overwrite replaces it");
+}
+
+}  // namespace
 
 void RecordWriter::attempt(RecordWrite& write) {
-  const bool merges = calls_.is_merging(write.key.bucket);
-  if (write.context && merges && !write.values.empty()) return assign(write);
   if (write.context) return send(write, *write.context, write.values);
+  const bool merges = calls_.is_merging(write.key.bucket);
   if (!write.overwrites && !write.is_in_doubt && !merges) return send(write, {}, write.values);
   // A write in doubt may be on one owner only. If the read missed it, older nodes would keep it.
   read(write, write.is_in_doubt && !calls_.replaces_in_doubt());
@@ -30,26 +38,48 @@ void RecordWriter::read(RecordWrite& write, bool asks_all) {
       });
     };
     const bool replaces = write.overwrites || std::ranges::all_of(found->siblings, is_own);
-    if (!replaces && calls_.is_merging(write.key.bucket)) {
-      return std::exchange(write.done, {})(
-          fail(ErrorCode::refused, "it has another value, which stays; --overwrite replaces it"));
+    if (calls_.is_merging(write.key.bucket) && !write.values.empty()) {
+      if (!replaces) return std::exchange(write.done, {})(has_another_value());
+      // The next write of the key takes the place of a text in doubt, so it must have the text.
+      const bool must_repeat =
+          write.is_in_doubt && write.values.front().type == client::ValueType::text;
+      const bool stays = found->is_found() && !write.overwrites && !must_repeat;
+      return stays ? confirm(write) : assign(write);
     }
     write.context = replaces ? std::move(found->context) : client::Context();
     attempt(write);
   });
 }
 
-/// Gives a key of a merging bucket the first value. A repetition does no harm, at any owner.
+/// Stores a key of a merging bucket at W owners, because an earlier import may have reached fewer.
+/// A change that only reads does that. An assignment would undo the concurrent changes of others.
+void RecordWriter::confirm(RecordWrite& write) {
+  const auto on_answer = [this, &write](Result<client::PutResult> written) {
+    if (written && !written->outcomes.front().value) return assign(write);
+    std::exchange(write.done, {})(std::move(written));
+  };
+  calls_.write(client::ValueChange().read().of(write.key), {}, on_answer);
+}
+
+/// Gives a key of a merging bucket the first value. A repetition counts nothing twice.
 void RecordWriter::assign(RecordWrite& write) {
   const auto value = client::decode_value(write.values.front());
   if (!value) return std::exchange(write.done, {})(std::unexpected(value.error()));
+  if (const std::size_t entries = value->members.size() + value->fields.size();
+      entries > limits::merging_entries) {
+    return std::exchange(write.done, {})(
+        fail(ErrorCode::too_large, "it has " + std::to_string(entries) +
+                                       " members or fields; a merging bucket takes at most " +
+                                       std::to_string(limits::merging_entries)));
+  }
   client::ValueChange change;
   change.assign(*value);
-  // Changes since the read stay. But the read may have missed an own attempt, which must go.
-  if (!write.overwrites && !write.is_in_doubt) change.only_seen(*write.context);
-  write.context.reset();
+  // Remove nothing that others have written since the read. But the read may have missed an own
+  // attempt, which must go.
+  if (!write.overwrites && !write.is_in_doubt) change.only_seen({});
   calls_.write(change.of(write.key), {}, [&write](Result<client::PutResult> written) {
     write.is_in_doubt |= !written && client::in_doubt(written.error());
+    if (!written && written.error().code == ErrorCode::wrong_type) written = has_another_value();
     std::exchange(write.done, {})(std::move(written));
   });
 }

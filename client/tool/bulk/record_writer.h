@@ -36,6 +36,7 @@ class RecordWriter {
  private:
   void read(RecordWrite& write, bool asks_all);
   void send(RecordWrite& write, client::Context context, std::span<const client::Sibling> values);
+  void confirm(RecordWrite& write);
   void assign(RecordWrite& write);
 
   RecordCalls& calls_;
