@@ -242,6 +242,18 @@ class WithOneOwner(FaultCase):
         self.apart(*self.cluster.peers)
         self.assertEqual(self.lines("shop", "--r=all"), expected)
 
+    def test_an_rdb_import_needs_no_more_owners_than_its_w(self):
+        self.addCleanup(self.apart, *self.cluster.peers)
+        self.bucket("database", "--resolver=merge", "--redis-database=5")
+        self.coterie("add-members", "-b", "database", "tags", "red")
+        with open(self.path("dump.rdb"), "wb") as file:
+            subprocess.run(self.command("export", "--format=rdb", "-b", "database"), stdout=file,
+                           stderr=subprocess.DEVNULL, timeout=PATIENCE, check=True)
+        self.coterie("delete", "-b", "database", "--w=all", "tags")
+        self.apart(self.cluster.peers[0])
+        self.coterie("import", "-b", "database", "--w=1", "--retry-for=5s", self.path("dump.rdb"))
+        self.assertEqual(self.coterie("get", "-b", "database", "--r=1", "tags"), '["red"]\n')
+
 
 class WithFaults(FaultCase):
     def test_concurrent_imports_count_once_and_a_backup_keeps_hidden_types(self):

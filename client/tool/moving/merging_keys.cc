@@ -91,8 +91,8 @@ Result<void> MergingWriter::leave_out_existing() {
   std::vector<client::Key> keys;
   keys.reserve(waiting_.size());
   for (const redis::Saved& saved : waiting_) keys.push_back({options_.bucket, saved.key});
-  const bool is_local = options_.w.count == client::Quorum::local;
-  const auto reads = client_.get_many(keys, {.r = is_local ? options_.w : client::Quorum{}});
+  const auto reads =
+      client_.get_many(keys, {.r = options_.w});  // needs no more owners than a write
   for (const auto& read : reads) {
     if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
   }
@@ -114,8 +114,11 @@ Result<void> MergingWriter::write_waiting() {
   std::vector<client::Write> writes;
   writes.reserve(all.size());
   for (const redis::Saved& saved : all) {
-    writes.push_back(
-        client::ValueChange().assign(typed_value_of(saved)).of({options_.bucket, saved.key}));
+    client::ValueChange change;
+    change.assign(typed_value_of(saved));
+    // A retry can come a minute after the key was found absent. What others wrote since must stay.
+    if (!options_.keys.overwrites) change.only_seen({});
+    writes.push_back(change.of({options_.bucket, saved.key}));
   }
   const auto results = client_.write_many(std::move(writes), {.w = options_.w});
   Result<void> outcome;
