@@ -143,6 +143,14 @@ class Tools(MergingCase):
         self.assertEqual({(node["siblings"]["many_writes"], len(node["siblings"]["keys"]))
                           for node in nodes}, {(0, 0)})
 
+    def test_a_map_beyond_the_limit_is_refused_quickly(self):
+        self.merging("huge")
+        fields = dict.fromkeys((f"{n:06}" for n in range(100_000)), 1)
+        self.refused(FAILED, "100000 members or fields; a merging bucket takes at most 10000",
+                     "import", "-b", "huge",
+                     self.file_of([{"key": "map", "type": "map", "value": fields}]))
+        self.refused(USAGE, "unknown field name", "import", self.file_of([{"name": 1, "id": 2}]))
+
     def test_the_sinks_of_the_feed_get_values(self):
         self.merging("fed", LINES)
         events = sorted(objects(self.coterie("changes", "-b", "fed", "--json")),

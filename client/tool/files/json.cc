@@ -17,6 +17,9 @@ namespace coterie::tool {
 namespace {
 
 using Json = nlohmann::ordered_json;
+/// Holds JSON that is read. A Json object compares each new name with all earlier ones, which takes
+/// too long for a large map.
+using Parsed = nlohmann::json;
 using client::ValueType;
 
 /// The highest allowed expiry time: the greatest number of milliseconds that std::chrono can hold.
@@ -32,7 +35,7 @@ Json wrapped(const char* name, const std::string& text) {
 }
 
 /// Returns null unless `json` is a result of wrapped() with this name.
-const std::string* unwrapped(const Json& json, const char* name) {
+const std::string* unwrapped(const Parsed& json, const char* name) {
   if (!json.is_object() || json.size() != 1 || !json.contains(name)) return nullptr;
   return json.at(name).get_ptr<const std::string*>();
 }
@@ -41,7 +44,7 @@ Json bytes_to_json(BytesView bytes) {
   return is_utf8(bytes) ? Json(std::string(bytes)) : wrapped("base64", to_base64(bytes));
 }
 
-std::optional<Bytes> bytes_from_json(const Json& json) {
+std::optional<Bytes> bytes_from_json(const Parsed& json) {
   if (json.is_string()) return json.get<std::string>();
   const std::string* encoded = unwrapped(json, "base64");
   return encoded == nullptr ? std::nullopt : from_base64(*encoded);
@@ -54,7 +57,7 @@ Json field_to_json(const merging::Field& field) {
   return is_exact ? Json(count) : wrapped("count", std::string(field.value));
 }
 
-std::optional<std::int64_t> count_from_json(const Json& json) {
+std::optional<std::int64_t> count_from_json(const Parsed& json) {
   if (json.is_number_integer()) return merging::whole_number(json.dump());
   const std::string* digits = unwrapped(json, "count");
   return digits == nullptr ? std::nullopt : merging::whole_number(*digits);
@@ -77,9 +80,9 @@ Json map_to_json(const std::vector<merging::Field>& fields) {
   return out;
 }
 
-bool take_members(const Json& json, client::SetMembers& out) {
+bool take_members(const Parsed& json, client::SetMembers& out) {
   if (!json.is_array()) return false;
-  for (const Json& each : json) {
+  for (const Parsed& each : json) {
     auto member = bytes_from_json(each);
     if (!member) return false;
     out.insert(*std::move(member));
@@ -87,13 +90,13 @@ bool take_members(const Json& json, client::SetMembers& out) {
   return !out.empty();
 }
 
-bool take_map_field(Bytes name, const Json& json, client::MapFields& out) {
+bool take_map_field(Bytes name, const Parsed& json, client::MapFields& out) {
   if (const auto count = count_from_json(json)) return out.emplace(std::move(name), *count).second;
   auto text = bytes_from_json(json);
   return text && out.emplace(std::move(name), *std::move(text)).second;
 }
 
-bool take_map_fields(const Json& json, client::MapFields& out) {
+bool take_map_fields(const Parsed& json, client::MapFields& out) {
   if (!json.is_structured()) return false;
   for (const auto& [key, each] : json.items()) {
     if (json.is_object()) {
@@ -131,7 +134,7 @@ Json value_to_json(ValueType type, BytesView value) {
 }
 
 /// A counter may also be a number.
-Result<Bytes> value_from_json(ValueType type, const Json& json) {
+Result<Bytes> value_from_json(ValueType type, const Parsed& json) {
   client::TypedValue value{.type = type};
   if (type == ValueType::counter) {
     const auto count =
@@ -163,7 +166,7 @@ Error wrong(const std::string& what) {
   return {.code = ErrorCode::invalid_argument, .message = what};
 }
 
-Result<void> take_field(FileRecord& record, const std::string& full_name, const Json& value) {
+Result<void> take_field(FileRecord& record, const std::string& full_name, const Parsed& value) {
   if (full_name == "expires_ms") {
     if (!value.is_number_unsigned() || value.get<std::uint64_t>() > expires_most) {
       return std::unexpected(wrong("expires_ms is not a number of milliseconds since 1970"));
@@ -193,9 +196,9 @@ Result<void> take_field(FileRecord& record, const std::string& full_name, const 
   return {};
 }
 
-Result<void> take_type(FileRecord& record, const Json& line) {
+Result<void> take_type(FileRecord& record, const Parsed& line) {
   if (!line.contains("type") || line.contains("stored")) return {};  // `stored` names a Redis type
-  const Json& name = line.at("type");
+  const Parsed& name = line.at("type");
   const auto type = name.is_string() ? type_named(name.get<std::string>()) : std::nullopt;
   if (!type) return std::unexpected(wrong("its type is not text, counter, set or map"));
   record.type = *type;
@@ -245,7 +248,7 @@ Result<Bytes> parse_value(ValueType type, std::string_view text) {
   if (type == ValueType::counter) return value_from_json(type, std::string(text));
   // The library takes a null byte for the end of the text.
   if (text.contains('\0')) return not_of_type(type);
-  return value_from_json(type, Json::parse(text, nullptr, /*allow_exceptions=*/false));
+  return value_from_json(type, Parsed::parse(text, nullptr, /*allow_exceptions=*/false));
 }
 
 std::string to_json_line(const FileRecord& record, std::string_view redis_type) {
@@ -260,16 +263,23 @@ std::string to_json_line(const FileRecord& record, std::string_view redis_type) 
 }
 
 Result<FileRecord> from_json_line(std::string_view line, bool* names_type) {
-  const Json parsed = Json::parse(line, nullptr, /*allow_exceptions=*/false);
+  const Parsed parsed = Parsed::parse(line, nullptr, /*allow_exceptions=*/false);
   if (!parsed.is_object()) return std::unexpected(wrong("it is not a JSON object"));
   if (names_type != nullptr) *names_type = parsed.contains("type") && !parsed.contains("stored");
   FileRecord record;
   if (auto taken = take_type(record, parsed); !taken) return std::unexpected(taken.error());
-  for (const auto& [name, value] : parsed.items()) {
-    if (name == "type" || (name == "value" && record.type != ValueType::text)) continue;
-    if (auto taken = take_field(record, name, value); !taken) {
-      return std::unexpected(taken.error());
+  const auto take_fields = [&](const auto& names) -> Result<void> {
+    for (const auto& each : names.items()) {
+      const std::string& name = each.key();
+      if (name == "type" || (name == "value" && record.type != ValueType::text)) continue;
+      if (auto taken = take_field(record, name, parsed.at(name)); !taken) return taken;
     }
+    return {};
+  };
+  if (auto taken = take_fields(parsed); !taken) {
+    // `parsed` has sorted the names, but the user expects to hear of the line's first mistake.
+    if (record.type != ValueType::map) taken = take_fields(Json::parse(line));
+    return std::unexpected(taken.error());
   }
   const bool has_value = parsed.contains("value") || parsed.contains("value_base64");
   if ((record.key.empty() && record.stored.empty()) || !has_value) {
