@@ -81,6 +81,12 @@ Exit run_add(const Arguments& arguments, client::Client& client) {
   warn_of_redis_database(arguments, client);
   const auto done = client.apply(
       batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
+  if (!done && done.error().message.starts_with("the bucket is eventual")) {
+    Error error = done.error();
+    error.message +=
+        ". Counters also work in a bucket from: cluster-admin bucket create NAME --resolver merge";
+    return complain(arguments, error);
+  }
   if (!done) return complain(arguments, done.error());
   std::fputs(report_state(arguments, done->records.front()).c_str(), stdout);
   return Exit::success;

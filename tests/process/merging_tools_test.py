@@ -90,6 +90,7 @@ class Tools(MergingCase):
                 (NOT_FOUND, "not found", "expire", "none", "1h")):
             self.refused(code, message, *words, "-b", "shop")
         self.refused(USAGE, "does not merge", "add-members", "tags", "red")
+        self.refused(USAGE, "--resolver merge", "add", "n", "1")
         self.assertEqual(self.lines("shop"), before)
 
         shop("expire", "full", "1ms")
