@@ -16,6 +16,7 @@ from mock_kafka import MockKafka
 from redis_cluster import RedisCluster
 
 FAILED, USAGE, NOT_FOUND = 1, 2, 3
+GUIDE = pathlib.Path(__file__).parents[2] / "docs/guides/merging.md"
 LATER = 4_000_000_000_123  # an expiry time in milliseconds
 MOST = 2**63 - 1
 BINARY = {"base64": base64.b64encode(b"\xff\x00\n").decode()}
@@ -53,6 +54,16 @@ class MergingCase(FeedCase):
 
 
 class Tools(MergingCase):
+    def test_the_session_of_the_guide_prints_what_the_guide_says(self):
+        page = GUIDE.read_text(encoding="utf-8")
+        session = page.split("```console\n")[1].split("```")[0]
+        self.merging("carts")
+        commands = session.split("$ coterie ")[1:]
+        self.assertTrue(commands)
+        for command in commands:
+            words, printed = command.split("\n", 1)
+            self.assertEqual(self.coterie(*words.split()), printed)
+
     def test_commands_and_the_sdk_change_and_print_each_type(self):
         self.merging("shop")
 
