@@ -53,6 +53,9 @@ wire::Step step_of(const RecordRequest& write) {
   if (const auto revision = revision_in(write.context.value_or(""))) {
     step.condition = wire::Condition::revision;
     step.revision = *revision;
+  } else if (write.context) {
+    // The empty context has seen no value, so the write must not replace one.
+    step.condition = wire::Condition::absent;
   }
   return step;
 }

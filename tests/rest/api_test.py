@@ -74,6 +74,10 @@ class Api(WithCluster):
             self.http.put(bucket, self.key, "stays")
             self.gives(204, self.http.delete(bucket, self.key, context="none"))
             self.assertEqual(self.http.get(bucket, self.key).body, b"stays", bucket)
+        self.gives(204, self.http.put("ordered", self.key, "stays", context="none"))
+        self.gives("condition_failed", self.http.put("ordered", self.key, "v", context="none"))
+        self.gives("condition_failed", self.http.delete("ordered", self.key, context="none"))
+        self.assertEqual(self.http.get("ordered", self.key).body, b"stays")
 
     def test_contexts_are_those_of_the_command_line(self):
         self.http.put("default", self.key, "one")
