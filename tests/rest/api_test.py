@@ -345,7 +345,8 @@ class Api(WithCluster):
                                   ("POST", batch, "[" * 100_000),
                                   ("POST", batch, {"requests": [put] * 1001})):
             self.gives("too_large", self.client().send(method, url, body))
-        for headers in ({"Coterie-Context": "?"}, {"Content-Encoding": "gzip"}):
+        for headers in ({"Coterie-Context": "?"}, {"Content-Encoding": "gzip"},
+                        {"Content-Range": "bytes 4-4/5"}):
             self.gives("invalid_argument", self.client().send("PUT", path, "v", headers))
         self.gives("not_found", self.http.send("GET", "/v1/keys"))
         self.gives("not_found", self.http.send("GET", path))

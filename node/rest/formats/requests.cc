@@ -182,6 +182,10 @@ Transaction::Step read_step(Fields& fields) {
 }  // namespace
 
 Result<void> read_write_headers(const http::Request& request, RecordRequest& write) {
+  // An upload that resumes, as with curl -C, would replace the value with its last part.
+  if (request.has_header("content-range"))
+    return invalid(
+        "a write cannot change a part of a value; send all of it, without Content-Range");
   int given = 0;
   if (const std::string* text = http::find_value(request.headers, "coterie-context")) {
     auto context = parse_context(*text);
