@@ -149,6 +149,9 @@ paths:
     post:
       operationId: batch
       summary: Runs many requests. Each succeeds or fails alone. Those for the same record run in their order.
+      description: |
+        If a request fails as `retryable` or with an unknown outcome, the later requests for the same record do not run.
+        They fail as `retryable`, so that the client can repeat them in their order.
       parameters:
         - $ref: "#/components/parameters/bucket"
         - $ref: "#/components/parameters/r"

@@ -66,9 +66,11 @@ class Faults(unittest.TestCase):
         self.cluster.start()
         http = self.client()
         http.put("newest", "large", LARGE)
-        results = http.batch("newest", [{"op": "get", "key": "large"}] * 3)
-        self.assertEqual(["record" in result for result in results], [True, True, False])
-        self.assertTrue(results[-1]["error"]["retryable"])
+        results = http.batch("newest", [{"op": "get", "key": "large"}] * 3
+                             + [{"op": "delete", "key": "large"}])
+        # The delete must not overtake the read that the client will repeat.
+        self.assertEqual([list(result) for result in results], [["record"]] * 2 + [["error"]] * 2)
+        self.assertTrue(all(result["error"]["retryable"] for result in results[2:]))
         unread = []
         for _ in range(24):  # a shard keeps 256 MiB, and the kernel some more
             idle = self.client().connection

@@ -15,6 +15,11 @@
 namespace coterie::rest {
 namespace {
 
+/// Returns true if the client may repeat the failed request, or if it may still take effect.
+bool may_run_later(ErrorCode code) {
+  return retryable(code) || code == ErrorCode::expired || executed(code) == Executed::unknown;
+}
+
 class BatchJob final : public Job {
  public:
   BatchJob(Exchange& exchange, std::vector<RecordRequest> requests)
@@ -23,6 +28,7 @@ class BatchJob final : public Job {
                  exchange.parameters().quorums},
         requests_(std::move(requests)),
         followers_(requests_.size()),
+        must_wait_(requests_.size()),
         results_(requests_.size()),
         until_(exchange.context().loop.clock.now() + limits::rest_batch_time) {
     std::map<std::pair<BytesView, BytesView>, std::size_t> last;
@@ -53,7 +59,12 @@ class BatchJob final : public Job {
     exchange_.respond(std::move(body));
   }
 
-  [[nodiscard]] Result<void> check(const RecordRequest& request) const {
+  [[nodiscard]] Result<void> check(std::size_t index) const {
+    if (must_wait_[index]) {
+      return fail(ErrorCode::unavailable,
+                  "an earlier request for this record has failed; send this one again after it");
+    }
+    const RecordRequest& request = requests_[index];
     const auto role = request.kind == Kind::get ? accounts::Role::read : accounts::Role::write;
     if (auto fine = exchange_.guard().may(role, records_.bucket, request.key); !fine) return fine;
     if (exchange_.context().loop.clock.now() >= until_) {
@@ -75,7 +86,7 @@ class BatchJob final : public Job {
 
   void begin(std::size_t index) {
     RecordRequest& request = requests_[index];
-    if (const auto fine = check(request); !fine) return end(index, std::unexpected(fine.error()));
+    if (const auto fine = check(index); !fine) return end(index, std::unexpected(fine.error()));
     ++in_flight_;
     auto then = [this, index](const Result<RecordState>& state) {
       --in_flight_;
@@ -101,13 +112,17 @@ class BatchJob final : public Job {
     }
     json.close('}');
     result_bytes_ += results_[index].size();
-    if (const auto follower = followers_[index]) ready_.push_back(*follower);
+    const auto follower = followers_[index];
+    if (!follower) return;
+    must_wait_[*follower] = !state && may_run_later(state.error().code);
+    ready_.push_back(*follower);
   }
 
   Exchange& exchange_;
   Records records_;
   std::vector<RecordRequest> requests_;
   std::vector<std::optional<std::size_t>> followers_;  // the next request for the same record
+  std::vector<bool> must_wait_;  // true if the request before it for the same record may run later
   std::vector<Bytes> results_;
   Instant until_;
   std::deque<std::size_t> ready_;
