@@ -35,7 +35,8 @@ struct Context {
   std::map<ConnectionId, http::Connection*> strangers = {};
   /// The connections that may have a large answer to send.
   std::map<ConnectionId, http::Connection*> senders = {};
-  std::size_t body_bytes = 0;  ///< of the requests in progress
+  std::size_t body_bytes = 0;    ///< of the requests in progress
+  std::size_t result_bytes = 0;  ///< of the batches in progress
   std::size_t feeds = 0;
 };
 

@@ -80,6 +80,21 @@ class Faults(unittest.TestCase):
         self.assertRaises((IncompleteRead, ConnectionError),
                           lambda: [len(answer.read()) for answer in unread])
 
+    def test_the_results_of_all_batches_together_are_bounded(self):
+        self.cluster = self.enterContext(HttpCluster(peers=1))
+        # With so much memory, the batches of the shard may hold 32 MiB. It is enough for one.
+        with open(self.cluster.peers[0].config, "a", encoding="utf-8") as config:
+            config.write(f"[limits]\nmemory_bytes = {320 << 20}\n")
+        self.cluster.start()
+        self.client().put("newest", "large", LARGE[:1 << 20])
+        reads = [{"op": "get", "key": "large"}] * 30
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            batches = list(pool.map(lambda http: http.batch("newest", reads),
+                                    [self.client() for _ in range(4)]))
+        self.assertTrue(all("record" in results[0] for results in batches))
+        self.assertIn("is full", str([result.get("error") for result in sum(batches, [])]))
+        self.assertTrue(all("record" in result for result in self.client().batch("newest", reads)))
+
     def test_errors_say_whether_a_write_may_have_happened(self):
         self.start(peers=3)
         http = self.client()

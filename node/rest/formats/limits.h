@@ -19,6 +19,9 @@ inline constexpr std::size_t rest_batch_window = 64;
 /// this time.
 inline constexpr std::size_t rest_batch_answer_bytes = 32U << 20;
 inline constexpr std::chrono::seconds rest_batch_time{10};
+/// A batch stops reading at this smaller size while the results of all batches of the shard exceed
+/// half of the shard's limit for unread answers.
+inline constexpr std::size_t rest_batch_answer_bytes_least = 256U << 10;
 
 /// A page of a range takes records from further partitions for this long.
 inline constexpr std::chrono::seconds rest_page_time{1};

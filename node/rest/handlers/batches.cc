@@ -39,6 +39,8 @@ class BatchJob final : public Job {
     }
   }
 
+  ~BatchJob() override { exchange_.context().result_bytes -= result_bytes_; }
+
   void start() override { go_on(); }
 
  private:
@@ -56,6 +58,7 @@ class BatchJob final : public Job {
     json.open('{').key("results").open('[');
     for (Bytes& result : results_) json.raw(std::exchange(result, {}));
     json.close(']').close('}');
+    exchange_.context().result_bytes -= std::exchange(result_bytes_, 0);
     exchange_.respond(std::move(body));
   }
 
@@ -79,7 +82,13 @@ class BatchJob final : public Job {
     return records_.check(request);
   }
 
-  [[nodiscard]] bool is_full() const { return result_bytes_ > limits::rest_batch_answer_bytes; }
+  /// Each batch may have some results, so that all clients make progress.
+  [[nodiscard]] bool is_full() const {
+    const Context& context = exchange_.context();
+    const bool is_crowded = context.result_bytes > context.unread_bytes / 2;
+    return result_bytes_ >
+           (is_crowded ? limits::rest_batch_answer_bytes_least : limits::rest_batch_answer_bytes);
+  }
   static std::unexpected<Error> too_much() {
     return fail(ErrorCode::overloaded, "the answer of the batch is full; send this request again");
   }
@@ -112,6 +121,7 @@ class BatchJob final : public Job {
     }
     json.close('}');
     result_bytes_ += results_[index].size();
+    exchange_.context().result_bytes += results_[index].size();
     const auto follower = followers_[index];
     if (!follower) return;
     must_wait_[*follower] = !state && may_run_later(state.error().code);
