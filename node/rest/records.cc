@@ -114,7 +114,8 @@ void replace_values(const Records& records, RecordRequest request, Records::Then
 Result<void> Records::check(const RecordRequest& request) const {
   if (request.kind == RequestKind::change && !bucket.is_merging()) {
     return invalid(
-        "operations need a bucket that merges: cluster-admin bucket create NAME --resolver merge");
+        "to write a value, use PUT; operations need a bucket that merges: cluster-admin bucket "
+        "create NAME --resolver merge");
   }
   if (request.condition != wire::Condition::none && !bucket.is_linearizable()) {
     return invalid(

@@ -326,6 +326,7 @@ class Api(WithCluster):
                 ("hexadecimal", "PUT", path + "?sort_key=%", "v"),
                 ("is empty", "PUT", key_path("default", ""), "v"),
                 ("no body", "GET", path, "v"),
+                ("use PUT", "POST", path, "v"),
                 ("not valid JSON", "POST", batch, '{"requests": ['),
                 ("must be a JSON object", "POST", batch, "[]"),
                 ("requests[1].ttl is unknown", "POST", batch,
