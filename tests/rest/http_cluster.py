@@ -151,7 +151,8 @@ class HttpCluster(SafeCluster):
                 return client.send("GET", path).outcome == outcome
 
         for at, peer in enumerate(self.peers):
-            wait_until(lambda: not peer.is_running() or holds(at), f"{path}: {outcome} at {at}")
+            if "http" in peer.ports:
+                wait_until(lambda: not peer.is_running() or holds(at), f"{path}: {outcome} at {at}")
 
     def start(self, preload=None):
         super().start(preload)

@@ -5,6 +5,7 @@ foreach name, options : {
   'faults': {'suites': 'asan'},
   'merging': {},
   'typescript': {'sanitize': false},
+  'upgrade': {},
 }
   process_tests += [['http ' + name, files(name + '_test.py'), options]]
 endforeach

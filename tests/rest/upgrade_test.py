@@ -1,0 +1,48 @@
+"""The HTTP port while a node still runs the last release."""
+
+import os
+import unittest
+
+from http_cluster import HttpCluster
+from cluster import wait_until
+from releases import LAST, node_of
+from safe_cluster import SafeCluster
+
+KEYS = [f"k{i}" for i in range(40)]
+
+
+class HalfUpgraded(HttpCluster):
+    """The last peer runs the last release, and has no HTTP port."""
+
+    def configure(self, peer, zone, cluster):
+        if peer is self.peers[-1]:
+            peer.program = node_of(LAST)
+            SafeCluster.configure(self, peer, zone, cluster)
+        else:
+            super().configure(peer, zone, cluster)
+
+
+class Upgrade(unittest.TestCase):
+    def test_ranges_and_the_feed_have_the_keys_of_all_nodes_on_encrypted_disks(self):
+        cluster = self.enterContext(HalfUpgraded(peers=4))
+        for peer in cluster.peers:
+            cluster.set_storage_keys(peer, os.urandom(32).hex())
+        cluster.start()
+        for bucket in ("eventual", "linearizable"):
+            cluster.create(bucket, "--kind", bucket, "--feed", "1h")
+            http, reader = (self.enterContext(cluster.client(at)) for at in (0, 1))
+            lines, seen = reader.feed(bucket, from_now="true").lines(), set()
+            next(lines)
+            http.batch(bucket, [{"op": "put", "key": key, "value": "v" * 5000} for key in KEYS])
+            self.assertCountEqual([each["key"] for page in http.pages(bucket) for each in page],
+                                  KEYS)
+
+            def has_all_events():
+                seen.update(event.get("key") for event in next(lines)["events"])
+                return seen.issuperset(KEYS)
+
+            wait_until(has_all_events, f"the events of {bucket}")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
