@@ -337,6 +337,21 @@ class BothClients(unittest.TestCase):
                     os._exit(count)
             self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 1)
 
+    def test_a_fork_neither_holds_nor_releases_the_lock_of_its_parent(self):
+        with coterie.Client(CLUSTER.address(1), timeout=PATIENCE) as client:
+            with client.bucket("locks").lock("forked", ttl=PATIENCE) as lock:
+                child, code = os.fork(), 2
+                if not child:
+                    try:
+                        was_held = lock.is_held
+                        lock.release()
+                        code = int(was_held)
+                    finally:
+                        os._exit(code)
+                code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+                client.bucket("locks").transact([lock.guard()])
+                self.assertEqual(code, 0)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import math
+import os
 import re
 import secrets
 from collections.abc import Callable
@@ -80,6 +81,7 @@ class AsyncLock:
         self._on_losing = on_losing
         self._lease = b""
         self._token = 0
+        self._process = 0  # the id of the process that has taken the lock
         self._renewed = -math.inf
         self._stop: Stop | None = None
         self._is_in_use = False
@@ -98,7 +100,7 @@ class AsyncLock:
     @property
     def is_held(self) -> bool:
         """True as long as it is certain that nobody else holds the lock."""
-        return now() < self._renewed + self._ttl * _ENDS_AT
+        return self._process == os.getpid() and now() < self._renewed + self._ttl * _ENDS_AT
 
     @property
     def token(self) -> int:
@@ -116,7 +118,7 @@ class AsyncLock:
         holds it after the time `wait`."""
         if self._is_in_use:
             raise invalid("this lock object is in use; call lock() once for each holder")
-        self._is_in_use = True
+        self._is_in_use, self._process = True, os.getpid()
         try:
             await self._take_when_free()
         except BaseException:
@@ -129,6 +131,9 @@ class AsyncLock:
         cluster cannot be reached, the lock becomes free after its time to live."""
         stop, self._stop = self._stop, None
         if stop is None:
+            return
+        if self._process != os.getpid():  # after a fork, the lock stays with the parent
+            self._is_in_use, self._renewed = False, -math.inf
             return
         was_held = self.is_held
         try:
