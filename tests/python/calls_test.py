@@ -78,6 +78,7 @@ class Blocking(unittest.TestCase):
             with self.subTest(line=mistake.__code__.co_firstlineno):
                 self.assertRaises(coterie.InvalidArgument, mistake)
         self.assertRaises(TypeError, self.plain.put, "k", 5)
+        self.assertRaises(TypeError, self.locks.lock, "k", on_losing=asyncio.Queue().put)
         self.assertRaises(TypeError, self.merging.increment, "k", 1.5)
         self.assertFalse(self.plain.get("k"))
         with self.assertRaises(coterie.Error) as caught:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import inspect
 import math
 import os
 import re
@@ -74,6 +75,9 @@ class AsyncLock:
             raise invalid("the time to live of a lock must be between a second and a day")
         if wait is not None and not wait >= 0:
             raise invalid("the time to wait for a lock must not be negative")
+        if inspect.iscoroutinefunction(on_losing):
+            raise TypeError("on_losing must be a plain function; it may cancel a task or set an "
+                            "event")
         self._session, self._bucket_path, self._timeout = session, bucket_path, timeout
         self._name, self._holder, self._ttl_ms = name, holder, ttl_ms
         self._ttl = ttl_ms / 1000
