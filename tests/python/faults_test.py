@@ -1,6 +1,7 @@
 """The Python package while nodes die or hang and answers get lost; with sites, TLS and accounts."""
 
 import concurrent.futures
+import json
 import os
 import pathlib
 import queue
@@ -115,6 +116,20 @@ class Faults(unittest.TestCase):
                 proxy.faults = [(method, "hold")]
                 self.assertRaises(coterie.UnknownOutcome, write)
                 self.assertFalse(plain.get(key))
+
+    def test_an_address_that_leads_to_another_cluster_gets_no_writes(self):
+        other, cluster = self.start("--nodes 1"), self.start("--nodes 1")
+        tunnel = self.enterContext(FaultyProxy(cluster.address(1)))
+        listed = json.loads(tunnel.deliver(("GET", "/v1/nodes"))[2])
+        listed["nodes"] += [{"id": port, "self": False, "state": "alive", "site": "",
+                             "address": other.address(1, port)} for port in ("http", "admin")]
+        for client in self.both_clients(tunnel.address):
+            tunnel.faults = [("GET", listed)]
+            for number in range(6):
+                client.bucket().put(f"key {number}", "value")
+        for nodes, count in ((other, 0), (cluster, 6)):
+            with coterie.Client(nodes.address(1), timeout=PATIENCE) as client:
+                self.assertEqual(len(list(client.bucket().scan())), count)
 
     def test_a_batch_repeats_only_what_was_refused_and_not_overtaken(self):
         cluster = self.start("--nodes 1")

@@ -49,6 +49,8 @@ class Nodes:
         # The id of the node that has last answered at each seed. The client keeps using the seed,
         # because the node's own address may be unreachable from here.
         self._seed_ids: dict[str, str] = {}
+        self._member_ids: set[str] = set()
+        self._confirmed: set[str] = set()  # the URLs that are known to lead to this cluster
         self._failures: dict[str, _Failure] = {}
         self._refreshed = -math.inf
         self._salt = random.getrandbits(32)  # gives each client its own order of the nodes
@@ -69,8 +71,24 @@ class Nodes:
         urls = [node.url for node in sorted(self._nodes, key=self._rank)] + self._seeds
         return min(urls, key=self._failed_at)
 
+    def is_confirmed(self, url: str) -> bool:
+        """Returns False if the URL may lead to another cluster. Behind a tunnel, for example, a
+        node's address 127.0.0.1:8099 means the client's own machine."""
+        return url in self._seeds or url in self._confirmed
+
+    def confirm(self, asked: str, members: list[Any]) -> bool:
+        """Returns True if the node that has sent this list belongs to the cluster of the seeds."""
+        if asked not in self._seeds and self._member_ids.isdisjoint(one["id"] for one in members):
+            return False
+        self._confirmed.add(asked)
+        return True
+
     def learn(self, asked: str, members: list[Any]) -> None:
         """Takes the list of nodes that the node at the URL `asked` has sent."""
+        ids = {member["id"] for member in members}
+        if ids.isdisjoint(self._member_ids):  # a seed may lead to a new cluster
+            self._confirmed = set()
+        self._member_ids = ids
         own = next((member for member in members if member["self"]), None)
         if own is not None and asked in self._seeds:
             self._seed_ids[asked] = own["id"]
@@ -111,6 +129,7 @@ class Nodes:
         return url in self._failures
 
     def on_failure(self, url: str, now: float) -> None:
+        self._confirmed.discard(url)
         earlier = self._failures.get(url)
         pause = min(PROBE_MOST, 2 * earlier.pause) if earlier else PROBE_LEAST
         self._failures[url] = _Failure(now, pause, now + pause)

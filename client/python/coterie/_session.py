@@ -17,7 +17,7 @@ import httpx
 
 from ._io import Body, Io, now
 from ._nodes import Nodes
-from .errors import Error, Unavailable, UnknownOutcome, error_from, unavailable
+from .errors import AccessDenied, Error, Unavailable, UnknownOutcome, error_from, unavailable
 
 #: The seconds that a node has to accept a connection, or to answer a call that may be repeated.
 #: They double whenever a node has used them up.
@@ -141,6 +141,8 @@ class Session:
                 await self._attempt(probed, _read("/readyz"),
                                     Attempts(attempts.left(), attempts.patience()))
         url = self._nodes.choose()
+        if not self._nodes.is_confirmed(url):
+            await self._members_at(url, attempts)
         if not call.is_repeatable:
             if self._nodes.has_failed(url):
                 # All nodes have failed. If this one still hangs, a write would end in doubt.
@@ -152,13 +154,27 @@ class Session:
     async def _refresh(self, attempts: Attempts) -> None:
         if url := self._nodes.begin_refresh(now()):
             try:
-                answer = await self._attempt(url, _read("/v1/nodes"), attempts)
-                self._nodes.learn(url, _members_in(answer))
+                self._nodes.learn(url, await self._members_at(url, attempts))
             except Error:
                 if not self._nodes.are_known():
                     raise
         if not self._nodes.are_known():
             raise unavailable("no node of the client's site has an HTTP port")
+
+    async def _members_at(self, url: str, attempts: Attempts) -> list[Any]:
+        """Returns a node's list of nodes. Leaves the node if it is not of this cluster."""
+        try:
+            members = _members_in(await self._attempt(url, _read("/v1/nodes"), attempts))
+        except Error as error:
+            if error.retryable or isinstance(error, AccessDenied) or self._nodes.is_confirmed(url):
+                raise
+            why = error.message
+        else:
+            if self._nodes.confirm(url, members):
+                return members
+            why = f"{url} is a node of another cluster; check `advertise.http`"
+        self.avoid(url)
+        raise unavailable(why)
 
     async def _attempt(self, url: str, call: Call, attempts: Attempts) -> Answer:
         if self._is_closed:
