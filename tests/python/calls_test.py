@@ -4,12 +4,14 @@ import asyncio
 import concurrent.futures
 import contextlib
 import datetime
+import gc
 import os
 import pickle
 import queue
 import subprocess
 import time
 import unittest
+import warnings
 
 from local_nodes import LocalNodes, async_client, coterie, on_loop
 
@@ -242,13 +244,13 @@ class Blocking(unittest.TestCase):
         self.assertEqual(tokens, sorted(set(tokens)))
 
     def test_a_lock_that_is_taken_away_says_so(self):
-        warnings = queue.Queue()
+        losses = queue.Queue()
         with self.assertRaises(coterie.LockLost):
-            with self.locks.lock(self.key, ttl=4, on_losing=warnings.put) as lock:
+            with self.locks.lock(self.key, ttl=4, on_losing=losses.put) as lock:
                 report = [lock.guard(), Step.put(self.key, "text", sort_key="report")]
                 self.locks.transact(report)
                 self.locks.delete(self.key)
-                self.assertIsInstance(warnings.get(timeout=PATIENCE), coterie.LockLost)
+                self.assertIsInstance(losses.get(timeout=PATIENCE), coterie.LockLost)
                 self.assertRaises(coterie.ConditionFailed, self.locks.transact, report)
         self.assertFalse(lock.is_held)
         self.locks.put(self.key + " data", "precious")
@@ -321,6 +323,14 @@ class BothClients(unittest.TestCase):
                 return [record.text for record in client.bucket().range("notebook")]
 
         self.assertEqual(asyncio.run(as_in_a_notebook()), ["cell"])
+
+    def test_an_async_client_outlives_its_event_loop(self):
+        client = coterie.AsyncClient(CLUSTER.address(1), discover=False, timeout=PATIENCE)
+        with warnings.catch_warnings(action="ignore", category=ResourceWarning):
+            counts = [asyncio.run(client.bucket("merging").increment("loops")) for _ in range(3)]
+            asyncio.run(client.close())
+            gc.collect()
+        self.assertEqual(counts, [1, 2, 3])
 
     def test_a_fork_does_not_use_the_connections_of_its_parent(self):
         def new_connections(bucket):

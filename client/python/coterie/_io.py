@@ -80,8 +80,9 @@ class _Connections(Generic[T]):
 
 
 class Io(abc.ABC):
-    #: A call holds this while it runs.
-    turn: contextlib.AbstractAsyncContextManager[None] = contextlib.nullcontext()
+    def turn(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """A call holds the result while it runs."""
+        return contextlib.nullcontext()
 
     @abc.abstractmethod
     async def open(self, request: httpx.Request) -> tuple[httpx.Response, Body]:
@@ -154,13 +155,34 @@ class BlockingIo(Io):
             transport.close()
 
 
-class AsyncIo(Io):
+class _LoopState:
+    """The parts of an AsyncIo that work in only one event loop."""
+
     def __init__(self, tls: ssl.SSLContext) -> None:
-        self._connections = _Connections(lambda: httpx.AsyncHTTPTransport(verify=tls))
+        self.connections = _Connections(lambda: httpx.AsyncHTTPTransport(verify=tls))
         self.turn = asyncio.Semaphore(CALLS_AT_ONCE)
 
+
+class AsyncIo(Io):
+    def __init__(self, tls: ssl.SSLContext) -> None:
+        self._tls = tls
+        self._of_loop: dict[asyncio.AbstractEventLoop, _LoopState] = {}
+
+    def _state(self) -> _LoopState:
+        loop = asyncio.get_running_loop()
+        if loop not in self._of_loop:
+            for earlier in list(self._of_loop):
+                if earlier.is_closed():  # the garbage collector closes its sockets
+                    self._of_loop.pop(earlier, None)
+            self._of_loop[loop] = _LoopState(self._tls)
+        return self._of_loop[loop]
+
+    def turn(self) -> contextlib.AbstractAsyncContextManager[None]:
+        return self._state().turn
+
     async def open(self, request: httpx.Request) -> tuple[httpx.Response, Body]:
-        transport = self._connections.take(request.url)
+        connections = self._state().connections
+        transport = connections.take(request.url)
 
         async def body() -> Body:
             try:
@@ -168,7 +190,7 @@ class AsyncIo(Io):
                     yield piece
             finally:
                 await response.aclose()
-                if not self._connections.keeps(request.url, transport):
+                if not connections.keeps(request.url, transport):
                     await transport.aclose()
 
         # anyio can swallow a cancellation that arrives while it connects. In a task of its own, it
@@ -181,7 +203,7 @@ class AsyncIo(Io):
                 await asyncio.wait([sending], timeout=_CANCEL_AGAIN)
             if not sending.cancelled():
                 sending.exception()  # marks an error as seen
-            self._connections.all.discard(transport)
+            connections.all.discard(transport)
             await transport.aclose()
             raise
         return response, body()
@@ -205,5 +227,5 @@ class AsyncIo(Io):
         return stop
 
     async def close(self) -> None:
-        for transport in list(self._connections.all):
+        for transport in list(self._state().connections.all):
             await transport.aclose()

@@ -122,7 +122,7 @@ class Session:
     async def send(self, call: Call, timeout: float) -> Answer:
         """Returns the first good answer, or raises the error of the last attempt."""
         turn: contextlib.AbstractAsyncContextManager[None] = \
-            contextlib.nullcontext() if call.is_urgent or call.waits else self.io.turn
+            contextlib.nullcontext() if call.is_urgent or call.waits else self.io.turn()
         async with turn:
             attempts = Attempts(timeout + call.waits, call.patience)
             while True:

@@ -61,7 +61,7 @@ class ClientBase:
 
 
 class AsyncClient(ClientBase):
-    """A client of a cluster. It connects at its first call, and belongs to that event loop."""
+    """A client of a cluster. It connects at its first call in each event loop."""
 
     _make_io = AsyncIo
 
