@@ -168,6 +168,24 @@ class Faults(unittest.TestCase):
             self.assertEqual(proxy.deliver(proxy.held.pop())[0], 412)
             self.assertEqual(list(events.changes(reader=name, follow=False)), [])
 
+    def test_a_reader_goes_on_while_its_cursor_cannot_be_stored(self):
+        cluster = self.start("--nodes 1", BUCKETS)
+        proxy = self.enterContext(FaultyProxy(cluster.address(1)))
+        full = {"error": {"code": "read_only", "message": "", "executed": "no", "retryable": True,
+                          "retry_after_ms": 3_600_000}}
+        for name, client in zip("ab", self.both_clients(proxy.address, discover=False)):
+            events = client.bucket("events")
+            for number in range(6):  # these fill several pages
+                events.put(f"key {number}", "v" * 500_000)
+            next(events.change_pages(reader=name, follow=False))
+            proxy.faults, keys = [("PUT", full)] * 100, set()
+            with self.assertRaisesRegex(coterie.Error, "read_only"):
+                for event in events.changes(reader=name, follow=False):
+                    if isinstance(event, coterie.RecordChanged):
+                        keys.add(event.record.key)
+            self.assertEqual(len(keys), 6)
+            proxy.faults = []
+
     def test_without_a_cluster_a_holder_is_warned_and_a_write_is_refused(self):
         cluster = self.start("--nodes 1", BUCKETS)
         clients, warnings = self.both_clients(cluster.address(1)), queue.Queue()

@@ -17,6 +17,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return proxy.held.append(request)
         status, headers, answer = (200, [], json.dumps(fault).encode()) \
             if isinstance(fault, dict) else proxy.deliver(request)
+        if isinstance(fault, dict) and "error" in fault:
+            status = 503
         if fault == "lose":
             return None
         if fault == "504":

@@ -12,7 +12,7 @@ from typing import Any
 from ._encoding import from_json, stated, to_body, to_segment
 from ._io import now
 from ._session import Answer, Call, Session
-from .errors import ConditionFailed, Error, Unavailable, error_from, unavailable
+from .errors import ConditionFailed, Error, error_from, unavailable
 from .records import Record, record_from
 
 #: A node sends a page at least every 5 seconds. After this many, its stream counts as broken.
@@ -107,7 +107,7 @@ class _StoredCursor:
         self._revision = "0"
         self._cursor: str | None = None
         self._in_doubt: set[str] = set()  # the cursors that were sent since the last answer
-        self._sent_at = -math.inf
+        self._due_at = -math.inf
 
     async def load(self) -> str | None:
         answer = await self._session.send(
@@ -120,14 +120,20 @@ class _StoredCursor:
         return self._cursor
 
     async def store_if_due(self, cursor: str) -> None:
-        if now() >= self._sent_at + _COMMIT_PAUSE:
-            with contextlib.suppress(Unavailable):  # a later page tries again
-                await self.store(cursor)
+        if now() < self._due_at:
+            return
+        try:
+            await self.store(cursor)
+        except Error as error:
+            if not error.retryable:
+                raise
+            # The nodes are away or full. Reading gets as much time as this attempt may have taken.
+            self._due_at = now() + self._timeout
 
     async def store(self, cursor: str) -> None:
         while cursor != self._cursor:
             self._in_doubt.add(cursor)
-            self._sent_at = now()
+            self._due_at = now() + _COMMIT_PAUSE
             # The revision makes sure that a late attempt cannot move the cursor back.
             body = to_body({"cursor": cursor, "revision": self._revision})
             try:
