@@ -97,7 +97,10 @@ class Blocking(unittest.TestCase):
         self.assertEqual(sorted(record.siblings), [b"jam tea", b"tea milk"])
         self.assertRaises(coterie.TooManySiblings, lambda: record.value)
         self.assertRaises(coterie.TooManySiblings, self.plain.update, self.key, lambda _: "lost")
-        self.assertEqual(self.plain.get(self.key, resolver=union).text, "jam milk tea")
+        resolved = self.plain.get(self.key, resolver=union)
+        self.assertEqual(resolved.text, "jam milk tea")
+        self.assertEqual(resolved.values[0].expires_ms,
+                         max(value.expires_ms for value in record.values))
         merged, = self.plain.get(self.key).values
         self.assertAlmostEqual(merged.expires_ms, record.values[0].expires_ms, delta=60_000)
 
@@ -107,6 +110,14 @@ class Blocking(unittest.TestCase):
                          newest.upper())
         self.assertIsNone(self.plain.update(self.key, lambda _: None))
         self.assertFalse(self.plain.get(self.key))
+
+    def test_a_slow_function_does_not_extend_the_expiry(self):
+        self.plain.put(self.key, "old", ttl=3600)
+        before, began = self.plain.get(self.key).values[0].expires_ms, time.monotonic()
+        self.plain.update(self.key, lambda _: time.sleep(0.5) or "new")
+        requests_ms = (time.monotonic() - began - 0.5) * 1000
+        self.assertAlmostEqual(self.plain.get(self.key).values[0].expires_ms, before,
+                               delta=requests_ms + 100)
 
     def test_concurrent_updates_lose_nothing(self):
         def add_words(bucket, writer):

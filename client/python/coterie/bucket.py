@@ -11,6 +11,7 @@ from typing import Any, Literal, TypeVar
 
 from ._encoding import (Data, Seconds, checked_context, stated, to_body, to_bytes, to_int64, to_ms,
                         to_seconds, to_segment, to_url)
+from ._io import now
 from ._session import Attempts, Call, Session
 from .errors import ConditionFailed, Error, error_from, invalid
 from .feed import ChangePage, Event, Feed
@@ -44,13 +45,13 @@ class AsyncBucket:
         """Reads a key. An absent key is no error.
 
         If the key has siblings, `resolver` merges them, and the client writes the result back."""
-        record, ttl = await self._read(key, sort_key)
+        record, ends = await self._read(key, sort_key)
         if resolver is None or len(record.values) < 2:
             return record
         merged, context = resolver(record.siblings), record.context
         with contextlib.suppress(Error):  # the next read merges the siblings again
-            context = (await self._replace(record, merged, ttl)).context
-        values = () if merged is None else (Value(to_bytes(merged)),)
+            context = (await self._replace(record, merged, _time_until(ends))).context
+        values = () if merged is None else (Value(to_bytes(merged), 0, _last_expiry(record)),)
         return dataclasses.replace(record, values=values, context=context)
 
     async def put(self, key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
@@ -82,14 +83,14 @@ class AsyncBucket:
         value. A bucket with siblings keeps both values, and the next `resolver` merges them."""
         attempts = Attempts(self._timeout)
         while True:
-            record, ttl_left = await self._read(key, sort_key)
+            record, ends = await self._read(key, sort_key)
             if resolver is None or len(record.values) < 2:
                 value = function(record.value)
             else:
                 merged = resolver(record.siblings)
                 value = function(None if merged is None else to_bytes(merged))
             try:
-                await self._replace(record, value, ttl_left if ttl is None else ttl)
+                await self._replace(record, value, _time_until(ends) if ttl is None else ttl)
                 return None if value is None else to_bytes(value)
             except ConditionFailed as conflict:
                 pause = attempts.next_pause(conflict)
@@ -234,7 +235,7 @@ class AsyncBucket:
         return f"{self._path}/keys/{to_url(key)}"
 
     async def _read(self, key: Data, sort_key: Data) -> tuple[Record, float | None]:
-        """Also returns the seconds until the last value expires, or None if it never does."""
+        """Also returns when the last value expires on the clock now(), or None for never."""
         query = _key_query(sort_key, self._read_options | {"format": "json"})
         call = Call("GET", self._key_path(key), query, is_repeatable=True, may_be_absent=True)
         answer = await self._session.send(call, self._timeout)
@@ -242,10 +243,8 @@ class AsyncBucket:
             return Record(to_bytes(key), to_bytes(sort_key), (), answer.headers["Coterie-Context"],
                           0, *quorum_in(answer.headers)), None
         record = record_from(answer.json())
-        ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
-        if not ends or len(ends) < len(record.values):
-            return record, None
-        return record, max(max(ends) - answer.time_ms(), 1) / 1000
+        ends_ms = _last_expiry(record)
+        return record, None if ends_ms is None else now() + (ends_ms - answer.time_ms()) / 1000
 
     async def _replace(self, record: Record, value: Data | None, ttl: Seconds | None) -> Written:
         if value is None:
@@ -275,6 +274,15 @@ class AsyncBucket:
             if page["cursor"] is None:
                 return
             query["cursor"] = page["cursor"]
+
+
+def _last_expiry(record: Record) -> int | None:
+    ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
+    return max(ends) if ends and len(ends) == len(record.values) else None
+
+
+def _time_until(moment: float | None) -> float | None:
+    return None if moment is None else max(moment - now(), 0.001)
 
 
 def _key_query(sort_key: Data, options: dict[str, Any]) -> dict[str, Any]:
