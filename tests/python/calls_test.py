@@ -76,6 +76,7 @@ class Blocking(unittest.TestCase):
                         lambda: self.client.bucket(r=9).get("k"),
                         lambda: self.locks.lock("k", ttl=0.5), lambda: self.plain.increment("k"),
                         lambda: self.connect("host:port"), lambda: self.connect("ftp://host"),
+                        lambda: self.connect("host", tls_authority=""),
                         lambda: self.connect("host", user="ann")):
             with self.subTest(line=mistake.__code__.co_firstlineno):
                 self.assertRaises(coterie.InvalidArgument, mistake)
@@ -180,6 +181,7 @@ class Blocking(unittest.TestCase):
                          sort_keys)
         part = self.plain.range(self.key, start=sort_keys[3], end=sort_keys[20], page_size=4)
         self.assertEqual([record.sort_key for record in part], sort_keys[3:20])
+        self.assertEqual(list(self.plain.range(self.key, end="")), [])
         whole = [(record.key, record.sort_key) for record in self.plain.scan(page_size=10)]
         self.assertEqual([sort for key, sort in whole if key == self.key.encode()], sort_keys)
         self.assertCountEqual(whole, [(record.key, record.sort_key)

@@ -195,6 +195,8 @@ class AsyncBucket:
               page_size: int = 1000) -> AsyncGenerator[Record, None]:
         """Yields the records of a key in the order of their sort keys, from `start` to before
         `end`. Its pages may show different moments."""
+        if end is not None and not to_bytes(end):
+            start = end = b"\0"  # an empty range; the node would take an empty end for no end
         bounds = {"key": key, "from": start, "to": end}
         query = {name: to_url(bound) for name, bound in bounds.items() if bound is not None}
         return self._records({**query, "key_encoding": "base64", "limit": page_size})

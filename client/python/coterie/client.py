@@ -40,6 +40,8 @@ class ClientBase:
             raise invalid("pass both `user` and `password`, or neither")
         if not discover and (site is not None or may_leave_site):
             raise invalid("without `discover`, the seeds decide about the site")
+        if tls_authority == "":  # ssl would trust the system's authorities
+            raise invalid("`tls_authority` is empty; pass the path of a certificate, or None")
         if tls_key is not None and tls_certificate is None:
             raise invalid("`tls_key` needs `tls_certificate`")
         if not all(isinstance(seed, str) for seed in seeds):
