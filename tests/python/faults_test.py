@@ -6,6 +6,7 @@ import os
 import pathlib
 import queue
 import signal
+import socket
 import threading
 import unittest
 
@@ -185,6 +186,30 @@ class Faults(unittest.TestCase):
                         keys.add(event.record.key)
             self.assertEqual(len(keys), 6)
             proxy.faults = []
+
+    def test_a_reader_learns_of_a_gap_and_of_a_deleted_redis_key(self):
+        cluster = self.start("--nodes 1", BUCKETS)
+        cluster.admin("bucket set redis --feed 1h")
+        readers = list(zip("ab", self.both_clients(cluster.address(1))))
+        writer = readers[0][1].bucket("events")
+        writer.put("gone", "value")
+        for name, client in readers:
+            for bucket in ("events", "redis"):
+                list(client.bucket(bucket).changes(reader=name, follow=False))
+        cluster.admin("bucket set events --feed 0s")
+        writer.delete("gone")
+        writer.put("new", "value")
+        cluster.admin("bucket set events --feed 1h")
+        with socket.create_connection(cluster.address(1, "redis").split(":"), PATIENCE) as redis:
+            for command in (b"HSET hash field value\r\n", b"DEL hash\r\n"):
+                redis.sendall(command)
+                self.assertEqual(redis.recv(100), b":1\r\n")
+        for name, client in readers:
+            gap, present, end = client.bucket("events").changes(reader=name, follow=False)
+            self.assertIn("turned off", gap.cause)
+            self.assertEqual((present.record.key, end), (b"new", coterie.Complete(ends_gap=True)))
+            *_, last = client.bucket("redis").changes(reader=name, follow=False)
+            self.assertEqual((type(last), last.key), (coterie.KeyDeleted, b"hash"))
 
     def test_without_a_cluster_a_holder_is_warned_and_a_write_is_refused(self):
         cluster = self.start("--nodes 1", BUCKETS)
