@@ -29,6 +29,13 @@ text: str = coterie.Client().bucket().increment("key")
 async def main() -> None:
     await coterie.AsyncClient().bucket().put("key", "value", tll=5)
 """
+# No type of httpx reaches a user, and reading it with all that it imports takes most of the time.
+MYPY_OPTIONS = """
+[mypy]
+cache_dir = /dev/null
+[mypy-httpx.*]
+follow_imports = skip
+"""
 # Debian's httpx and setuptools stand in for those that pip would fetch.
 OFFLINE = ["--no-index", "--no-build-isolation", "--no-cache-dir", "--disable-pip-version-check"]
 CLUSTER = LocalNodes("--nodes 1")
@@ -51,7 +58,7 @@ class Install(unittest.TestCase):
         return out
 
     def install_and_use(self, source):
-        self.succeed(self.python, "-m", "pip", "install", *OFFLINE, source)
+        self.succeed(self.python, "-m", "pip", "install", "--no-compile", *OFFLINE, source)
         out = self.succeed(self.python, "-c", PROGRAM, CLUSTER.address(1), self.id())
         self.assertIn(f"hello {self.folder}/venv/", out)
 
@@ -64,6 +71,7 @@ class Install(unittest.TestCase):
         with zipfile.ZipFile(wheel) as archive:
             self.assertIn("LICENSE", [os.path.basename(name) for name in archive.namelist()])
         self.install_and_use(wheel)
+        (self.folder / "mypy.ini").write_text(MYPY_OPTIONS)
         out = run([sys.executable, "-m", "mypy", "--strict", "--python-executable", self.python,
                    "-c", TYPED_PROGRAM], cwd=self.folder)[1]
         self.assertEqual(re.findall(r"^<string>:(\d+): error", out, re.M), ["4", "6"], out)
