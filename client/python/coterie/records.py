@@ -105,7 +105,8 @@ class Record:
 class Written:
     """The result of a put or a delete."""
 
-    #: The context for the next write of this key.
+    #: The context for the next write of this key. If `siblings` is above 1, it may not cover the
+    #: value just written, so read the key again.
     context: str = field(repr=False)
     #: How many values the key has now.
     siblings: int
