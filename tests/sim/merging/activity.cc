@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@
 #include "storage/records/versions.h"
 #include "tests/sim/feed/mirror.h"
 #include "tests/sim/merging/ledger.h"
+#include "tests/sim/merging/restore.h"
 #include "tests/sim/nodes/sdk_host.h"
 
 namespace coterie::sim {
@@ -277,6 +279,9 @@ class MergingActivity final : public Activity {
       }
       scene_.report(bad);
     }
+    if (scene_.recipe.restores_merging && !scene_.history.wiped_at && !scene_.is_over()) {
+      check_restore(scene_, host_.core, world_.bucket, last_values_);
+    }
   }
 
  private:
@@ -322,6 +327,9 @@ class MergingActivity final : public Activity {
       }
       ++scene_.tally["merging keys compared with the feed"];
     }
+    if (!ledger.may_expire()) {
+      last_values_[ledger.key()] = value ? std::optional(read->siblings.front()) : std::nullopt;
+    }
     ++scene_.tally["merging keys judged"];
     if (is_folded(ledger, read->context)) ++scene_.tally["merging keys folded"];
     return std::nullopt;
@@ -342,6 +350,7 @@ class MergingActivity final : public Activity {
   SdkChanger sdk_;
   Tally mirror_tally_;
   Mirror mirror_;
+  std::map<Bytes, std::optional<client::Sibling>> last_values_;
 };
 
 }  // namespace

@@ -227,6 +227,7 @@ Recipe merging_recipe(std::uint64_t seed) {
     add_episodes(recipe, Episode::storm, 1);
   }
   recipe.feeds.of_merging = recipe.cluster.anti_entropy.enabled && random.chance(0.4);
+  recipe.restores_merging = random.chance(0.5);
   return recipe;
 }
 

@@ -73,6 +73,7 @@ struct Recipe {
     bool of_merging = false;  // the merging bucket has a feed and a reader
   };
   Feeds feeds;
+  bool restores_merging = false;  // the merging bucket is backed up and restored at the end
 
   [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
   /// Returns the names of the features and of the cluster's properties.

@@ -84,10 +84,15 @@ constexpr Floor backups_floors[] = {
     {"runs with sites", 1},           {"runs with more nodes than copies", 3},
 };
 constexpr Floor merging_floors[] = {
-    {"additions acknowledged", 5000},      {"additions in doubt", 30},
-    {"additions that fallbacks hold", 20}, {"removals acknowledged", 500},
-    {"merging keys folded", 50},           {"merging keys compared with the feed", 30},
-    {"changes of the ring proposed", 5},   {"cuts", 2},
+    {"additions acknowledged", 5000},
+    {"additions in doubt", 30},
+    {"additions that fallbacks hold", 20},
+    {"removals acknowledged", 500},
+    {"merging keys folded", 50},
+    {"merging keys compared with the feed", 30},
+    {"merging keys restored", 50},
+    {"changes of the ring proposed", 5},
+    {"cuts", 2},
 };
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
