@@ -59,7 +59,7 @@ void RecordActivity::judge() {
       const Operation get = ask(OperationKind::get, key, *node);
       if (get.outcome == Outcome::done) {
         ++key;
-      } else if (scene_.now() < end) {
+      } else if (scene_.now() < end || has_met_brake(get)) {
         scene_.run_for(1s);
       } else {
         scene_.give_up(node->name() + ": " + get.error);

@@ -19,6 +19,10 @@ class RecordActivity final : public Activity {
 
   /// Sends one request, and waits for its outcome.
   [[nodiscard]] Operation ask(OperationKind kind, KeyIndex key, const SimNode& node);
+  /// Returns true if a node has refused the request at random (Cluster::Settings::brakes).
+  [[nodiscard]] bool has_met_brake(const Operation& operation) const {
+    return scene_.recipe.cluster.brakes && operation.error.contains("short of memory");
+  }
   [[nodiscard]] const Workload& workload() const { return workload_; }
 
  private:

@@ -86,7 +86,9 @@ void SiteEpisodes::check_local_speed() {
       const auto key = static_cast<KeyIndex>(random_.below(scene_.history.keys.size()));
       Operation asked = records_.ask(kind, key, *node);
       // Some runs have so small an overlay that disks refuse writes. A client then tries again.
-      const auto is_busy = [&] { return asked.error.contains("too slow for the writes"); };
+      const auto is_busy = [&] {
+        return asked.error.contains("too slow for the writes") || records_.has_met_brake(asked);
+      };
       for (int i = 0; i < 3 && is_busy() && asked.end - asked.begin < between_sites; ++i) {
         scene_.run_for(100ms);
         asked = records_.ask(kind, key, *node);
