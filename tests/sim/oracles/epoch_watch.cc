@@ -115,6 +115,8 @@ void EpochWatch::check_coverage(const Epoch& before, const Change& change, Parti
     const bool can_tell =
         node != nullptr && node->is_ready() && node->covered_at(partition) == configuration.number;
     if (!can_tell) continue;
+    // After a restart, a node names its sources again only after a sync. A stopped store has none.
+    if (node->store(partition).status().state == StoreState::stopped) continue;
     // A node may lose its data after it has reported the copy. Its store must then still mark the
     // copy as damaged, because only that keeps the copy out of quorums after the cut-over.
     const auto damaged = node->store(partition).status().damaged;
