@@ -21,7 +21,7 @@ struct Sibling {
   std::uint64_t expires_ms = 0;
   RequestId request;
   /// True if this sibling represents a delete. Only lww buckets store deletes as siblings, so that
-  /// the newest put or delete wins.
+  /// the newest put or delete wins. In a merging bucket, this flag marks the parts of counters.
   bool is_delete = false;
   BytesView value;
 
