@@ -49,8 +49,8 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(code, 0, shown + started)
         self.assertEqual(started.count(" alive "), 4, shown + started)
 
-    @unittest.skipUnless(shutil.which("rclone") and shutil.which("redis-cli"),
-                         "rclone or redis-cli is missing; `tests/setup full` has them")
+    @unittest.skipUnless(all(map(shutil.which, ("curl", "rclone", "redis-cli"))),
+                         "curl, rclone or redis-cli is missing; `tests/setup full` has them")
     def test_it_works_as_typed_on_both_days(self):
         shutil.copytree(os.path.join(SOURCE, "docs"), self.directory + "/docs")
         session = ("unset AWS_CA_BUNDLE\n"
@@ -59,6 +59,7 @@ class FirstSession(unittest.TestCase):
         self.assertIn("coterie put greeting hello", session)
         code, first = self.shell(f"set -e\n{session}\ndiff -r docs manual")
         self.assertIn("jasmine-tea", first)
+        self.assertIn("sunny", first)
         self.assertEqual(code, 0, first)
         self.assertEqual(first.count("hello"), 2, first)
         self.assert_all_four_run(first)
