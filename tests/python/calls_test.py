@@ -109,7 +109,9 @@ class Blocking(unittest.TestCase):
         newest = max(self.plain.get(self.key).values, key=lambda value: value.timestamp).data
         self.assertEqual(self.plain.update(self.key, bytes.upper, resolver=coterie.keep_newest),
                          newest.upper())
-        self.assertIsNone(self.plain.update(self.key, lambda _: None))
+        self.assertRaises(TypeError, self.plain.update, self.key, lambda _: None)
+        self.assertIsNotNone(self.plain.get(self.key).value)
+        self.assertIsNone(self.plain.update(self.key, lambda _: coterie.DELETE))
         self.assertFalse(self.plain.get(self.key))
 
     def test_a_slow_function_does_not_extend_the_expiry(self):

@@ -15,14 +15,14 @@ from .errors import (AccessDenied, ConditionFailed, Error, InvalidArgument, Lock
                      TooManySiblings, Unavailable, UnknownOutcome, WrongType)
 from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
-from .records import Changed, Record, Resolver, Value, Written, keep_newest
+from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
 from .requests import Operation, Request
 from .transactions import Applied, Found, Step
 
 __all__ = [
     "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "Bucket", "ChangePage",
-    "Changed", "Client", "Complete", "ConditionFailed", "Error", "Event", "Found", "Gap",
-    "InvalidArgument", "KeyDeleted", "Lock", "LockLost", "Operation", "Record", "RecordChanged",
-    "Request", "Resolver", "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value",
-    "Written", "WrongType", "keep_newest",
+    "Changed", "Client", "Complete", "ConditionFailed", "DELETE", "Deletion", "Error", "Event",
+    "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost", "Operation", "Record",
+    "RecordChanged", "Request", "Resolver", "Step", "TooManySiblings", "Unavailable",
+    "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
 ]

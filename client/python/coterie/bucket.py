@@ -16,8 +16,8 @@ from ._session import Attempts, Call, Session
 from .errors import ConditionFailed, Error, error_from, invalid
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
-from .records import (Changed, Record, Resolver, Value, Written, changed_from, quorum_in,
-                      record_from, written_from, written_in)
+from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
+                      quorum_in, record_from, written_from, written_in)
 from .requests import Operation, Request
 from .transactions import Applied, Step, applied_from, transaction_call
 
@@ -48,10 +48,10 @@ class AsyncBucket:
         record, ends = await self._read(key, sort_key)
         if resolver is None or len(record.values) < 2:
             return record
-        merged, context = resolver(record.siblings), record.context
+        merged, context = new_value(resolver(record.siblings)), record.context
         with contextlib.suppress(Error):  # the next read merges the siblings again
             context = (await self._replace(record, merged, _time_until(ends))).context
-        values = () if merged is None else (Value(to_bytes(merged), 0, _last_expiry(record)),)
+        values = () if merged is None else (Value(merged, 0, _last_expiry(record)),)
         return dataclasses.replace(record, values=values, context=context)
 
     async def put(self, key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
@@ -73,11 +73,11 @@ class AsyncBucket:
                     _headers(context, False, if_revision))
         return written_in((await self._session.send(call, self._timeout)).headers)
 
-    async def update(self, key: Data, function: Callable[[bytes | None], Data | None], *,
+    async def update(self, key: Data, function: Callable[[bytes | None], Data | Deletion], *,
                      sort_key: Data = b"", resolver: Resolver | None = None,
                      ttl: Seconds | None = None) -> bytes | None:
-        """Replaces the value by function(value), and returns the result. None stands for an absent
-        key. Without `ttl`, the value keeps its expiry.
+        """Replaces the value by function(value), and returns the result. The function gets None for
+        an absent key, and may return DELETE. Without `ttl`, the value keeps its expiry.
 
         If somebody else writes meanwhile, a linearizable bucket calls `function` again with the new
         value. A bucket with siblings keeps both values, and the next `resolver` merges them."""
@@ -85,13 +85,12 @@ class AsyncBucket:
         while True:
             record, ends = await self._read(key, sort_key)
             if resolver is None or len(record.values) < 2:
-                value = function(record.value)
+                value = new_value(function(record.value))
             else:
-                merged = resolver(record.siblings)
-                value = function(None if merged is None else to_bytes(merged))
+                value = new_value(function(new_value(resolver(record.siblings))))
             try:
                 await self._replace(record, value, _time_until(ends) if ttl is None else ttl)
-                return None if value is None else to_bytes(value)
+                return value
             except ConditionFailed as conflict:
                 pause = attempts.next_pause(conflict)
                 if pause is None:

@@ -2,20 +2,38 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any, Final, TypeVar
 
-from ._encoding import Data, from_json
+from ._encoding import Data, from_json, to_bytes
 from .errors import TooManySiblings, WrongType
 
 T = TypeVar("T")
 
-#: Merges the concurrent values of a key, which it gets with the oldest first. It returns None to
-#: delete the key. Several clients may resolve one key at once, so a value may come twice.
-Resolver = Callable[[list[bytes]], Data | None]
+
+class Deletion(enum.Enum):
+    """The type of DELETE."""
+
+    DELETE = enum.auto()
+
+
+#: A resolver or an update function returns this to delete the key.
+DELETE: Final = Deletion.DELETE
+
+#: Merges the concurrent values of a key, which it gets with the oldest first. Several clients may
+#: resolve one key at once, so a value may come twice.
+Resolver = Callable[[list[bytes]], Data | Deletion]
 
 _TYPE_NAMES: dict[type, str] = {bytes: "text", int: "counter", set: "set", dict: "map"}
+
+
+def new_value(returned: Data | Deletion | None) -> bytes | None:
+    """Takes the result of a user's function. Returns None if the key shall be deleted."""
+    if returned is None:  # a forgotten `return` must not delete data
+        raise TypeError("the function returned None; return the new value, or coterie.DELETE")
+    return None if returned is DELETE else to_bytes(returned)
 
 
 def keep_newest(values: list[bytes]) -> bytes:
