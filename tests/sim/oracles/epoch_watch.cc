@@ -1,8 +1,11 @@
 #include "tests/sim/oracles/epoch_watch.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
+#include <vector>
 
+#include "node/transfer/stream/stream_state.h"
 #include "ring/succession.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
@@ -11,6 +14,24 @@ namespace coterie::sim {
 namespace {
 
 using transition::Step;
+
+/// After a restart, a node names its sources again only after a sync. A stopped store never syncs,
+/// so its sources are read from what it has stored.
+std::vector<NodeId> copied_sources(const SimNode& node, PartitionId partition,
+                                   std::span<const NodeId> old_owners) {
+  const Store& store = node.store(partition);
+  if (store.status().state != StoreState::stopped) return node.covered(partition);
+  std::vector<NodeId> out;
+  for (const NodeId source : old_owners) {
+    const auto stored = store.get(Space::meta, transfer::encode_stream_key({partition, source}));
+    if (!stored || !*stored) continue;
+    const auto state = transfer::decode_stream_state(**stored);
+    if (state && state->is_covered && state->opened == node.covered_at(partition)) {
+      out.push_back(source);
+    }
+  }
+  return out;
+}
 
 std::string in_words(const Change& change, PartitionId partition) {
   return "change " + std::to_string(change.id) + ", partition " + std::to_string(partition.value);
@@ -115,14 +136,12 @@ void EpochWatch::check_coverage(const Epoch& before, const Change& change, Parti
     const bool can_tell =
         node != nullptr && node->is_ready() && node->covered_at(partition) == configuration.number;
     if (!can_tell) continue;
-    // After a restart, a node names its sources again only after a sync. A stopped store has none.
-    if (node->store(partition).status().state == StoreState::stopped) continue;
     // A node may lose its data after it has reported the copy. Its store must then still mark the
     // copy as damaged, because only that keeps the copy out of quorums after the cut-over.
     const auto damaged = node->store(partition).status().damaged;
     if (node->begun_anew() != 0 && std::ranges::count(damaged, partition) != 0) continue;
-    if (is_covered(configuration, owner, node->covered(partition), change.removed,
-                   transition::smallest_quorums(before))) {
+    if (is_covered(configuration, owner, copied_sources(*node, partition, configuration.old_owners),
+                   change.removed, transition::smallest_quorums(before))) {
       continue;
     }
     bad_ = {"barrier", in_words(change, partition) + ": it was cut over to " + node->name() +
