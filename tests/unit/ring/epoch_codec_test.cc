@@ -251,7 +251,7 @@ TEST_CASE("what this build does not know is told from damage") {
   CHECK(code_after([&](Bytes& b) { b[bucket + 1] = 9; }) == ErrorCode::corrupt);
   CHECK(code_after([&](Bytes& b) { b[bucket + 3] = 2; }) == ErrorCode::corrupt);
   CHECK(code_after([&](Bytes& b) { b[bucket + 4] = 2; }) == ErrorCode::unsupported_version);
-  CHECK(code_after([&](Bytes& b) { b[bucket + 5] = 2; }) == ErrorCode::unsupported_version);
+  CHECK(code_after([&](Bytes& b) { b[bucket + 5] = 3; }) == ErrorCode::unsupported_version);
   CHECK(code_after([&](Bytes& b) { b[partitions] = 3; }) == ErrorCode::unsupported_version);
   CHECK(code_after([&](Bytes& b) { b[partitions] = 6; }) == ErrorCode::unsupported_version);
   CHECK(code_after([&](Bytes& b) { b[partitions + 1] = 0; }) == ErrorCode::corrupt);
