@@ -104,7 +104,7 @@ bool take_map_fields(const Parsed& json, client::MapFields& out) {
       continue;
     }
     auto name = each.is_array() && each.size() == 2 ? bytes_from_json(each[0]) : std::nullopt;
-    if (!name || !take_map_field(*std::move(name), each[1], out)) return false;
+    if (!name || !take_map_field(*name, each[1], out)) return false;
   }
   return !out.empty();
 }
