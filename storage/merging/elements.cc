@@ -29,7 +29,8 @@ std::optional<Tally> decode_tally(BytesView body) {
   Tally tally{.chain = read_chain(reader), .step = reader.varint()};
   const std::uint64_t low = reader.varint();
   const std::uint64_t high = reader.varint();
-  if (!reader.finished() || tally.step > step_most || high > total_high_most) return std::nullopt;
+  const bool is_in_range = tally.step != 0 && tally.step <= step_most && high <= total_high_most;
+  if (!reader.finished() || !is_in_range) return std::nullopt;
   const auto half = static_cast<Total>((UnsignedTotal{high} << 64 | low) >> 1);
   tally.total = (low & 1) == 0 ? half : -half - 1;
   return tally;
