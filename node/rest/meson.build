@@ -2,7 +2,7 @@
 rest_formats_lib = static_library('coterie_rest_formats',
   'formats/answers.cc', 'formats/json.cc', 'formats/requests.cc', 'formats/texts.cc', 'formats/url.cc',
   cpp_args: fuzz_args, link_with: http_lib,
-  # Unoptimized and with sanitizers, a large batch would miss its deadline.
+  # Without optimization, fuzzing these files would take many minutes.
   override_options: one_unit + (get_option('b_sanitize') == 'none' ? unhurried : []),
   include_directories: root, implicit_include_directories: false, dependencies: [base, wire, nlohmann_json])
 rest_formats = declare_dependency(link_with: rest_formats_lib, include_directories: root, dependencies: [base, wire])

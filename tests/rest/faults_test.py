@@ -1,9 +1,11 @@
 """The HTTP port of a cluster with more nodes than copies, while nodes hang, stop and die."""
 
 import concurrent.futures
+import os
 import signal
 import unittest
 from http.client import IncompleteRead
+from unittest import mock
 
 from http_cluster import HttpCluster
 from cluster import wait_until
@@ -85,7 +87,10 @@ class Faults(unittest.TestCase):
         # With so much memory, the batches of the shard may hold 32 MiB. It is enough for one.
         with open(self.cluster.peers[0].config, "a", encoding="utf-8") as config:
             config.write(f"[limits]\nmemory_bytes = {320 << 20}\n")
-        self.cluster.start()
+        # ASan would keep so much freed memory that the node reaches its limit, and brakes.
+        options = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=16"
+        with mock.patch.dict(os.environ, ASAN_OPTIONS=options):
+            self.cluster.start()
         self.client().put("newest", "large", LARGE[:1 << 20])
         reads = [{"op": "get", "key": "large"}] * 30
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
