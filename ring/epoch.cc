@@ -9,6 +9,11 @@
 
 namespace coterie {
 
+bool EpochContents::uses_autopilot() const {
+  return autopilot != autopilot::State{} ||
+         std::ranges::any_of(members, [](const Member& member) { return member.tilt != 0; });
+}
+
 Result<Epoch> Epoch::make(EpochContents contents) {
   if (auto fine = check_epoch(contents); !fine) return std::unexpected(std::move(fine.error()));
   return Epoch(std::move(contents));

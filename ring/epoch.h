@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "ring/autopilot_state.h"
 #include "ring/bucket.h"
 #include "ring/change.h"
 #include "ring/site.h"
@@ -19,6 +20,10 @@
 #include "ring/transition/configuration.h"
 
 namespace coterie {
+
+/// The Member::tilt of a member that has exactly its share, and the highest tilt.
+inline constexpr std::uint32_t even_tilt = 1U << 16;
+inline constexpr std::uint32_t tilt_most = 1U << 24;
 
 /// A member of the cluster, as it was when the epoch was proposed. Its address and number of shards
 /// may have changed since; gossip knows the current ones.
@@ -31,6 +36,9 @@ struct Member {
   std::string address;      ///< the host and port of the member's gossip door
   std::string site = {};    ///< empty if the member is in no site
   bool is_witness = false;  ///< a witness votes on epochs, and holds no data
+  /// Balancing has given the member more or fewer partitions than its weight says. Later plans keep
+  /// that: they multiply the weight by tilt / even_tilt. 0 if the member was never balanced.
+  std::uint32_t tilt = 0;
 
   /// Returns "site/zone", or only the zone without a site. Two sites may use the same zone names.
   [[nodiscard]] std::string whole_zone() const { return site.empty() ? zone : site + "/" + zone; }
@@ -71,6 +79,11 @@ struct EpochContents {
   std::vector<Site> sites = {};
   /// The sites of the new owners, while a resize changes them. Otherwise empty.
   std::vector<Site> new_sites = {};
+  autopilot::State autopilot = {};
+
+  /// Returns true if the autopilot was set, or a member was balanced. Older builds refuse such an
+  /// epoch.
+  [[nodiscard]] bool uses_autopilot() const;
 
   /// Returns the number of copies per partition after the changes in progress have finished. It
   /// differs from `replicas` only during a resize, which always covers all partitions.
@@ -108,6 +121,7 @@ class Epoch {
   [[nodiscard]] std::span<const Member> members() const { return contents_.members; }
   [[nodiscard]] std::span<const NodeId> voters() const { return contents_.voters; }
   [[nodiscard]] std::span<const Bucket> buckets() const { return contents_.buckets; }
+  [[nodiscard]] const autopilot::State& autopilot() const { return contents_.autopilot; }
   [[nodiscard]] const EpochContents& contents() const { return contents_; }
   /// A 64-bit hash of the whole contents. Two epochs with the same number and hash are equal.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }

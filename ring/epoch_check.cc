@@ -70,6 +70,7 @@ Result<void> check_members(const EpochContents& c) {
     if (member.weight == 0 || member.weight > limits::weight_most) {
       return refuse(who + "weight must be from 1 to " + std::to_string(limits::weight_most));
     }
+    if (member.tilt > tilt_most) return refuse(who + "its tilt is too high");
     if (!graphic(member.address, limits::address_bytes)) {
       return refuse(who + "its address is missing or malformed");
     }
@@ -371,6 +372,9 @@ Result<void> check_epoch(const EpochContents& contents) {
     if (auto fine = check_partition(contents, partition); !fine) return fine;
   }
   if (auto fine = check_changes(contents); !fine) return fine;
+  if (auto fine = autopilot::check_state(contents.autopilot, contents.partitions); !fine) {
+    return refuse(fine.error().message);
+  }
   return check_owners_in_sites(contents);
 }
 

@@ -30,7 +30,9 @@ constexpr std::uint16_t format_packed = 7;
 // The format version for epochs in which a bucket has a feed.
 constexpr std::uint16_t format_feeds = 8;
 // The format version for epochs that use sites.
-constexpr std::uint16_t format = 9;
+constexpr std::uint16_t format_sites = 9;
+// The format version for epochs that use the autopilot, or have been balanced.
+constexpr std::uint16_t format = 10;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -61,13 +63,37 @@ void write(ByteWriter& writer, const Member& member, std::uint16_t version) {
   writer.sized(member.zone);
   writer.varint(member.weight);
   writer.sized(member.address);
-  if (version < format) return;
+  if (version < format_sites) return;
   writer.sized(member.site);
   writer.u8(member.is_witness ? 1 : 0);
+  if (version >= format) writer.varint(member.tilt);
+}
+
+void write(ByteWriter& writer, const autopilot::State& state) {
+  const autopilot::Policy& policy = state.policy;
+  for (const bool flag : {policy.joins, policy.balances, policy.is_dry_run})
+    writer.u8(flag ? 1 : 0);
+  writer.varint(static_cast<std::uint64_t>(policy.replace_after.count()));
+  writer.varint(policy.percent_per_day);
+  writer.varint(static_cast<std::uint64_t>(policy.patience.count()));
+  writer.varint(state.actions.size());
+  for (const autopilot::Action& action : state.actions) {
+    writer.varint(action.epoch);
+    writer.u64(static_cast<std::uint64_t>(action.at.time_since_epoch().count()));
+    writer.u8(std::to_underlying(action.kind));
+    writer.sized(action.why);
+    writer.varint(action.bytes);
+    writer.varint(action.millionths);
+    for (const auto* partitions : {&action.moved, &action.reordered}) {
+      writer.varint(partitions->size());
+      for (const PartitionId partition : *partitions) writer.varint(partition.value);
+    }
+  }
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (uses_sites(contents)) return format;
+  if (contents.uses_autopilot()) return format;
+  if (uses_sites(contents)) return format_sites;
   if (has_feeds(contents.buckets)) return format_feeds;
   if (has_compression(contents.buckets)) return format_packed;
   if (contents.has_transactions) return format_transactions;
@@ -103,7 +129,7 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
   if (version >= format_packed) writer.u8(std::to_underlying(bucket.compression));
   if (version >= format_feeds) write(writer, bucket.feed);
-  if (version < format) return;
+  if (version < format_sites) return;
   writer.u8(std::to_underlying(bucket.r_sites));
   writer.u8(std::to_underlying(bucket.w_sites));
 }
@@ -163,7 +189,7 @@ Bytes encode_contents(const EpochContents& contents) {
   }
   if (version >= format_packed) writer.u8(contents.has_transactions ? 1 : 0);
   if (version >= format_feeds) writer.varint(contents.departures);
-  if (version >= format) {
+  if (version >= format_sites) {
     write(writer, contents.sites);
     write(writer, contents.new_sites);
   }
@@ -184,6 +210,7 @@ Bytes encode_contents(const EpochContents& contents) {
   if (version == format_settled) return out;
   writer.varint(contents.changes.size());
   for (const Change& change : contents.changes) write(writer, places, change);
+  if (version >= format) write(writer, contents.autopilot);
   return out;
 }
 
@@ -204,9 +231,9 @@ class Decoder {
 
   Result<EpochContents> decode() {
     read_head();
-    for (const auto part :
-         {&Decoder::read_sites, &Decoder::read_members, &Decoder::read_voters,
-          &Decoder::read_buckets, &Decoder::read_partitions, &Decoder::read_changes}) {
+    for (const auto part : {&Decoder::read_sites, &Decoder::read_members, &Decoder::read_voters,
+                            &Decoder::read_buckets, &Decoder::read_partitions,
+                            &Decoder::read_changes, &Decoder::read_autopilot}) {
       if (auto fine = (this->*part)(); !fine) return std::unexpected(std::move(fine.error()));
     }
     if (!reader_.finished()) return corrupt("it is truncated or too long");
@@ -247,7 +274,7 @@ class Decoder {
   }
 
   Result<void> read_sites() {
-    if (format_ < format) return {};
+    if (format_ < format_sites) return {};
     for (std::vector<Site>* sites : {&out_.sites, &out_.new_sites}) {
       const std::uint64_t count = reader_.varint();
       if (!reader_.ok() || count > limits::sites_most) return corrupt("too many sites");
@@ -268,9 +295,10 @@ class Decoder {
       const std::uint64_t weight = reader_.varint();
       member.weight = weight <= limits::weight_most ? static_cast<std::uint32_t>(weight) : 0;
       member.address = reader_.sized();
-      if (format_ < format) continue;
+      if (format_ < format_sites) continue;
       member.site = reader_.sized();
       member.is_witness = reader_.u8() != 0;
+      if (format_ >= format) member.tilt = static_cast<std::uint32_t>(reader_.varint());
     }
     return {};
   }
@@ -339,7 +367,7 @@ class Decoder {
     const std::uint64_t database = reader_.varint();
     const std::uint8_t compression = format_ >= format_packed ? reader_.u8() : std::uint8_t{0};
     if (format_ >= format_feeds) bucket.feed = read_feed();
-    if (format_ >= format) {
+    if (format_ >= format_sites) {
       bucket.r_sites = static_cast<SiteQuorum>(reader_.u8());
       bucket.w_sites = static_cast<SiteQuorum>(reader_.u8());
     }
@@ -414,6 +442,43 @@ class Decoder {
     const std::uint64_t leaving = reader_.varint();
     if (!reader_.ok() || leaving > out_.members.size()) return corrupt("a malformed change");
     for (std::uint64_t i = 0; i < leaving; ++i) change.leaving.push_back(read_place());
+    return {};
+  }
+
+  Result<void> read_autopilot() {
+    if (format_ < format) return {};
+    autopilot::Policy& policy = out_.autopilot.policy;
+    for (bool* flag : {&policy.joins, &policy.balances, &policy.is_dry_run}) {
+      *flag = reader_.u8() != 0;
+    }
+    policy.replace_after = std::chrono::seconds(static_cast<std::int64_t>(reader_.varint()));
+    policy.percent_per_day = static_cast<std::uint32_t>(reader_.varint());
+    policy.patience = std::chrono::seconds(static_cast<std::int64_t>(reader_.varint()));
+    const std::uint64_t count = reader_.varint();
+    if (!reader_.ok() || count > limits::autopilot_actions) return corrupt("too many actions");
+    for (std::uint64_t i = 0; i < count; ++i) {
+      if (auto fine = read_action(); !fine) return fine;
+    }
+    return {};
+  }
+
+  Result<void> read_action() {
+    autopilot::Action& action = out_.autopilot.actions.emplace_back();
+    action.epoch = reader_.varint();
+    action.at = WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(reader_.u64())));
+    action.kind = static_cast<autopilot::ActionKind>(reader_.u8());
+    if (action.kind > autopilot::ActionKind::stop) return newer("an action");
+    action.why = reader_.sized();
+    action.bytes = reader_.varint();
+    action.millionths = static_cast<std::uint32_t>(reader_.varint());
+    for (auto* partitions : {&action.moved, &action.reordered}) {
+      const std::uint64_t count = reader_.varint();
+      if (!reader_.ok() || count > limits::balanced_partitions)
+        return corrupt("a malformed action");
+      for (std::uint64_t i = 0; i < count; ++i) {
+        partitions->push_back(PartitionId{static_cast<std::uint32_t>(reader_.varint())});
+      }
+    }
     return {};
   }
 

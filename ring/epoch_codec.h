@@ -18,6 +18,7 @@ namespace coterie {
 /// - Format 7 is needed while a bucket is compressed.
 /// - Format 8 is needed while a bucket has a feed.
 /// - Format 9 is needed while the epoch uses sites (ring/sites.h).
+/// - Format 10 is needed once the autopilot was set, and while a member has a tilt.
 ///
 /// The layout, with little-endian integers:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
@@ -30,6 +31,7 @@ namespace coterie {
 ///   members: varint count, then for each:
 ///     u64 x 2 id (high, low), text zone, varint weight, text address
 ///     from format 9 on also: text site, u8 is a witness
+///     from format 10 on also: varint tilt
 ///   voters: varint count, then for each: member index
 ///   buckets: varint count, then for each:
 ///     varint id, text name, u8 kind (0 eventual, 1 linearizable), u8 r, u8 w, u8 sloppy,
@@ -48,6 +50,11 @@ namespace coterie {
 ///     removed members: varint count, then for each: member index
 ///     handovers: varint count, then for each: varint partition, a member index for each new owner
 ///     leaving members: varint count, then for each: member index
+///   from format 10 on, the autopilot: u8 joins, u8 balances, u8 dry run,
+///     varint seconds until a dead node is replaced, varint percent per day, varint patience (s)
+///     actions: varint count, then for each:
+///       varint epoch, u64 time (ms since 1970), u8 kind, text why, varint bytes,
+///       varint millionths, the moved and then the reordered partitions: varint count, varints
 ///   u64 XXH3-64 of all bytes before it
 /// A member index is a u8 if there are at most 256 members, else a u16. A text has its length as a
 /// varint before its bytes. Equal epochs have equal bytes.

@@ -1,5 +1,5 @@
 ring_lib = static_library('coterie_ring',
-  'assignment_flow.cc', 'birth.cc', 'bucket_entries.cc', 'epoch.cc', 'epoch_check.cc',
+  'assignment_flow.cc', 'autopilot_state.cc', 'birth.cc', 'bucket_entries.cc', 'epoch.cc', 'epoch_check.cc',
   'epoch_codec.cc', 'feeds.cc', 'file_store.cc', 'lineage.cc', 'node_names.cc', 'owner_order.cc',
   'partition_marks.cc', 'placement.cc', 'shares.cc', 'sites.cc', 'succession.cc', 'token.cc',
   'paxos/acceptor.cc', 'paxos/acceptor_codec.cc', 'paxos/proposer.cc',

@@ -55,6 +55,8 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::snapshots_feature, "snapshots"},
     {wire::merging_feature, "buckets with the resolver merge",
      [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::is_merging); }},
+    {wire::autopilot_feature, "the autopilot or balanced partitions",
+     [](const EpochContents& e) { return e.uses_autopilot(); }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},
