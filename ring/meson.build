@@ -1,7 +1,7 @@
 ring_lib = static_library('coterie_ring',
   'assignment_flow.cc', 'autopilot_state.cc', 'birth.cc', 'bucket_entries.cc', 'epoch.cc', 'epoch_check.cc',
   'epoch_codec.cc', 'feeds.cc', 'file_store.cc', 'lineage.cc', 'node_names.cc', 'owner_order.cc',
-  'partition_marks.cc', 'placement.cc', 'shares.cc', 'sites.cc', 'succession.cc', 'token.cc',
+  'partition_marks.cc', 'placement.cc', 'shares.cc', 'sites.cc', 'succession.cc', 'tilts.cc', 'token.cc',
   'paxos/acceptor.cc', 'paxos/acceptor_codec.cc', 'paxos/proposer.cc',
   'plan/balance.cc', 'plan/disk_need.cc', 'plan/members.cc', 'plan/plan.cc', 'plan/quorum_steps.cc',
   'plan/report.cc', 'plan/staged.cc', 'plan/under_way.cc',

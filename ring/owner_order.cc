@@ -169,4 +169,14 @@ void spread_positions(OwnerTable& table, const std::vector<std::uint16_t>& previ
   }
 }
 
+void keep_positions(OwnerTable& table, const std::vector<std::uint16_t>& previous) {
+  for (std::size_t first = 0; first < table.owners.size(); first += table.replicas) {
+    const auto owners = std::span(table.owners).subspan(first, table.replicas);
+    for (std::size_t position = 0; position < owners.size(); ++position) {
+      const auto found = std::ranges::find(owners, previous[first + position]);
+      if (found != owners.end()) std::swap(*found, owners[position]);
+    }
+  }
+}
+
 }  // namespace coterie

@@ -34,4 +34,8 @@ inline constexpr std::uint16_t no_node = 0xffff;
 void spread_positions(OwnerTable& table, const std::vector<std::uint16_t>& previous,
                       std::span<const std::uint32_t> fixed, Random& random);
 
+/// Puts each owner that was one before at its position in `previous`. The new owners take the
+/// positions that are left.
+void keep_positions(OwnerTable& table, const std::vector<std::uint16_t>& previous);
+
 }  // namespace coterie

@@ -60,9 +60,9 @@ Result<void> check_input(const PlacementInput& input) {
   std::set<std::string_view> zones;
   for (const PlacementNode& node : input.nodes) {
     if (!ids.insert(node.id).second) return refuse_input("node " + to_hex(node.id) + " twice");
-    if (node.weight == 0 || node.weight > limits::weight_most) {
+    if (node.weight == 0 || node.weight > placement_weight_most) {
       return refuse_input("node " + to_hex(node.id) + ": weight must be from 1 to " +
-                          std::to_string(limits::weight_most));
+                          std::to_string(placement_weight_most));
     }
     zones.insert(node.zone);
   }
@@ -98,6 +98,7 @@ class Planner {
         nodes_(sorted(input.nodes)),
         previous_(numbered(input.previous_owners)),
         fixed_(input.fixed),
+        keeps_order_(input.keeps_order && !previous_.empty()),
         shares_(shares_beside(nodes_, partitions_, replicas_, fixed_loads())),
         flow_(shape(), !previous_.empty()),
         random_(mixing_seed(nodes_, previous_)) {}
@@ -271,7 +272,11 @@ class Planner {
     }
     check(table.owners.size() == std::size_t{partitions_} * replicas_,
           "each partition has its owners");
-    spread_positions(table, previous_positions(), fixed_, random_);
+    if (keeps_order_) {
+      keep_positions(table, previous_positions());
+    } else {
+      spread_positions(table, previous_positions(), fixed_, random_);
+    }
     placement.owners.reserve(table.owners.size());
     for (const std::uint16_t node : table.owners) placement.owners.push_back(nodes_[node].id);
     return placement;
@@ -284,6 +289,7 @@ class Planner {
   // The previous owners of each partition, one partition after another, as indexes into nodes_.
   std::vector<std::uint16_t> previous_;
   std::vector<std::uint32_t> fixed_;
+  bool keeps_order_;
   Shares shares_;
   AssignmentFlow flow_;
   Random random_;

@@ -22,6 +22,9 @@ struct PlacementInput {
   std::vector<std::uint32_t> fixed;
   /// The number of owners per partition in `previous_owners`. 0 means the same as `replicas`.
   std::uint32_t previous_replicas = 0;
+  /// If true, an owner that stays keeps its position in the list, because the balancer may have
+  /// chosen it. There must be previous owners, as many for each partition as `replicas`.
+  bool keeps_order = false;
 };
 
 struct Placement {

@@ -9,6 +9,9 @@
 
 namespace coterie {
 
+/// The highest weight of a PlacementNode. It is above that of members, to leave room for tilts.
+inline constexpr std::uint32_t placement_weight_most = 1U << 24;
+
 /// A node that partitions can be placed on.
 struct PlacementNode {
   NodeId id;

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
 #include "ring/node_names.h"
+#include "ring/tilts.h"
 
 namespace coterie {
 namespace {
@@ -18,12 +19,11 @@ std::unexpected<Error> wrong_sites(std::string why) {
 
 /// Returns the members that hold data in a site. An empty name stands for the whole ring.
 std::vector<PlacementNode> nodes_in(std::span<const Member> members, std::string_view site) {
-  std::vector<PlacementNode> out;
+  std::vector<Member> holders;
   for (const Member& member : members) {
-    if (member.is_witness || (!site.empty() && member.site != site)) continue;
-    out.push_back({.id = member.id, .zone = member.zone, .weight = member.weight});
+    if (!member.is_witness && (site.empty() || member.site == site)) holders.push_back(member);
   }
-  return out;
+  return placement_nodes(holders);
 }
 
 /// Returns the owners that a site has in `ring`, without its nodes. A ring without sites is
@@ -55,7 +55,8 @@ Result<Placement> place_in(const Site& site, const SitesInput& input) {
                         .replicas = site.copies,
                         .previous_owners = std::move(before.owners),
                         .fixed = input.fixed,
-                        .previous_replicas = before.replicas};
+                        .previous_replicas = before.replicas,
+                        .keeps_order = is_tilted(input.members) && before.replicas == site.copies};
   if (site.name.empty() || !input.previous.sites.empty()) return place(wanted);
   // A ring gets its first sites. A site that has none of the owners so far is placed afresh.
   const std::set<NodeId> owners(wanted.previous_owners.begin(), wanted.previous_owners.end());

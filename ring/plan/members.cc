@@ -20,15 +20,24 @@ struct Apply {
 
   void operator()(const Join& join) const { members[join.member.id] = join.member; }
   void operator()(const Replace& replace) const {
-    members.erase(replace.node);
     members[replace.by.id] = replace.by;
+    // The new node inherits the partitions, and with them the reason for the tilt.
+    if (const auto old = members.extract(replace.node)) {
+      members[replace.by.id].tilt = old.mapped().tilt;
+    }
   }
-  void operator()(const Weigh& weigh) const { members.at(weigh.node).weight = weigh.weight; }
+  void operator()(const Weigh& weigh) const {
+    members.at(weigh.node).weight = weigh.weight;
+    members.at(weigh.node).tilt = 0;
+  }
   void operator()(const Rezone& rezone) const { members.at(rezone.node).zone = rezone.zone; }
   void operator()(const Leave& leave) const { members.erase(leave.node); }
   void operator()(const Remove& remove) const { members.erase(remove.node); }
   void operator()(const Replicas& /*replicas*/) const {}
   void operator()(const Resite& resite) const { members.at(resite.node).site = resite.site; }
+  void operator()(const Balance& /*balance*/) const {
+    for (auto& [id, member] : members) member.tilt = 0;
+  }
 };
 
 /// Removes the members of dropped sites, and gives a site to those without one (see Replicas).

@@ -12,6 +12,7 @@
 #include "ring/plan/under_way.h"
 #include "ring/sites.h"
 #include "ring/succession.h"
+#include "ring/tilts.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
 
@@ -30,7 +31,7 @@ Result<std::vector<StagedChange>> staged_again(const Epoch& base,
                                                std::span<const NodeId> former) {
   std::vector<StagedChange> ordered(staged.begin(), staged.end());
   std::ranges::sort(ordered, {}, [](const StagedChange& change) {
-    if (std::holds_alternative<Replicas>(change)) return std::pair(std::size_t{1}, NodeId{});
+    if (nodes_of(change).empty()) return std::pair(std::size_t{1}, NodeId{});
     if (std::holds_alternative<Resite>(change))
       return std::pair(std::size_t{0}, nodes_of(change).front());
     return std::pair(change.index(), nodes_of(change).front());
@@ -62,6 +63,21 @@ Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const Sta
                          .sites = sites,
                          .previous = {previous, base.replicas(), base.sites()},
                          .fixed = fixed_partitions(base)});
+}
+
+/// Returns the staged moves of the balancer, or null if the solver chooses the owners.
+const Balance* balance_in(std::span<const StagedChange> staged) {
+  const auto* balance = staged.empty() ? nullptr : std::get_if<Balance>(&staged.front());
+  return balance != nullptr && !balance->moves.empty() ? balance : nullptr;
+}
+
+std::vector<NodeId> balanced_owners(const Epoch& base, const Balance& balance) {
+  std::vector<NodeId> out = base.contents().owners;
+  for (const Balance::Move& move : balance.moves) {
+    const std::size_t first = std::size_t{move.handover.partition.value} * base.replicas();
+    std::ranges::copy(move.handover.new_owners, std::span(out).subspan(first).begin());
+  }
+  return out;
 }
 
 bool changes_sites(const Epoch& base, std::span<const StagedChange> staged) {
@@ -189,9 +205,14 @@ Result<Plan> make_plan(const Epoch& base, std::span<const StagedChange> staged,
             .next = base,
             .left_for_later = 0};
   plan.members = target_members(base, plan.staged);
-  auto owners = target_owners(base, plan.staged, plan.members);
-  if (!owners) return std::unexpected(std::move(owners.error()));
-  plan.owners = std::move(*owners);
+  if (const Balance* balance = balance_in(plan.staged)) {
+    plan.owners = balanced_owners(base, *balance);
+    set_tilts(plan.members, {plan.owners, base.replicas(), base.sites()});
+  } else {
+    auto owners = target_owners(base, plan.staged, plan.members);
+    if (!owners) return std::unexpected(std::move(owners.error()));
+    plan.owners = std::move(*owners);
+  }
   plan.handovers = handovers_to(base, plan);
   if (!plan.handovers.empty()) {
     const auto already = already_leaving(base);

@@ -111,6 +111,25 @@ class Check {
                   std::to_string(members) + "; stage a `join` for each missing node first");
   }
 
+  Result<void> operator()(const Balance& balance) const {
+    if (!base_.changes().empty()) {
+      return refuse("change " + std::to_string(base_.changes().front().id) +
+                    " is under way; run `balance` after it has ended");
+    }
+    for (const auto& [handover, configuration] : balance.moves) {
+      const PartitionId partition = handover.partition;
+      if (partition.value >= base_.partitions() ||
+          base_.configuration(partition) != configuration ||
+          handover.new_owners.size() != base_.replicas()) {
+        return refuse("the ring has changed since the load was measured; run `balance` again");
+      }
+      for (const NodeId owner : handover.new_owners) {
+        if (auto fine = check_member(owner); !fine) return fine;
+      }
+    }
+    return {};
+  }
+
  private:
   [[nodiscard]] Result<void> check_counts(const Replicas& replicas) const {
     if (!replicas.sites.empty()) return check_sites(replicas.sites);
@@ -200,6 +219,10 @@ Result<void> check_clones(const Epoch& base, std::span<const StagedChange> stage
 
 Result<void> check_once(std::span<const StagedChange> staged, const StagedChange& change) {
   for (const StagedChange& before : staged) {
+    if (std::holds_alternative<Balance>(before) || std::holds_alternative<Balance>(change)) {
+      return refuse("`balance` needs a commit of its own, but \"" + words(before) +
+                    "\" is staged; commit it first, or remove it with `clear`");
+    }
     for (const NodeId node : nodes_of(change)) {
       if (std::ranges::count(nodes_of(before), node) == 0) continue;
       return refuse("node " + to_hex(node) + " already has a staged change: " + words(before) +
@@ -263,6 +286,11 @@ struct Words {
   }
   std::string operator()(const Resite& resite) const {
     return "site of " + to_hex(resite.node) + " to " + resite.site;
+  }
+  std::string operator()(const Balance& balance) const {
+    const std::size_t count = balance.moves.size();
+    if (count == 0) return "balance by weights alone";
+    return "balance " + std::to_string(count) + (count == 1 ? " partition" : " partitions");
   }
 };
 

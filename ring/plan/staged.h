@@ -74,8 +74,25 @@ struct Resite {
   bool operator==(const Resite&) const = default;
 };
 
+/// Gives partitions the owners that the balancer has chosen (ring/autopilot/balancer.h). Without
+/// moves, it undoes all balancing: each member gets the number of partitions that its weight says.
+/// No other change can be staged beside it.
+struct Balance {
+  struct Move {
+    Handover handover;
+    /// The partition's configuration when the move was chosen. The move is refused in a later one.
+    ConfigurationNumber configuration;
+
+    bool operator==(const Move&) const = default;
+  };
+  std::vector<Move> moves = {};  ///< sorted by partition
+
+  bool operator==(const Balance&) const = default;
+};
+
 /// One change that an operator has staged. Each node has at most one staged change.
-using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas, Resite>;
+using StagedChange =
+    std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas, Resite, Balance>;
 
 /// Adds `change` to `staged`. All changes in `staged` must have been added by this function.
 /// `former` lists the nodes that were members once. If there is an error, `staged` stays as it was,
@@ -91,7 +108,7 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 [[nodiscard]] Result<void> check_no_clone(const Member& newcomer, const Member& other);
 
 /// Returns the node that the change concerns. For a `Replace`, returns the old and the new node.
-/// For `Replicas`, returns no node.
+/// For `Replicas` and `Balance`, returns no node.
 [[nodiscard]] std::vector<NodeId> nodes_of(const StagedChange& change);
 
 /// Returns how many copies each partition will have once the changes under way and the staged ones

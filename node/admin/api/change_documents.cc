@@ -67,6 +67,7 @@ const char* kind_of(const plan::StagedChange& change) {
     const char* operator()(const plan::Remove&) const { return "remove"; }
     const char* operator()(const plan::Replicas&) const { return "replicas"; }
     const char* operator()(const plan::Resite&) const { return "site"; }
+    const char* operator()(const plan::Balance&) const { return "balance"; }
   };
   return std::visit(Kind{}, change);
 }

@@ -10,7 +10,9 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "node/common/identity.h"
+#include "ring/plan/under_way.h"
 #include "ring/sites.h"
+#include "ring/tilts.h"
 
 namespace coterie {
 namespace {
@@ -19,6 +21,7 @@ constexpr const char* staged_file = "staged";
 constexpr std::uint16_t staged_format = 1;
 constexpr std::uint16_t staged_format_with_replicas = 2;
 constexpr std::uint16_t staged_format_with_sites = 3;
+constexpr std::uint16_t staged_format_with_balance = 4;
 constexpr std::size_t checksum_bytes = 8;
 
 using plan::StagedChange;
@@ -66,6 +69,15 @@ struct StagedWriter {
     node(resite.node);
     writer.sized(resite.site);
   }
+  void operator()(const plan::Balance& balance) const {
+    writer.varint(balance.moves.size());
+    for (const auto& [handover, configuration] : balance.moves) {
+      writer.u32(handover.partition.value);
+      writer.u64(configuration.value);
+      writer.u8(static_cast<std::uint8_t>(handover.new_owners.size()));
+      for (const NodeId owner : handover.new_owners) node(owner);
+    }
+  }
 };
 
 struct Read {
@@ -84,6 +96,17 @@ struct Read {
     if (!has_sites) return out;
     out.site = reader.sized();
     out.is_witness = reader.u8() == 1;
+    return out;
+  }
+  [[nodiscard]] plan::Balance balance() const {
+    plan::Balance out;
+    for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
+      auto& [handover, configuration] = out.moves.emplace_back();
+      handover.partition = PartitionId{reader.u32()};
+      configuration = ConfigurationNumber{reader.u64()};
+      handover.new_owners.resize(reader.u8());
+      for (NodeId& owner : handover.new_owners) owner = node();
+    }
     return out;
   }
   /// Reads one staged change. Returns nullopt if its kind is unknown.
@@ -115,6 +138,8 @@ struct Read {
       }
       case 7:
         return plan::Resite{.node = node(), .site = std::string(reader.sized())};
+      case 8:
+        return balance();
       default:
         return std::nullopt;
     }
@@ -129,6 +154,7 @@ std::uint16_t format_needed_by(const StagedChange& change) {
     return replicas->sites.empty() ? staged_format_with_replicas : staged_format_with_sites;
   }
   if (std::holds_alternative<plan::Resite>(change)) return staged_format_with_sites;
+  if (std::holds_alternative<plan::Balance>(change)) return staged_format_with_balance;
   if (join == nullptr && replace == nullptr) return staged_format;
   const Member& member = join != nullptr ? join->member : replace->by;
   return member.site.empty() && !member.is_witness ? staged_format : staged_format_with_sites;
@@ -161,6 +187,17 @@ struct IsDoneBy {
     const auto* member = epoch.member(resite.node);
     return member != nullptr && member->site == resite.site;
   }
+  bool operator()(const plan::Balance& balance) const {
+    if (balance.moves.empty()) return !is_tilted(epoch.members());
+    const std::vector<NodeId> owners = plan::owners_when_ended(epoch);
+    return std::ranges::all_of(balance.moves, [&](const plan::Balance::Move& move) {
+      const auto& [partition, wanted] = move.handover;
+      return partition.value < epoch.partitions() &&
+             std::ranges::equal(
+                 wanted, std::span(owners).subspan(std::size_t{partition.value} * epoch.replicas(),
+                                                   epoch.replicas()));
+    });
+  }
 };
 
 }  // namespace
@@ -175,7 +212,7 @@ Bytes Staging::encode(const Kept& kept) {
   writer.varint(kept.staged.size());
   for (const StagedChange& change : kept.staged) {
     writer.u8(static_cast<std::uint8_t>(change.index()));
-    std::visit(StagedWriter{writer, version == staged_format_with_sites}, change);
+    std::visit(StagedWriter{writer, version >= staged_format_with_sites}, change);
   }
   writer.varint(kept.dropped.size());
   for (const std::string& line : kept.dropped) writer.sized(line);
@@ -193,7 +230,7 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
   ByteReader reader(body);
   if (ByteReader(bytes.substr(body.size())).u64() != hash64(body)) return corrupt();
   const std::uint16_t version = reader.u16();
-  if (version < staged_format || version > staged_format_with_sites) {
+  if (version < staged_format || version > staged_format_with_balance) {
     return fail(
         ErrorCode::unsupported_version,
         "the staged changes of this node are lost, because another version wrote their file");
@@ -201,7 +238,7 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
   Kept kept;
   const std::uint64_t staged = reader.varint();
   for (std::uint64_t i = 0; i < staged && reader.ok(); ++i) {
-    auto change = Read{reader, version == staged_format_with_sites}.change();
+    auto change = Read{reader, version >= staged_format_with_sites}.change();
     if (!change) return corrupt();
     kept.staged.push_back(*std::move(change));
   }

@@ -295,7 +295,7 @@ TEST_CASE("input that cannot be placed is refused with the reason") {
   CHECK(refused([](PlacementInput& input) { input.nodes.pop_back(); }));
   CHECK(refused([](PlacementInput& input) { input.nodes[0].id = input.nodes[1].id; }));
   CHECK(refused([](PlacementInput& input) { input.nodes[0].weight = 0; }));
-  CHECK(refused([](PlacementInput& input) { input.nodes[0].weight = limits::weight_most + 1; }));
+  CHECK(refused([](PlacementInput& input) { input.nodes[0].weight = placement_weight_most + 1; }));
   CHECK(refused([](PlacementInput& input) { input.partitions = 65; }));
   CHECK(refused([](PlacementInput& input) { input.partitions = limits::partitions_least / 2; }));
   CHECK(refused([](PlacementInput& input) { input.partitions = limits::partitions_most * 2; }));
