@@ -14,15 +14,20 @@ bool has(const std::vector<NodeId>& nodes, NodeId node) {
 /// `unfenced`.
 std::size_t lacking(std::span<const NodeId> group, const Evidence& evidence, std::size_t needed,
                     std::vector<NodeId>& unfenced) {
+  const bool trusts_removal = !evidence.may_removed_run || is_planted("removed counts as fenced");
   std::size_t fenced = 0;
+  std::size_t awaited = 0;
   for (const NodeId owner : group) {
-    if (has(evidence.fenced, owner) || has(evidence.removed, owner)) {
+    if (has(evidence.fenced, owner)) {
       ++fenced;
-    } else if (!has(unfenced, owner)) {
-      unfenced.push_back(owner);
+    } else if (has(evidence.removed, owner)) {
+      if (trusts_removal) ++fenced;
+    } else {
+      ++awaited;
+      if (!has(unfenced, owner)) unfenced.push_back(owner);
     }
   }
-  return fenced >= needed ? 0 : needed - fenced;
+  return fenced >= needed ? 0 : std::min(needed - fenced, awaited);
 }
 
 /// Returns how many more owners need a fence, so that no site has a majority of owners without one.

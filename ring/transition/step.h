@@ -31,6 +31,9 @@ struct Evidence {
   /// Owners that an operator has declared dead. They count as fenced, because they never answer
   /// again.
   std::vector<NodeId> removed;
+  /// True if the autopilot has removed them. It cannot tell a dead node from one that is cut off,
+  /// so the other owners must have enough fences on their own, or all have one.
+  bool may_removed_run = false;
 };
 
 /// The reasons why the next step of a change cannot be proposed yet. They are shown to operators

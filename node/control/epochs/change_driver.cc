@@ -88,6 +88,7 @@ bool ChangeDriver::note_free(NodeId node, std::uint64_t change) {
 
 transition::Evidence ChangeDriver::evidence(const Change& change, PartitionId partition) const {
   transition::Evidence out{.fenced = {}, .covered = {}, .removed = change.removed};
+  out.may_removed_run = epoch_->autopilot().opener_of(change.id) != nullptr;
   const auto of = known_.find(partition);
   if (of == known_.end()) return out;
   const auto now = epoch_->configuration(partition);
