@@ -31,6 +31,7 @@ ARROWS = {
     "base/env/uv": (*SEAMS, "base/env/posix", "base/env/tls"),
 
     "ring": (*BASE, "ring/transition"),
+    "ring/autopilot": (*BASE, "ring", "ring/plan", "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
     "ring/plan": (*BASE, "ring", "ring/transition"),
     "ring/transition": (*BASE, "ring"),
@@ -67,6 +68,7 @@ ARROWS = {
                     "storage/values"),
     "node/config": (*MACHINE, "base/packing", "ring/*", "node/transfer/anti_entropy"),
     "node/control": (*CONTROL, "base/env/posix"),
+    "node/control/autopilot": CONTROL,
     "node/control/epochs": CONTROL,
     "node/control/members": CONTROL,
     "node/control/orders": CONTROL,
