@@ -76,6 +76,25 @@ struct NodeFacts {
   bool with_activity = false;
   // Asks for the names of all nodes instead of the sizes of the data.
   bool with_names = false;
+  // The requests in the reply shall be those that have lasted, and not those of the last moments.
+  bool with_lasting_load = false;
+};
+
+/// The work that a node has coordinated for one partition, in requests per minute.
+struct PartitionRequests {
+  PartitionId partition;
+  std::uint64_t led = 0;     // falls to the first owner alone
+  std::uint64_t shared = 0;  // falls to each owner
+};
+
+/// The replying node misses a member, or did so a short time ago.
+struct NodeAbsence {
+  NodeId node;
+  std::uint64_t incarnation = 0;  // the member's last one that the node has heard of
+  bool is_stopped = false;        // the member said goodbye
+  std::uint32_t lasted_s = 0;
+  bool is_over = false;
+  std::uint32_t back_for_s = 0;
 };
 
 /// The relation of a node to a cluster.
@@ -111,6 +130,12 @@ struct NodeFactsReply {
   BytesView names = {};
   BytesView site = {};  // `site` and `is_witness` come from the node's configuration file
   bool is_witness = false;
+  bool is_spare = false;  // from the node's configuration file
+  // The remaining fields are for the autopilot. Only sent together with `partitions`.
+  std::vector<PartitionRequests> requests = {};
+  std::vector<NodeAbsence> absences = {};
+  bool has_staged = false;                // an operator has staged changes at this node
+  std::vector<NodeId> staged_nodes = {};  // the nodes that those changes name
 };
 
 }  // namespace coterie::wire

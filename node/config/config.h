@@ -36,6 +36,7 @@ struct Config {
     std::string site = {};
     bool is_witness = false;
     std::uint32_t stop_delay_s = 0;
+    bool is_spare = false;
   } node;
   struct Doors {
     Address client{.host = "127.0.0.1", .port = 7400};
@@ -90,6 +91,7 @@ struct Config {
     std::uint32_t partitions = limits::partitions_default;
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
     bool others_wait = false;
+    std::vector<Address> seeds = {};  // members through which an empty node finds its cluster
   } cluster;
   /// The settings of the section [tls]. Each string is the path of a PEM file.
   struct Tls {

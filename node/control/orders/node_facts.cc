@@ -69,7 +69,12 @@ NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features) {
                     .partition_bytes = std::move(reply.partition_bytes)},
           .settings = Bytes(reply.settings),
           .site = std::string(reply.site),
-          .is_witness = reply.is_witness};
+          .is_witness = reply.is_witness,
+          .is_spare = reply.is_spare,
+          .requests = std::move(reply.requests),
+          .absences = std::move(reply.absences),
+          .has_staged = reply.has_staged,
+          .staged_nodes = std::move(reply.staged_nodes)};
 }
 
 wire::NodeFactsReply reply_of(const NodeFacts& facts) {
@@ -90,7 +95,12 @@ wire::NodeFactsReply reply_of(const NodeFacts& facts) {
           .partition_bytes = facts.sizes.partition_bytes,
           .settings = facts.settings,
           .site = facts.site,
-          .is_witness = facts.is_witness};
+          .is_witness = facts.is_witness,
+          .is_spare = facts.is_spare,
+          .requests = facts.requests,
+          .absences = facts.absences,
+          .has_staged = facts.has_staged,
+          .staged_nodes = facts.staged_nodes};
 }
 
 Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const Epoch& epoch,

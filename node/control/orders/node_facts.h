@@ -13,6 +13,15 @@
 
 namespace coterie {
 
+/// The number of requests that a node has coordinated for one partition.
+struct RequestCounts {
+  PartitionId partition;
+  /// Requests that go to the first owner: those to linearizable buckets, and forwarded ones.
+  std::uint64_t led = 0;
+  std::uint64_t free = 0;    ///< requests for which the client has chosen the owner
+  std::uint64_t writes = 0;  ///< the requests of both kinds that store something at all owners
+};
+
 /// How much data a node holds and how much space it has left. Only the node itself knows this.
 struct NodeSizes {
   std::uint64_t free_bytes = 0;
@@ -25,6 +34,9 @@ struct NodeSizes {
   /// The estimated size of each partition in `partitions`: its record count times the mean record
   /// size in its shard.
   std::vector<std::uint64_t> partition_bytes;
+  /// The requests that the node has coordinated since its shards started. Partitions without any
+  /// are left out. Empty if the node was asked only for totals. Other nodes get only rates.
+  std::vector<RequestCounts> request_counts = {};
 };
 
 /// A node's description of itself, such as its cluster, epoch and zone. Unlike the message
@@ -46,6 +58,12 @@ struct NodeFacts {
   Bytes settings = {};  ///< the encoded SharedSettings; empty from older builds
   std::string site = {};
   bool is_witness = false;
+  bool is_spare = false;
+  /// The remaining fields are for the autopilot (see wire::NodeFactsReply).
+  std::vector<wire::PartitionRequests> requests = {};
+  std::vector<wire::NodeAbsence> absences = {};
+  bool has_staged = false;
+  std::vector<NodeId> staged_nodes = {};
 };
 
 [[nodiscard]] NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features);
