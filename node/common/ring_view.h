@@ -134,6 +134,10 @@ struct RingView {
 
   /// Returns the member with this id, or null if it is unknown.
   [[nodiscard]] const PeerView* peer(NodeId node) const;
+  /// Returns this node's wall time, or the nearest time that the other nodes' clocks allow.
+  [[nodiscard]] WallTime cluster_time(Instant now, WallTime wall) const {
+    return clock ? clock->clamp(now, wall) : wall;
+  }
   /// Returns the unsure copies of each member that has any. They do not count towards quorums (see
   /// MemberMeta::unsure).
   [[nodiscard]] MarkedCopies unsure_copies() const;

@@ -88,6 +88,7 @@ NodeFacts facts_of(const Control::Options& options) {
   out.zone = config.node.zone;
   out.site = config.node.site;
   out.is_witness = config.node.is_witness;
+  out.is_spare = config.node.is_spare;
   out.weight = config.node.weight;
   out.shards = options.identity.shards;
   out.build = options.build;
@@ -152,11 +153,14 @@ Control::Control(Environment environment, Options options, Random random, OnView
                 }}),
       changes_({env_.clock, env_.timers, env_.log, calls_, members_, decisions_},
                options_.identity.shards),
-      survey_({calls_, env_.files, epochs_, unheard_nodes_.questions(), names_,
-               [this] { return status_.get(); }, env_.sizes},
-              facts_of(options_)),
+      survey_(
+          {calls_, env_.files, epochs_, unheard_nodes_.questions(), names_,
+           [this] { return status_.get(); }, env_.sizes,
+           [this](NodeFacts& facts, bool is_lasting) { autopilot_.complete(facts, is_lasting); }},
+          facts_of(options_)),
       orders_(orders_seams(),
               {options_.config.cluster.name, options_.config.streams.bytes_a_second}),
+      autopilot_(autopilot_seams(), options_.config.cluster.name),
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
@@ -208,6 +212,21 @@ Orders::Seams Control::orders_seams() {
           .view = [this] { return look(); }};
 }
 
+Autopilot::Seams Control::autopilot_seams() {
+  return {.clock = env_.clock,
+          .files = env_.files,
+          .log = env_.log,
+          .gossip = gossip_.gossip(),
+          .epochs = epochs_,
+          .members = members_,
+          .survey = survey_,
+          .orders = orders_,
+          .decisions = decisions_,
+          .view = [this] { return look(); },
+          .sizes = env_.sizes,
+          .on_action = env_.on_action};
+}
+
 Result<void> Control::open() {
   keys_.open();
   names_.open();
@@ -215,6 +234,7 @@ Result<void> Control::open() {
   choose_times();
   if (auto opened = voting_.open(); !opened) return opened;
   if (auto opened = orders_.open(); !opened) return opened;
+  autopilot_.open();
   if (auto opened = restore_.open(); !opened) return opened;
   if (auto opened = mark_keeper_.open(); !opened) return opened;
   return founding_.open();
@@ -279,6 +299,7 @@ void Control::on_interval() {
   // are open: logs that are shorter than other nodes remember reveal a clone.
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
   settings_.look();
+  if (is_compared() && !double_trouble()) autopilot_.on_interval();
   restore_.tell_members();
   mark_keeper_.on_interval();
   names_.ask_for_missing();
@@ -286,6 +307,7 @@ void Control::on_interval() {
 
 void Control::on_gossip(const gossip::Event& event) {
   names_.heard(event.member);
+  autopilot_.on_gossip(event);
   GossipNews({env_.log, unheard_nodes_, fetcher_}, options_.identity.node).take(event);
 }
 
@@ -324,6 +346,13 @@ void Control::order(topology::Order order, Answered done) {
             why.empty() ? "this node does not belong to a cluster yet" : why.front()));
 }
 
+void Control::advise(Autopilot::Advised done) {
+  if (is_member()) return autopilot_.advise(std::move(done));
+  const auto why = blockers();
+  done(fail(ErrorCode::unavailable,
+            why.empty() ? "this node does not belong to a cluster yet" : why.front()));
+}
+
 void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   if (auto kept = epochs_.add(epoch); !kept) {
     env_.log.error("epochs", kept.error().message);
@@ -337,6 +366,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   mark_keeper_.forget_others(members);
   restore_.on_epoch();
   orders_.on_epoch();
+  autopilot_.on_epoch();
   std::vector<NodeId> staged;
   for (const auto& change : orders_.staged()) {
     for (const NodeId node : plan::nodes_of(change)) staged.push_back(node);

@@ -23,6 +23,7 @@
 #include "node/common/ring_view.h"
 #include "node/common/shard_evidence.h"
 #include "node/config/config.h"
+#include "node/control/autopilot/autopilot.h"
 #include "node/control/control_requests.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_fetcher.h"
@@ -82,6 +83,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// A background thread for file writes that need not be durable immediately. If this is
     /// nullptr, the control loop does these writes itself.
     Worker* worker = nullptr;
+    /// Called on every member for each new action of the autopilot, whichever node has taken it.
+    std::function<void(const autopilot::Action&)> on_action = {};
   };
   struct Options {
     Config config;
@@ -139,6 +142,15 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// orders/key_orders.h.
   void order_keys(const KeyOrder& order, KeysAnswered done) {
     carry_out(order, keys_, members_, std::move(done));
+  }
+
+  /// Asks all nodes, and says what the autopilot would do now. It changes nothing. Errors:
+  /// unavailable if this node is no member.
+  void advise(Autopilot::Advised done);
+  /// Returns what held the autopilot back at this node's last look. Only the few nodes that would
+  /// propose its steps look regularly; at the others, the list is empty.
+  [[nodiscard]] const std::vector<autopilot::Hold>& autopilot_holds() const {
+    return autopilot_.holds();
   }
 
   /// Fetches a newer epoch from the node `from`, which is known to have one. Does nothing if a
@@ -236,6 +248,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] RestoreCheck::Seams restore_seams();
   [[nodiscard]] Founding::Seams founding_seams();
   [[nodiscard]] Orders::Seams orders_seams();
+  [[nodiscard]] Autopilot::Seams autopilot_seams();
 
   void begin();
   void choose_times();
@@ -267,6 +280,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   NodeSurvey survey_;
   SettingsSurvey settings_{survey_, views_, options_.config};
   Orders orders_;
+  Autopilot autopilot_;
   AddressCorrection address_;
   FenceRequests fences_;
   ControlRequests requests_;

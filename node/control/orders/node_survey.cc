@@ -21,24 +21,25 @@ RingView versions_in(const FactsByAddress& answers) {
   return out;
 }
 
-void NodeSurvey::own_facts(bool with_partitions, std::function<void(NodeFacts)> done) const {
+void NodeSurvey::own_facts(const wire::NodeFacts& question,
+                           std::function<void(NodeFacts)> done) const {
   NodeFacts facts = self_;
   facts.standing = seams_.standing();
   if (const auto& epoch = seams_.epochs.newest(); epoch != nullptr) {
     facts.cluster = epoch->cluster();
     facts.epoch = epoch->number();
   }
-  if (seams_.sizes == nullptr) {
-    facts.sizes.free_bytes = seams_.files.free_bytes().value_or(0);
-    done(std::move(facts));
-    return;
-  }
-  seams_.sizes(with_partitions,
-               [facts = std::move(facts), done = std::move(done)](NodeSizes sizes) {
-                 NodeFacts whole = facts;
-                 whole.sizes = std::move(sizes);
-                 done(std::move(whole));
-               });
+  auto finish = [this, question, facts = std::move(facts),
+                 done = std::move(done)](NodeSizes sizes) {
+    NodeFacts whole = facts;
+    whole.sizes = std::move(sizes);
+    if (question.with_partitions) seams_.complete(whole, question.with_lasting_load);
+    done(std::move(whole));
+  };
+  if (seams_.sizes != nullptr) return seams_.sizes(question.with_partitions, std::move(finish));
+  NodeSizes sizes;
+  sizes.free_bytes = seams_.files.free_bytes().value_or(0);
+  finish(std::move(sizes));
 }
 
 void NodeSurvey::answer(BytesView body, const wire::Envelope& envelope,
@@ -63,10 +64,20 @@ void NodeSurvey::answer(BytesView body, const wire::Envelope& envelope,
     send(wire::encode(reply, envelope));
   };
   if (question->with_names) return send_facts(self_);
-  own_facts(question->with_partitions, std::move(send_facts));
+  own_facts(*question, std::move(send_facts));
 }
 
 void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
+                     std::function<void(FactsByAddress)> done) const {
+  ask(whom, wire::NodeFacts{.with_partitions = with_partitions}, std::move(done));
+}
+
+void NodeSurvey::ask_lasting(const std::vector<Address>& whom,
+                             std::function<void(FactsByAddress)> done) const {
+  ask(whom, wire::NodeFacts{.with_partitions = true, .with_lasting_load = true}, std::move(done));
+}
+
+void NodeSurvey::ask(const std::vector<Address>& whom, const wire::NodeFacts& question,
                      std::function<void(FactsByAddress)> done) const {
   struct Asking {
     FactsByAddress facts;
@@ -82,8 +93,8 @@ void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
   auto all = std::make_shared<Asking>();
   all->done = std::move(done);
   all->awaited = whom.size() + 1;
-  const auto make = [with_partitions](std::uint64_t id) {
-    return wire::encode(wire::NodeFacts{.with_partitions = with_partitions}, {.request_id = id});
+  const auto make = [question](std::uint64_t id) {
+    return wire::encode(question, {.request_id = id});
   };
   const std::string& own = self_.gossip_address;
   for (const Address& address : whom) {
@@ -102,7 +113,7 @@ void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
       }
     });
   }
-  own_facts(with_partitions, [all, own](NodeFacts facts) { all->settle(own, std::move(facts)); });
+  own_facts(question, [all, own](NodeFacts facts) { all->settle(own, std::move(facts)); });
 }
 
 void NodeSurvey::own_activity(OnActivity done) const {

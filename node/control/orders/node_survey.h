@@ -39,6 +39,8 @@ class NodeSurvey {
     std::function<wire::NodeStanding()> standing;
     /// Measures how much data this node holds. See Control::Environment::sizes.
     std::function<void(bool with_partitions, std::function<void(NodeSizes)>)> sizes;
+    /// Adds the fields for the autopilot to facts that have the sizes of partitions.
+    std::function<void(NodeFacts&, bool is_lasting)> complete;
   };
   /// `self` holds the facts about this node that stay constant while it runs. The remaining facts
   /// are filled in for each answer.
@@ -48,6 +50,9 @@ class NodeSurvey {
   /// describes this node.
   void ask(const std::vector<Address>& whom, bool with_partitions,
            std::function<void(FactsByAddress)> done) const;
+  /// The same with partitions, but the requests in the answers are those that have lasted.
+  void ask_lasting(const std::vector<Address>& whom,
+                   std::function<void(FactsByAddress)> done) const;
   /// Asks the joining node at `door` to describe itself. If it replaces a node, asks that node at
   /// `old` too. If the joining node has a different gossip_key, its entry in the result is the
   /// error `refused`.
@@ -67,7 +72,9 @@ class NodeSurvey {
   void ask_activity(NodeId node, const Address& door, OnActivity done) const;
 
  private:
-  void own_facts(bool with_partitions, std::function<void(NodeFacts)> done) const;
+  void ask(const std::vector<Address>& whom, const wire::NodeFacts& question,
+           std::function<void(FactsByAddress)> done) const;
+  void own_facts(const wire::NodeFacts& question, std::function<void(NodeFacts)> done) const;
 
   Seams seams_;
   NodeFacts self_;

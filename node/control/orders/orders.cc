@@ -12,6 +12,7 @@
 #include "ring/bucket_entries.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
+#include "ring/tilts.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -62,6 +63,15 @@ Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*o
   return transition::open_fence(next);
 }
 
+autopilot::Policy changed(const autopilot::Policy& policy, const topology::SetAutopilot& order) {
+  return {.joins = order.joins.value_or(policy.joins),
+          .replace_after = order.replace_after.value_or(policy.replace_after),
+          .balances = order.balances.value_or(policy.balances),
+          .is_dry_run = order.is_dry_run.value_or(policy.is_dry_run),
+          .percent_per_day = order.percent_per_day.value_or(policy.percent_per_day),
+          .patience = order.patience.value_or(policy.patience)};
+}
+
 Result<void> check_if(bool is_wanted, const RingView& view, std::uint64_t feature) {
   return is_wanted ? check_may_use(view, feature) : Result<void>();
 }
@@ -76,7 +86,8 @@ Result<void> check_feed_support(EpochContents trial, const RingView& view,
 }  // namespace
 
 Orders::Orders(const Seams& seams, Options options)
-    : log_(seams.log),
+    : clock_(seams.clock),
+      log_(seams.log),
       epochs_(seams.epochs),
       members_(seams.members),
       decisions_(seams.decisions),
@@ -264,6 +275,71 @@ void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
     return delete_bucket(next, order.name);
   };
   propose_entry(remove, std::move(done));
+}
+
+void Orders::carry_out(const topology::Abort& order, Answered done) {
+  const auto abort = [this, order](EpochContents& next) {
+    auto aborted = change_entry(next, order);
+    if (!aborted || next.autopilot.opener_of(order.change) == nullptr) return aborted;
+    // Otherwise the autopilot would begin the same change again.
+    next.autopilot.policy.is_dry_run = true;
+    next.autopilot.record({.epoch = next.number.number,
+                           .at = view_()->cluster_time(clock_.now(), clock_.wall_now()),
+                           .kind = autopilot::ActionKind::stop,
+                           .why = "an operator aborted change " + std::to_string(order.change) +
+                                  ", so the autopilot only advises until `cluster-admin autopilot "
+                                  "set --dry-run=off`"});
+    return aborted;
+  };
+  propose_entry(abort, std::move(done));
+}
+
+void Orders::carry_out(const topology::SetAutopilot& order, Answered done) {
+  const autopilot::Policy& now = epochs_.newest()->autopilot().policy;
+  if (changed(now, order) == now) return answer_after({}, std::move(done));
+  const auto set = [this, order](EpochContents& next) {
+    next.autopilot.policy = changed(next.autopilot.policy, order);
+    if (auto fine = autopilot::check_policy(next.autopilot.policy); !fine) return fine;
+    return check_may_use(*view_(), wire::autopilot_feature);
+  };
+  propose_entry(set, std::move(done));
+}
+
+void Orders::carry_out(const topology::StageBalance& order, Answered done) {
+  if (order.resets) {
+    const Epoch& epoch = *epochs_.newest();
+    if (!is_tilted(epoch.members())) {
+      return done(fail(ErrorCode::refused, "the ring is not balanced by load; nothing to reset"));
+    }
+    return answer_after(staging_.add(epoch, epochs_.former(), plan::Balance{}), std::move(done));
+  }
+  auto ended = std::make_shared<Answered>(std::move(done));
+  survey_.ask(members_.addresses(), true, [this, ended](const FactsByAddress& answers) {
+    auto balancing = stage_balance(answers);
+    if (!balancing) return (*ended)(std::unexpected(std::move(balancing.error())));
+    answer_after({}, [ended, balancing = *std::move(balancing)](Result<Answer> answer) {
+      if (answer) answer->balancing = balancing;
+      (*ended)(std::move(answer));
+    });
+  });
+}
+
+Result<autopilot::Balancing> Orders::stage_balance(const FactsByAddress& answers) {
+  const Epoch& epoch = *epochs_.newest();
+  auto fine = check_members_know(epoch.members(), versions_in(answers), wire::autopilot_feature);
+  if (!fine) return std::unexpected(std::move(fine.error()));
+  // This finds a change under way, or another staged change, before anything is measured.
+  std::vector<plan::StagedChange> others = staging_.staged();
+  const auto earlier = std::erase_if(
+      others, [](const auto& change) { return std::holds_alternative<plan::Balance>(change); });
+  fine = plan::stage(epoch, epochs_.former(), others, plan::Balance{});
+  if (fine && earlier != 0) fine = staging_.clear();
+  if (!fine) return std::unexpected(std::move(fine.error()));
+  auto out = autopilot::balance(epoch, planner_.facts_in(answers),
+                                requests_in(answers, epoch.partitions()), {});
+  if (!out.change.moves.empty()) fine = staging_.add(epoch, epochs_.former(), out.change);
+  if (!fine) return std::unexpected(std::move(fine.error()));
+  return out;
 }
 
 template <class Entry>

@@ -64,6 +64,9 @@ class Orders {
   /// the errors.
   void take(topology::Order order, Answered done);
   [[nodiscard]] const std::vector<plan::StagedChange>& staged() const { return staging_.staged(); }
+  /// The autopilot lets these check and queue its plans, like those of operators.
+  [[nodiscard]] const Planner& planner() const { return planner_; }
+  [[nodiscard]] EpochQueue& queue() { return queue_; }
 
  private:
   void carry_out(const topology::Look& order, Answered done);
@@ -78,13 +81,18 @@ class Orders {
   void carry_out(const topology::SetBucket& order, Answered done);
   void carry_out(const topology::AdoptRedis& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
-  /// Executes all other orders, such as Abort and Pause. Proposes a new epoch with the
+  void carry_out(const topology::Abort& order, Answered done);
+  void carry_out(const topology::SetAutopilot& order, Answered done);
+  void carry_out(const topology::StageBalance& order, Answered done);
+  /// Executes all other orders, such as Pause. Proposes a new epoch with the
   /// change that the order asks for, and answers with the result.
   template <class Entry>
   void carry_out(const Entry& order, Answered done);
   void propose_entry(EpochQueue::MakeEntry make, Answered done);
+  [[nodiscard]] Result<autopilot::Balancing> stage_balance(const FactsByAddress& answers);
   void answer_after(Result<void> result, Answered done);
 
+  const Clock& clock_;
   Log& log_;
   const EpochLog& epochs_;
   const Membership& members_;

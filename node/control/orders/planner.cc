@@ -51,10 +51,13 @@ bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
                               [&answers](NodeId voter) { return has_answered(answers, voter); });
 }
 
-/// Refuses a resize, or the first use of sites, unless all members run a version that supports it.
-/// Members that the plan removes as dead are not checked.
+/// Refuses a resize, or the first use of sites or tilts, unless all members run a version that
+/// supports it. Members that the plan removes as dead are not checked.
 Result<void> check_versions(const Epoch& base, const plan::Plan& plan,
                             const FactsByAddress& answers) {
+  if (plan.next.contents().uses_autopilot() && !base.contents().uses_autopilot()) {
+    return check_members_know(base.members(), versions_in(answers), wire::autopilot_feature);
+  }
   const bool gets_sites = uses_sites(plan.next.contents()) && !uses_sites(base.contents());
   if (!plan.next.is_resizing() && !gets_sites) return {};
   std::vector<Member> members = plan.next.contents().members;
@@ -66,6 +69,20 @@ Result<void> check_versions(const Epoch& base, const plan::Plan& plan,
 }
 
 }  // namespace
+
+std::vector<autopilot::Requests> requests_in(const FactsByAddress& answers,
+                                             std::uint32_t partitions) {
+  std::vector<autopilot::Requests> out(partitions);
+  for (const auto& [address, answer] : answers) {
+    if (!answer) continue;
+    for (const wire::PartitionRequests& per_minute : answer->requests) {
+      if (per_minute.partition.value >= partitions) continue;
+      out[per_minute.partition.value].led += static_cast<double>(per_minute.led) / 60;
+      out[per_minute.partition.value].shared += static_cast<double>(per_minute.shared) / 60;
+    }
+  }
+  return out;
+}
 
 bool takes_for_dead(const StagedChange& change, NodeId node) {
   const auto* remove = std::get_if<plan::Remove>(&change);
@@ -101,15 +118,13 @@ std::vector<Address> Planner::nodes() const {
   return out;
 }
 
-plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress& answers) const {
+plan::PlanFacts Planner::facts_in(const FactsByAddress& answers) const {
   const Epoch& base = *seams_.epochs.newest();
   plan::PlanFacts facts;
   facts.partition_bytes.resize(base.partitions());
   facts.bytes_a_second_most = stream_bytes_a_second_;
-  std::vector<NodeId> answered;
   for (const auto& [address, answer] : answers) {
     if (!answer) continue;
-    answered.push_back(answer->node);
     const auto& sizes = answer->sizes;
     facts.free_bytes[answer->node] = sizes.free_bytes;
     facts.held_bytes[answer->node] = sizes.data_bytes;
@@ -126,9 +141,15 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
   const auto view = seams_.view();
   facts.unsure = view->unsure_copies();
   facts.without_votes = view->copies_without_votes();
+  return facts;
+}
+
+plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress& answers) const {
+  const Epoch& base = *seams_.epochs.newest();
+  plan::PlanFacts facts = facts_in(answers);
   std::vector<std::string> troubles;
   for (const Member& member : plan.next.members()) {
-    if (std::ranges::count(answered, member.id) != 0) continue;
+    if (has_answered(answers, member.id)) continue;
     facts.unreachable.push_back(member.id);
     if (base.member(member.id) == nullptr) {
       troubles.push_back("node " + to_hex(member.id) + " at " + member.address +
@@ -149,7 +170,6 @@ Result<void> Planner::check_voters(const FactsByAddress& answers) const {
                                           "use `force-lineage` if they are lost for good");
 }
 
-/// Returns an error if the plan must not be committed, not even by force.
 Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answers) const {
   if (auto fine = check_voters(answers); !fine) return fine;
   if (auto fine = check_versions(*seams_.epochs.newest(), plan, answers); !fine) return fine;

@@ -51,12 +51,16 @@ class Planner {
   /// changes, or an error if the order must be refused.
   [[nodiscard]] Result<std::shared_ptr<const Epoch>> commit(const topology::Commit& order,
                                                             const FactsByAddress& answers);
+  /// Returns an error if the plan must not be committed, not even by force.
+  [[nodiscard]] Result<void> check(const plan::Plan& plan, const FactsByAddress& answers) const;
+  /// Collects the sizes in the answers, and the copies that do not count. Lists no node as
+  /// unreachable.
+  [[nodiscard]] plan::PlanFacts facts_in(const FactsByAddress& answers) const;
 
  private:
   [[nodiscard]] plan::PlanReport report_on(const plan::Plan& plan,
                                            const FactsByAddress& answers) const;
   [[nodiscard]] Result<void> check_voters(const FactsByAddress& answers) const;
-  [[nodiscard]] Result<void> check(const plan::Plan& plan, const FactsByAddress& answers) const;
 
   struct Planned {
     std::shared_ptr<const Epoch> base;
@@ -68,6 +72,9 @@ class Planner {
   std::optional<Planned> planned_;  // the latest plan, cached because planning is slow
 };
 
+/// Adds up the requests that the nodes have coordinated, for each partition.
+[[nodiscard]] std::vector<autopilot::Requests> requests_in(const FactsByAddress& answers,
+                                                           std::uint32_t partitions);
 /// Returns true if the staged change assumes that `node` is dead, and removes or replaces it.
 [[nodiscard]] bool takes_for_dead(const plan::StagedChange& change, NodeId node);
 /// Returns the error message for an order that declares `node` dead although the node still

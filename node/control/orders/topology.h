@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 #include "base/ids.h"
 #include "node/control/epochs/change_driver.h"
 #include "redis_formats/databases.h"
+#include "ring/autopilot/balancer.h"
 #include "ring/bucket.h"
 #include "ring/bucket_entries.h"
 #include "ring/epoch.h"
@@ -122,9 +124,25 @@ struct ForceLineage {
   bool is_confirmed = false;
 };
 
+/// Changes the policy of the autopilot. A setting that is not given stays as it is.
+struct SetAutopilot {
+  std::optional<bool> joins = {};
+  std::optional<std::chrono::seconds> replace_after = {};
+  std::optional<bool> balances = {};
+  std::optional<bool> is_dry_run = {};
+  std::optional<std::uint32_t> percent_per_day = {};
+  std::optional<std::chrono::seconds> patience = {};
+};
+
+/// Measures the load, and stages the moves that the autopilot would make to balance it. They
+/// replace an earlier staged balance. If nothing is worth moving, nothing is staged.
+struct StageBalance {
+  bool resets = false;  ///< stage the plan that undoes all balancing instead
+};
+
 using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
                            SetBucket, AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets,
-                           ForceLineage, CreateFileStore>;
+                           ForceLineage, CreateFileStore, SetAutopilot, StageBalance>;
 
 /// The state of the ring after an order was carried out.
 struct Answer {
@@ -141,6 +159,8 @@ struct Answer {
   /// The staged changes that were dropped because the ring has since changed, each with the reason.
   /// They stay in this list until the next `Clear` order.
   std::vector<std::string> dropped;
+  /// The loads that a `StageBalance` order has measured, and those that it expects afterwards.
+  std::optional<autopilot::Balancing> balancing = {};
 };
 
 }  // namespace coterie::topology

@@ -1,0 +1,226 @@
+#include "node/control/autopilot/autopilot.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+#include "base/planted.h"
+#include "node/control/epochs/change_driver.h"
+
+namespace coterie {
+namespace {
+
+/// Only this many members look regularly, so that a large cluster is not flooded with surveys.
+constexpr std::size_t lookers_most = 3;
+constexpr auto look_pause_least = std::chrono::milliseconds(900);
+/// While the autopilot does not balance, the samples serve only `cluster-admin balance`.
+constexpr auto manual_sample_pause = std::chrono::seconds(10);
+
+autopilot::MemberReport report_of(const NodeFacts& facts) {
+  autopilot::MemberReport out{
+      .node = facts.node, .has_staged = facts.has_staged, .staged_nodes = facts.staged_nodes};
+  for (const wire::NodeAbsence& told : facts.absences) {
+    autopilot::Absence absence{.node = told.node,
+                               .incarnation = told.incarnation,
+                               .is_stopped = told.is_stopped,
+                               .lasted = std::chrono::seconds(told.lasted_s)};
+    if (told.is_over) absence.back_for = std::chrono::seconds(told.back_for_s);
+    out.absences.push_back(absence);
+  }
+  return out;
+}
+
+Duration interval_of(const autopilot::Policy& policy) {
+  return std::max<Duration>(Duration(policy.patience) / RequestRates::intervals, look_pause_least);
+}
+
+}  // namespace
+
+Autopilot::Autopilot(Seams seams, std::string cluster_name)
+    : seams_(std::move(seams)),
+      cluster_name_(std::move(cluster_name)),
+      absences_(seams_.files, seams_.log, seams_.gossip),
+      quiet_since_(seams_.clock.now()),
+      news_at_(quiet_since_),
+      looked_at_(quiet_since_) {}
+
+void Autopilot::open() {
+  absences_.open();
+  if (const auto& epoch = seams_.epochs.newest()) announced_ = epoch->number().number;
+}
+
+void Autopilot::on_epoch() {
+  const Epoch& epoch = *seams_.epochs.newest();
+  news_at_ = seams_.clock.now();
+  if (!epoch.changes().empty()) quiet_since_ = news_at_;
+  absences_.look(epoch, news_at_);
+  // A new member does not repeat what happened before its time.
+  if (announced_ == 0) announced_ = epoch.number().number - 1;
+  for (const autopilot::Action& action : epoch.autopilot().actions) {
+    if (action.epoch <= announced_) continue;
+    seams_.log.info("autopilot", std::string(name(action.kind)) + ": " + action.why);
+    if (seams_.on_action) seams_.on_action(action);
+  }
+  announced_ = epoch.number().number;
+}
+
+void Autopilot::on_gossip(const gossip::Event& event) {
+  const auto& epoch = seams_.epochs.newest();
+  if (epoch == nullptr) return;
+  const Instant now = seams_.clock.now();
+  const bool is_stranger = epoch->member(event.member.id) == nullptr;
+  if (is_stranger || absences_.look_at(event.member.id, now)) news_at_ = now;
+  absences_.keep();
+}
+
+void Autopilot::on_interval() {
+  const Instant now = seams_.clock.now();
+  if (!seams_.epochs.newest()->changes().empty()) quiet_since_ = now;
+  absences_.look(*seams_.epochs.newest(), now);
+  absences_.keep();
+  sample_requests(now);
+  if (is_acting_ || !is_look_due(now)) return;
+  is_acting_ = true;
+  advise([this](const Result<Advice>& advice) { act(*advice); });
+}
+
+void Autopilot::sample_requests(Instant now) {
+  const autopilot::Policy& policy = seams_.epochs.newest()->autopilot().policy;
+  const Duration pause = policy.balances ? interval_of(policy) : manual_sample_pause;
+  if (!seams_.sizes || (sampled_at_ && now < *sampled_at_ + pause)) return;
+  sampled_at_ = now;
+  seams_.sizes(true, [this](NodeSizes sizes) {
+    rates_.note(seams_.clock.now(), std::move(sizes.request_counts));
+  });
+}
+
+/// Looks are frequent after news, and get rarer while nothing happens.
+bool Autopilot::is_look_due(Instant now) {
+  const Epoch& epoch = *seams_.epochs.newest();
+  const autopilot::Policy& policy = epoch.autopilot().policy;
+  const std::size_t rank = policy.is_on()
+                               ? driving_rank(epoch, seams_.members.self(), seams_.members.alive())
+                               : lookers_most;
+  if (rank >= lookers_most) {
+    holds_.clear();
+    return false;
+  }
+  const Duration pause =
+      std::clamp<Duration>((now - news_at_) / 8, look_pause_least, interval_of(policy));
+  return now >= looked_at_ + pause * static_cast<Duration::rep>(1 + 3 * rank);
+}
+
+void Autopilot::act(const Advice& advice) {
+  looked_at_ = seams_.clock.now();
+  const auto& step = advice.decision.step;
+  const auto& holds = advice.decision.holds;
+  for (const autopilot::Hold& hold : holds) {
+    const bool is_new = std::ranges::count(holds_, hold.code, &autopilot::Hold::code) == 0;
+    if (is_new && hold.needs_operator) seams_.log.warn("autopilot", hold.text);
+  }
+  holds_ = holds;
+  const bool is_dry_run =
+      advice.epoch->autopilot().policy.is_dry_run && !is_planted("dry run acts");
+  const auto advised = step && is_dry_run ? std::optional(step->action.kind) : std::nullopt;
+  if (advised && advised != advised_) {
+    seams_.log.info("autopilot", "a dry run does nothing, but it would " +
+                                     std::string(name(*advised)) + ": " + step->action.why);
+  }
+  advised_ = advised;
+  // A step is proposed at once or not at all, because its facts get old.
+  is_acting_ = step && !is_dry_run && seams_.members.is_member() && !seams_.decisions.is_busy();
+  if (!is_acting_) return;
+  seams_.decisions.propose(step->next, [this](const Result<void>& decided) {
+    is_acting_ = false;
+    if (!decided) seams_.log.info("autopilot", "a step was not taken: " + decided.error().message);
+  });
+}
+
+void Autopilot::complete(NodeFacts& facts, bool is_lasting) const {
+  const auto& epoch = seams_.epochs.newest();
+  if (epoch == nullptr) return;
+  const Instant now = seams_.clock.now();
+  facts.requests = is_lasting ? rates_.lasting(epoch->replicas())
+                              : rates_.recent(now, facts.sizes.request_counts, epoch->replicas());
+  facts.absences = absences_.report(now);
+  facts.has_staged = !seams_.orders.staged().empty();
+  for (const plan::StagedChange& change : seams_.orders.staged()) {
+    for (const NodeId node : plan::nodes_of(change)) facts.staged_nodes.push_back(node);
+  }
+}
+
+void Autopilot::advise(Advised done) {
+  waiting_.push_back(std::move(done));
+  if (waiting_.size() > 1) return;
+  std::vector<Address> whom = seams_.members.addresses();
+  for (const gossip::Member* known : seams_.gossip.members()) {
+    if (known->state == gossip::MemberState::alive) whom.push_back(known->address);
+  }
+  std::ranges::sort(whom);
+  whom.erase(std::ranges::unique(whom).begin(), whom.end());
+  seams_.survey.ask_lasting(whom, [this](const FactsByAddress& answers) {
+    const Advice advice = judge(answers);
+    for (const Advised& waiter : std::exchange(waiting_, {})) waiter(advice);
+  });
+}
+
+Autopilot::Advice Autopilot::judge(const FactsByAddress& answers) const {
+  const autopilot::Observation seen = observe(answers);
+  const auto& epoch = seams_.epochs.newest();
+  Advice out{epoch, autopilot::decide(*epoch, seen), seen.candidates};
+  auto& step = out.decision.step;
+  if (!step || !step->plan) return out;
+  if (const auto fine = seams_.orders.planner().check(*step->plan, answers); !fine) {
+    out.decision.holds.push_back({"no_plan", fine.error().message, true});
+    step.reset();
+  }
+  return out;
+}
+
+autopilot::Observation Autopilot::observe(const FactsByAddress& answers) const {
+  const auto view = seams_.view();
+  const Epoch& epoch = *view->epoch;
+  const Instant now = seams_.clock.now();
+  const WallTime wall = seams_.clock.wall_now();
+  autopilot::Observation out{
+      .now = is_planted("autopilot trusts its clock") ? wall : view->cluster_time(now, wall),
+      .quiet_for = now - quiet_since_,
+      .requests = requests_in(answers, epoch.partitions()),
+      .facts = seams_.orders.planner().facts_in(answers),
+      .former = seams_.epochs.former()};
+  for (const PeerView& peer : view->peers) {
+    if (!peer.meta.build.empty()) out.versions[peer.node] = {peer.meta.build, peer.meta.features};
+  }
+  for (const auto& [address, facts] : answers) {
+    const PeerView* peer = facts ? view->peer(facts->node) : nullptr;
+    if (peer == nullptr || peer->gossip.text() != address) continue;
+    out.versions[facts->node] = {facts->build, facts->features};
+    if (epoch.member(facts->node) != nullptr) {
+      out.members.push_back(report_of(*facts));
+    } else if (auto candidate = candidate_of(*facts, *peer)) {
+      out.candidates.push_back(*std::move(candidate));
+    }
+  }
+  return out;
+}
+
+/// A node that is alive in gossip has shown the cluster's name and key.
+std::optional<autopilot::Candidate> Autopilot::candidate_of(const NodeFacts& facts,
+                                                            const PeerView& peer) const {
+  const bool is_empty = facts.standing == wire::NodeStanding::waiting ||
+                        facts.standing == wire::NodeStanding::forming;
+  if (!is_empty || peer.liveness != wire::Liveness::alive) return std::nullopt;
+  autopilot::Candidate out{.member = {.id = facts.node, .address = facts.gossip_address},
+                           .is_spare = facts.is_spare,
+                           .waited = seams_.clock.now() - seams_.gossip.find(facts.node)->since};
+  const Newcomer wanted{.address = peer.gossip, .weight = {}, .zone = {}};
+  if (auto member = member_of(facts, wanted, *seams_.epochs.newest(), cluster_name_)) {
+    out.member = *std::move(member);
+  } else {
+    out.obstacle = member.error().message;
+  }
+  return out;
+}
+
+}  // namespace coterie
