@@ -504,6 +504,17 @@ void add_epochs(std::vector<SampleFrame>& out) {
                  encode(EpochVote{.verdict = EpochVerdict::outbid, .promised = ballot}, envelope)});
 }
 
+void add_autopilot(std::vector<SampleFrame>& out) {
+  out.push_back({"node_facts_lasting", encode(NodeFacts{.with_lasting_load = true}, envelope)});
+  const NodeFactsReply for_autopilot{.node = node_b,
+                                     .is_spare = true,
+                                     .requests = {{PartitionId{3}, 600, 50}},
+                                     .absences = {{node_a, 7, true, 90, true, 5}},
+                                     .has_staged = true,
+                                     .staged_nodes = {node_a}};
+  out.push_back({"node_facts_reply_autopilot", encode(for_autopilot, envelope)});
+}
+
 }  // namespace
 
 std::vector<SampleFrame> sample_frames() {
@@ -521,6 +532,7 @@ std::vector<SampleFrame> sample_frames() {
   add_trees(out);
   add_purge(out);
   add_changes(out);
+  add_autopilot(out);
   add_gossip(out);
   add_epochs(out);
   return out;
