@@ -148,6 +148,35 @@ TEST_CASE("golden bytes of sites, of a member's site, and of local quorums") {
   CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
 }
 
+TEST_CASE("golden bytes of the autopilot and of a tilt") {
+  using namespace std::chrono_literals;
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.members.back().tilt = 0x81;
+  contents.autopilot.policy = {.joins = true, .replace_after = 90s, .is_dry_run = true};
+  contents.autopilot.record({.epoch = 7,
+                             .at = WallTime(0x0102ms),
+                             .kind = autopilot::ActionKind::balance,
+                             .why = "ab",
+                             .bytes = 3,
+                             .millionths = 4,
+                             .moved = {PartitionId{5}, PartitionId{6}},
+                             .reordered = {PartitionId{9}}});
+  const Epoch epoch = *Epoch::make(contents);
+  const Bytes body = body_of(epoch);
+  const std::string bytes = hex_of(body);
+  CHECK(bytes.starts_with("0a00"));
+  CHECK(bytes.contains("3a3730303000008101"));  // the end of an address; no site or witness; a tilt
+  // The policy, and then one action.
+  CHECK(bytes.ends_with(std::string("0100015a64d804") +
+                        "010702010000000000000502616203040205060109"));
+  CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+  for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {
+    Bytes flipped = body;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));
+    REQUIRE(refused_or_canonical(sealed(flipped)));
+  }
+}
+
 TEST_CASE("an epoch comes back from its bytes") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);

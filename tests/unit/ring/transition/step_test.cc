@@ -87,6 +87,16 @@ TEST_CASE("the cut-over waits for the streams, the end for the fences, and each 
       missing_for(Step::end_abort, at(Stage::aborting), {.fenced = {a, b}}, two_two).is_nothing());
 }
 
+TEST_CASE("a node that the autopilot has removed may still run, so the others must all fence") {
+  const auto is_ready = [](Nodes fenced, Nodes removed) {
+    const Evidence evidence{std::move(fenced), {}, std::move(removed), true};
+    return missing_for(Step::finish, at(Stage::cut_over), evidence, two_two).is_nothing();
+  };
+  CHECK(!is_ready({a, d}, {c}));
+  CHECK(is_ready({a, b}, {c}));
+  CHECK(is_ready({a, d}, {b, c}));
+}
+
 TEST_CASE("a step is taken from its own stage only; an abort until the cut-over") {
   const Evidence all{.fenced = {a, b, c, d}, .covered = {{.new_owner = d, .source = c}}};
   const auto may = [&all](Step step, Stage stage) {

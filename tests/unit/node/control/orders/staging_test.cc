@@ -59,6 +59,19 @@ TEST_CASE("the staged copies of sites are kept in format 3") {
   CHECK(disk.opened().staged() == staging.staged());
 }
 
+TEST_CASE("a staged balance is kept in format 4") {
+  Disk disk;
+  const auto epoch = sample_epoch(4);
+  const PartitionId partition{5};
+  const auto owners = epoch->owners(partition);
+  const plan::Balance balance{{{{partition, {owners.rbegin(), owners.rend()}}, {1}}}};
+  auto staging = disk.opened();
+  REQUIRE(staging.add(*epoch, {}, balance));
+  const Bytes start("\4\0\1\10\1\5\0\0\0\1\0\0\0\0\0\0\0\3", 18);
+  CHECK((*read_file(disk.files, "staged"))->starts_with(start));
+  CHECK(disk.opened().staged() == staging.staged());
+}
+
 TEST_CASE("what is staged is there again after a restart, in its order") {
   Disk disk;
   const auto epoch = sample_epoch(7);

@@ -1,0 +1,258 @@
+#include "tests/unit/ring/autopilot/world.h"
+
+namespace coterie::autopilot::samples {
+namespace {
+
+constexpr Policy heals{.replace_after = 30min};
+
+TEST_CASE("the autopilot does nothing that its policy does not allow") {
+  World world("aabbcc", {});
+  CHECK(!world.epoch.contents().uses_autopilot());
+  world.arrive(7, "a");
+  world.bytes[0] = 50'000 * mib;
+  CHECK(outcome(world) == "");
+  world.kill(1, 1000h);
+  CHECK(outcome(world) == "");
+}
+
+TEST_CASE("a dead member is removed after the given time, and its copies go to the others") {
+  World world("aabbcc", heals);
+  world.kill(1, 29min);
+  CHECK(outcome(world) == "not_yet");
+  world.kill(1, 30min);
+  const auto actions = world.settle();
+  REQUIRE(actions.size() == 1);
+  CHECK(actions[0].why == "node " + short_name(node(1)) + " was dead for 30m, so it is removed");
+  CHECK(actions[0].bytes == 128 * 100 * mib);
+  CHECK(actions[0].millionths == 166'666);
+  CHECK(world.epoch.member(node(1)) == nullptr);
+  CHECK(world.epoch.autopilot().actions == actions);
+  CHECK(outcome(world) == "");
+}
+
+TEST_CASE("a spare takes the place of a dead member; one of the same zone is preferred") {
+  World world("aabbcc", heals);
+  world.arrive(7, "b").is_spare = true;
+  world.arrive(8, "a");
+  world.arrive(9, "a").is_spare = true;
+  CHECK(outcome(world) == "");
+  const auto partitions = world.epoch.partitions_of(node(1));
+  world.kill(1);
+  CHECK(outcome(world) == "replace");
+  world.settle();
+  CHECK(world.epoch.partitions_of(node(9)) == partitions);
+  CHECK(world.epoch.members().size() == 6);
+}
+
+TEST_CASE("three members need a spare") {
+  World world("aaa", heals);
+  world.kill(1);
+  CHECK(outcome(world) == "no_spare");
+  world.arrive(4, "a").obstacle = "it has another cluster";
+  world.arrive(5, "a", 1s);
+  CHECK(outcome(world) == "no_spare");
+  world.arrive(6, "a");
+  CHECK(outcome(world) == "replace");
+}
+
+TEST_CASE("the last member of a zone is not given up, unless the copies stay as widely spread") {
+  World world("aabbc", heals);
+  world.kill(5);
+  CHECK(outcome(world) == "zone_away");
+  world.arrive(6, "a");
+  CHECK(outcome(world) == "zone_away zone_away");
+  world.arrive(7, "c");
+  CHECK(outcome(world) == "replace");
+
+  World wide("abcde", heals);
+  wide.kill(5);
+  CHECK(outcome(wide) == "remove");
+}
+
+TEST_CASE("nobody is removed while several members are away, even if quorums would allow it") {
+  World world(plan::samples::cluster(in_zones("aabbccddeeff"), 64, 5, 3, 3), heals);
+  world.kill(1);
+  world.kill(3, 1s);
+  CHECK(outcome(world) == "several_away");
+  world.kill(3);
+  CHECK(outcome(world) == "several_away");
+  world.absences.erase(node(3));
+  world.kill(2);
+  CHECK(outcome(world) == "zone_away");
+}
+
+TEST_CASE("nobody is removed while a site is away, and a spare serves only its own site") {
+  std::vector<Member> members = in_zones("aaaaaaa");
+  for (std::size_t i = 0; i < 7; ++i) members[i].site = i < 3 ? "east" : "west";
+  World world(*first_epoch({.cluster = {.high = 1, .low = 2},
+                            .partitions = 64,
+                            .replicas = 3,
+                            .members = members,
+                            .buckets = {{.id = {}, .name = "words"}},
+                            .sites = *first_sites(members, 3)}),
+              heals);
+  world.kill(1);
+  world.arrive(8, "a").member.site = "west";
+  CHECK(outcome(world) == "no_spare");
+  world.arrive(9, "a").member.site = "east";
+  CHECK(outcome(world) == "replace");
+  world.kill(2);
+  world.kill(3);
+  CHECK(outcome(world) == "site_away");
+}
+
+TEST_CASE("after an outage, the last node gets time to come back") {
+  World world("aabbcc", heals);
+  world.kill(1, 2h);
+  world.absences[node(2)] = {.node = node(2), .lasted = 2h, .back_for = 29min};
+  CHECK(outcome(world) == "outage_ending");
+  world.absences[node(2)].back_for = 30min;
+  CHECK(outcome(world) == "remove");
+  // A node that flaps delays the healing only briefly.
+  world.absences[node(2)] = {.node = node(2), .lasted = 5s, .back_for = 5s};
+  CHECK(outcome(world) == "remove");
+}
+
+TEST_CASE("a drained member is left alone, if any member has heard its last goodbye") {
+  World world("aabbcc", heals);
+  world.kill(1, 1000h);
+  Observation seen = world.observe();
+  seen.members[2].absences[0].is_stopped = true;
+  CHECK(outcome(decide(world.epoch, seen)) == "drained");
+  seen.members[2].absences[0].incarnation = 2;
+  CHECK(outcome(decide(world.epoch, seen)) == "remove");
+}
+
+TEST_CASE("a member is dead only if nobody hears it, and a majority has missed it for long") {
+  World world("aabbcc", heals);
+  world.kill(1);
+  Observation seen = world.observe();
+  seen.members[0].absences[0].lasted = 1s;
+  CHECK(outcome(decide(world.epoch, seen)) == "remove");
+  seen.members[1].absences[0].lasted = 1s;
+  CHECK(outcome(decide(world.epoch, seen)) == "not_yet");
+  seen = world.observe();
+  seen.members[4].absences.clear();
+  CHECK(outcome(decide(world.epoch, seen)) == "still_heard");
+}
+
+TEST_CASE("nobody is removed during an upgrade") {
+  World world("aabbcc", heals);
+  world.kill(1);
+  for (const std::uint64_t upgraded : {1U, 2U}) {
+    Observation seen = world.observe();
+    seen.versions[node(upgraded)].build = "1.1";
+    CHECK(outcome(decide(world.epoch, seen)) == "upgrade");
+  }
+}
+
+TEST_CASE("healing leaves the nodes of staged changes alone, but does not wait for other ones") {
+  World world("aabbcc", heals);
+  world.kill(1);
+  world.arrive(7, "a");
+  Observation seen = world.observe();
+  seen.members[0].has_staged = true;
+  seen.members[0].staged_nodes = {node(7)};
+  CHECK(outcome(decide(world.epoch, seen)) == "remove");
+  seen.members[0].staged_nodes = {node(1)};
+  CHECK(outcome(decide(world.epoch, seen)) == "staged");
+}
+
+TEST_CASE("no plan is forced: not if one node alone is a quorum, nor if other copies are unsure") {
+  for (const auto& [r, w] : {std::pair(1U, 3U), {3U, 1U}}) {
+    World world(plan::samples::cluster(in_zones("aabbcc"), 64, 3, r, w), heals);
+    world.kill(1);
+    CHECK(outcome(world) == "needs_force");
+  }
+  World world("aabbcc", heals);
+  world.kill(1);
+  Observation seen = world.observe();
+  seen.facts.unsure[node(3)] = Bytes(all_partitions);
+  CHECK(outcome(decide(world.epoch, seen)) == "needs_force");
+}
+
+TEST_CASE("the copies of a dead member fill no other disk") {
+  World world("aabbcc", heals);
+  world.kill(1);
+  world.disks[node(2)] = 28'000 * mib;  // it would hold 25,600 MiB
+  CHECK(outcome(world) == "no_room");
+  world.disks[node(2)] = 30'000 * mib;
+  CHECK(outcome(world) == "remove");
+}
+
+TEST_CASE("members that die one after the other use up the day's budget") {
+  Policy policy = heals;
+  policy.percent_per_day = 25;
+  World world("aaaaaaaaaa", policy);
+  for (const std::uint64_t number : {1U, 2U}) {
+    world.kill(number);
+    CHECK(world.settle().size() == 1);
+  }
+  world.kill(3);
+  CHECK(outcome(world) == "budget");
+  world.now += 23h;
+  CHECK(outcome(world) == "budget");
+  world.now += 1h;
+  CHECK(outcome(world) == "remove");
+}
+
+TEST_CASE("a join whose new node dies is aborted; then that node is removed") {
+  World world("aaa");
+  world.arrive(4, "a");
+  world.arrive(5, "a");
+  world.begin(*world.decision().step);
+  world.candidates.clear();
+  world.kill(5, 9min);
+  CHECK(outcome(world) == "not_yet change_under_way");
+  world.kill(5, 10min);
+  REQUIRE(outcome(world) == "abort");
+  world.settle();
+  CHECK(world.epoch.partitions_of(node(4)).empty());
+
+  SUBCASE("for good") {
+    world.kill(5);
+    CHECK(outcome(world) == "remove");
+    world.settle();
+    CHECK(world.epoch.partitions_of(node(4)).size() == 192);
+  }
+  SUBCASE("unless it returns, and the join is repeated") {
+    world.absences.clear();
+    world.amend([](EpochContents& next) { next.autopilot.policy.balances = false; });
+    world.quiet_for = 9min;
+    CHECK(outcome(world) == "settling");
+    world.quiet_for = 10min;
+    CHECK(world.settle().size() == 1);
+    CHECK(world.epoch.partitions_of(node(5)).size() >= 153);
+  }
+}
+
+TEST_CASE("a spare that dies while it replaces a member is given up together with that member") {
+  World world("aaa", heals);
+  world.kill(1);
+  world.arrive(4, "a");
+  world.begin(*world.decision().step);
+  world.candidates.clear();
+  world.kill(4, 20s);
+  REQUIRE(outcome(world) == "abort");
+  world.settle();
+  world.kill(4);
+  world.arrive(5, "a");
+  CHECK(outcome(world) == "replace");
+  world.settle();
+  CHECK(world.epoch.members().size() == 3);
+  CHECK(world.epoch.partitions_of(node(5)).size() == 256);
+}
+
+TEST_CASE("an operator's change is never aborted, and an operator's abort is not undone") {
+  World world("aaa");
+  world.epoch = plan::samples::planned(world.epoch, {plan::Join{member(4, "a")}}).next;
+  world.kill(4);
+  CHECK(outcome(world) == "change_under_way change_under_way");
+  world.absences.clear();
+  world.epoch = plan::samples::stepped(world.epoch, transition::Step::abort, {});
+  world.finish();
+  CHECK(outcome(world) == "");
+}
+
+}  // namespace
+}  // namespace coterie::autopilot::samples
