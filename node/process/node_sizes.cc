@@ -1,5 +1,7 @@
 #include "node/process/node_sizes.h"
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 
 namespace coterie {
@@ -9,7 +11,13 @@ ShardSizes measure(const Shard& shard, bool with_partitions) {
   ShardSizes out{.records = {},
                  .bytes = status.store.data_bytes() + status.store.overlay_bytes,
                  .stream_bytes_a_second = status.streams.bytes_a_second_measured};
-  if (with_partitions) out.records = shard.partition_records();
+  if (!with_partitions) return out;
+  out.records = shard.partition_records();
+  const auto& counted = shard.meter().by_partition();
+  for (std::uint32_t partition = 0; partition < counted.size(); ++partition) {
+    const auto [led, free, writes] = counted[partition];
+    if (led + free != 0) out.request_counts.push_back({PartitionId{partition}, led, free, writes});
+  }
   return out;
 }
 
@@ -19,6 +27,7 @@ NodeSizes sum_of(const std::vector<ShardSizes>& shards) {
   for (const auto& shard : shards) {
     out.data_bytes += shard.bytes;
     out.stream_bytes_a_second += shard.stream_bytes_a_second;
+    std::ranges::copy(shard.request_counts, std::back_inserter(out.request_counts));
     std::uint64_t records = 0;
     for (const auto& [partition, count] : shard.records) records += count;
     for (const auto& [partition, count] : shard.records) {
@@ -30,6 +39,8 @@ NodeSizes sum_of(const std::vector<ShardSizes>& shards) {
     out.partitions.push_back(partition.value);
     out.partition_bytes.push_back(bytes);
   }
+  // Only one shard coordinates a partition, so no partition appears twice.
+  std::ranges::sort(out.request_counts, {}, &RequestCounts::partition);
   return out;
 }
 

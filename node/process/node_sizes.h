@@ -16,6 +16,8 @@ struct ShardSizes {
   std::uint64_t bytes = 0;
   /// The measured rate at which the shard receives streamed partitions.
   std::uint64_t stream_bytes_a_second = 0;
+  /// See NodeSizes::request_counts.
+  std::vector<RequestCounts> request_counts = {};
 };
 
 [[nodiscard]] ShardSizes measure(const Shard& shard, bool with_partitions);

@@ -588,6 +588,10 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.may_be_guest = in.call.may_be_guest;
   client.is_repeatable = in.call.is_repeatable;
   client.timing.begin(request, route, now);
+  // Any owner serves a guest's read, and a request to an eventual bucket. But a node that is no
+  // owner forwards both to the first one.
+  client.timing.is_led =
+      request.forwarded || (std::is_same_v<Request, wire::Apply> && !in.call.may_be_guest);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
   return ClientHandle{*id};

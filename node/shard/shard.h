@@ -94,6 +94,7 @@ class Shard final : public TransportHandler {
   void set_view(std::shared_ptr<const RingView> view);
   [[nodiscard]] ShardStatus status() const;
   [[nodiscard]] const coordinator::Counters& counters() const { return coordinator_.counters(); }
+  [[nodiscard]] const activity::RequestMeter& meter() const { return service_.meter(); }
   /// Returns the record count of each non-empty partition, sorted by partition.
   [[nodiscard]] std::vector<std::pair<PartitionId, std::uint64_t>> partition_records() const;
   /// Returns the anti-entropy component, so that admin commands can start, cancel, pause or resume

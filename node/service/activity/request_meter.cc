@@ -14,6 +14,7 @@ void RequestMeter::set_epoch(std::shared_ptr<const Epoch> epoch) {
   if (epoch == epoch_) return;
   epoch_ = std::move(epoch);
   hot_keys_.set_partitions(epoch_->partitions());
+  by_partition_.resize(epoch_->partitions());
   std::vector<OfBucket> next;
   for (const Bucket& bucket : epoch_->buckets()) {
     if (bucket.is_system()) continue;
@@ -48,6 +49,10 @@ void RequestMeter::count(const Timing& request, std::size_t protocol, Duration t
   }
   if (request.route != Route::here) return;
   ++coordinated_;
+  Coordinated& counts = by_partition_[request.subject.partition.value];
+  ++(request.is_led ? counts.led : counts.free);
+  if (request.operation == Operation::put || request.operation == Operation::change)
+    ++counts.writes;
   hot_keys_.note(request.subject, now);
 }
 

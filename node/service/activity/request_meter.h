@@ -31,10 +31,12 @@ struct Timing {
   bool is_watch = false;
   /// True if another node forwarded the request. That node records the request's latency.
   bool is_from_node = false;
+  /// True if the order of the partition's owners has decided which node coordinates the request.
+  bool is_led = false;
   Subject subject;
 
-  /// Starts timing a request. Sets every field except `subject.token` and `subject.partition`,
-  /// which locate the requested record on the ring.
+  /// Starts timing a request. Sets every field except `is_led`, `subject.token` and
+  /// `subject.partition`, which depend on the ring.
   void begin(const auto& request, Route to, Instant now) {
     admitted = now;
     parked = {};
@@ -62,6 +64,13 @@ struct Timing {
   }
 };
 
+/// The client requests that a shard has coordinated for one partition.
+struct Coordinated {
+  std::uint64_t led = 0;     ///< see Timing::is_led
+  std::uint64_t free = 0;    ///< all other requests
+  std::uint64_t writes = 0;  ///< the puts and changes among both kinds
+};
+
 /// Measures the client requests of one shard. Used by one thread.
 class RequestMeter {
  public:
@@ -74,7 +83,7 @@ class RequestMeter {
   void add_protocol(std::string_view name);
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
-  /// Adds a finished request, which took `total`, to the statistics on latencies and hot keys.
+  /// Adds a finished request, which took `total`, to the statistics.
   void count(const Timing& request, std::size_t protocol, Duration total, Instant now);
   void note_siblings(const Subject& subject, std::size_t siblings, Instant now) {
     sibling_keys_.note(subject, siblings, now);
@@ -92,6 +101,8 @@ class RequestMeter {
   void note_slow(const Timing& request, const SlowEnd& end, Instant now, WallTime wall);
 
   [[nodiscard]] Report report(Instant now, WallTime wall) const;
+  /// Returns the counters since the shard's start, indexed by partition.
+  [[nodiscard]] const std::vector<Coordinated>& by_partition() const { return by_partition_; }
 
  private:
   struct OfBucket {
@@ -110,6 +121,7 @@ class RequestMeter {
   std::vector<OfBucket> buckets_;  // the latencies of each bucket, sorted by bucket id
   OfBucket* last_found_ = nullptr;
   std::uint64_t coordinated_ = 0;
+  std::vector<Coordinated> by_partition_;
   HotKeys hot_keys_;
   SiblingKeys sibling_keys_;
   SlowLog slow_log_;
