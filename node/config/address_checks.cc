@@ -140,11 +140,30 @@ bool is_born(const Config& config, const Surroundings& surroundings) {
   return surroundings.is_member && surroundings.is_member(config.node.data_directory);
 }
 
+/// Checks the list of gossip addresses in the setting `key` of [cluster].
+void check_gossip_list(const Config& config, const char* key, const std::vector<Address>& list,
+                       std::vector<Complaint>& out) {
+  const auto doors = doors_of(config);
+  for (const Address& member : list) {
+    if (member.port == 0 || is_wildcard_host(member.host)) {
+      out.push_back({"cluster", key, "nobody can connect to " + member.text()});
+    }
+    for (const Door& door : doors) {
+      if (door.key == "gossip" || member != door.announced) continue;
+      out.push_back({"cluster", key,
+                     member.text() + " is the address of this node's " + door.setting() +
+                         "; the list needs gossip addresses, and that of this node is " +
+                         announced(config).gossip.text()});
+    }
+  }
+}
+
 }  // namespace
 
-bool is_unlisted(const Config& config, const Surroundings& surroundings) {
-  return std::ranges::count(config.cluster.initial_members, announced(config).gossip) == 0 &&
-         !is_born(config, surroundings);
+bool is_newcomer(const Config& config, const Surroundings& surroundings) {
+  const auto& cluster = config.cluster;
+  const bool is_listed = std::ranges::count(cluster.initial_members, announced(config).gossip) != 0;
+  return (!is_listed || !cluster.seeds.empty()) && !is_born(config, surroundings);
 }
 
 std::vector<Complaint> check_doors(const Config& config, const Surroundings& surroundings) {
@@ -207,28 +226,19 @@ std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
 
 std::vector<Complaint> check_members(const Config& config, const Surroundings& surroundings) {
   const auto& members = config.cluster.initial_members;
-  // `initial_members` may be empty: an operator will then add the node to an existing cluster.
-  if (members.empty()) return {};
   std::vector<Complaint> out;
-  const auto complain = [&out](const std::string& what) {
-    out.push_back({"cluster", "initial_members", what});
-  };
-  const auto doors = doors_of(config);
-  const Address& own = doors[2].announced;
-  for (const Address& member : members) {
-    if (member.port == 0 || is_wildcard_host(member.host)) {
-      complain("nobody can connect to " + member.text());
-    }
-    for (const Door& door : doors) {
-      if (door.key == "gossip" || member != door.announced) continue;
-      complain(member.text() + " is the address of this node's " + door.setting() +
-               "; the list needs gossip addresses, and that of this node is " + own.text());
-    }
-  }
-  if (out.empty() && !config.cluster.others_wait && is_unlisted(config, surroundings)) {
-    complain("does not contain the gossip address that this node advertises, " + own.text() +
+  check_gossip_list(config, "initial_members", members, out);
+  check_gossip_list(config, "seeds", config.cluster.seeds, out);
+  // Such a node makes no cluster, but is added to an existing one.
+  if (members.empty() || !config.cluster.seeds.empty()) return out;
+  if (out.empty() && !config.cluster.others_wait && is_newcomer(config, surroundings)) {
+    out.push_back(
+        {"cluster", "initial_members",
+         "does not contain the gossip address that this node advertises, " +
+             announced(config).gossip.text() +
              "; add it to the list, or set advertise.gossip to the address in the list that "
-             "belongs to this node; a node that shall join later needs cluster.others_wait = true");
+             "belongs to this node; a node that shall join later needs cluster.others_wait = "
+             "true"});
   }
   // A cluster may have grown since it was made.
   if (!is_born(config, surroundings) && config.cluster.replicas > members.size()) {

@@ -19,11 +19,11 @@ struct Complaint {
                                                  const Surroundings& surroundings);
 /// Reports the settings that are missing from an incomplete [tls] section.
 [[nodiscard]] std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated);
-/// Finds mistakes in cluster.initial_members: addresses that nobody can connect to, and
-/// inconsistencies with this node's own addresses.
+/// Finds mistakes in cluster.initial_members and cluster.seeds: addresses that nobody can connect
+/// to, and inconsistencies with this node's own addresses.
 [[nodiscard]] std::vector<Complaint> check_members(const Config& config,
                                                    const Surroundings& surroundings);
-/// Returns true if the node is neither a member nor one of the initial members.
-[[nodiscard]] bool is_unlisted(const Config& config, const Surroundings& surroundings);
+/// Returns true if the node is no member, and either has seeds or is no initial member.
+[[nodiscard]] bool is_newcomer(const Config& config, const Surroundings& surroundings);
 
 }  // namespace coterie

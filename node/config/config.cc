@@ -12,6 +12,7 @@
 #include <set>
 #include <sstream>
 #include <system_error>
+#include <utility>
 
 #include "base/env/posix/secret_file.h"
 #include "base/env/uv/look_up.h"
@@ -248,7 +249,10 @@ Result<Config> parse_config(std::string_view text, std::string_view name,
     return fail(ErrorCode::invalid_argument, complaints.text());
   }
   if (config.buckets.empty()) add_default_bucket(config);
-  if (is_unlisted(config, surroundings)) config.cluster.initial_members.clear();
+  if (is_newcomer(config, surroundings)) {
+    auto founders = std::exchange(config.cluster.initial_members, {});
+    if (config.cluster.seeds.empty()) config.cluster.seeds = std::move(founders);
+  }
   const auto exposed =
       holds_secret(name, *statements) ? secret_file_warning(std::string(name)) : std::nullopt;
   if (exposed) config.warnings.push_back(*exposed);

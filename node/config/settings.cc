@@ -90,6 +90,11 @@ void add_node(std::vector<Setting>& out) {
        set_with(
            truth, [](Config & c) -> auto& { return c.node.is_witness; }),
        [](const Config& c) -> std::string { return c.node.is_witness ? "true" : "false"; }});
+  out.push_back(flag_row(
+      "node", "spare",
+      "If true, the autopilot does not join this node while it is empty, but keeps it to replace a "
+      "dead member.",
+      [](auto& c) -> auto& { return c.node.is_spare; }));
   out.push_back(
       {"node", "weight", "share",
        "How much data this node holds, compared with the other nodes. A node with weight 2 holds "
@@ -335,9 +340,16 @@ void add_cluster(std::vector<Setting>& out) {
        true});
   out.push_back(flag_row(
       "cluster", "others_wait",
-      "If true, a new node that is not in `initial_members` waits until an operator joins it. "
+      "If true, a new node that is not in `initial_members` uses them as its seeds. "
       "Otherwise it refuses to start.",
       [](auto& c) -> auto& { return c.cluster.others_wait; }));
+  out.push_back({"cluster", "seeds", "host:port, ...",
+                 "The gossip addresses of members through which a new node finds its cluster. An "
+                 "empty node with seeds ignores `initial_members` and never makes a cluster. It "
+                 "waits until the autopilot or an operator joins it.",
+                 set_with(
+                     addresses, [](Config & c) -> auto& { return c.cluster.seeds; }),
+                 [](const Config& c) { return list_of(c.cluster.seeds); }});
 }
 
 void add_anti_entropy(std::vector<Setting>& out) {

@@ -104,6 +104,14 @@ bool is_bound_at_door(const Config& config) {
   return config.doors.gossip == door && is_numeric_host(door.host);
 }
 
+/// Returns the addresses at which this node looks for other nodes.
+std::vector<Address> contacts_of(const Config& config) {
+  std::vector<Address> out = config.cluster.initial_members;
+  out.insert(out.end(), config.cluster.seeds.begin(), config.cluster.seeds.end());
+  std::erase(out, announced(config).gossip);
+  return out;
+}
+
 }  // namespace
 
 // Each data member gets references to the members that are constructed before it. If it must call a
@@ -130,7 +138,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                       [this](const Address& door, auto why) { on_unheard(door, why); },
                       [this] { return hello(); }},
                      {.cluster_name = options_.config.cluster.name,
-                      .initial_members = options_.config.cluster.initial_members,
+                      .contacts = contacts_of(options_.config),
                       .run = options_.run,
                       .is_bound_at_door = is_bound_at_door(options_.config)}),
       views_(env_.clock, gossip_.gossip(), epochs_, std::move(on_view)),
@@ -142,7 +150,9 @@ Control::Control(Environment environment, Options options, Random random, OnView
       status_({env_.log, members_, restore_, founding_, unheard_nodes_.silent_nodes()},
               {.address = announced(options_.config).gossip.text(),
                .has_data = options_.has_data,
-               .has_initial_members = !options_.config.cluster.initial_members.empty()}),
+               .has_initial_members = !options_.config.cluster.initial_members.empty(),
+               .is_spare = options_.config.node.is_spare,
+               .contacts = contacts_of(options_.config)}),
       decisions_({env_.timers, env_.log, calls_, voting_, members_, restore_,
                   [this](const auto& epoch) { learn(epoch); }},
                  random.fork()),
@@ -270,7 +280,7 @@ void Control::begin() {
   } else {
     founding_.begin();
   }
-  gossip_.join(initial_members);
+  gossip_.join(contacts_of(options_.config));
 }
 
 /// Gives gossip and calls longer times if other nodes may be far away. A node without an epoch can
@@ -306,6 +316,8 @@ void Control::on_interval() {
 }
 
 void Control::on_gossip(const gossip::Event& event) {
+  // A waiting node is behind all members. It would fetch the same epoch again every second.
+  if (event.kind == gossip::EventKind::epoch_ahead && status_.has_seen(event.member.epoch)) return;
   names_.heard(event.member);
   autopilot_.on_gossip(event);
   GossipNews({env_.log, unheard_nodes_, fetcher_}, options_.identity.node).take(event);
@@ -321,7 +333,7 @@ OpenOrders Control::open_orders() const {
 
 /// Runs when a member's address answers over TCP, although no gossip comes from there.
 void Control::on_unheard(const Address& door, std::optional<Silence> why) {
-  if (!is_member()) return;
+  if (!is_member()) return status_.report();
   // A member that recovers from a lost disk has no keys, and may know no node to ask for them.
   if (!why) keys_.share_with(door);
   if (why) unheard_nodes_.claims().claim(door, *why);

@@ -19,12 +19,20 @@ std::string wiped(const Member& member) {
 
 }  // namespace
 
+bool takes_empty_nodes(const Epoch& epoch) {
+  const autopilot::Policy& policy = epoch.autopilot().policy;
+  return policy.joins && !policy.is_dry_run;
+}
+
 wire::NodeStanding MembershipStatus::get() const {
   if (seams_.members.epoch() != nullptr) {
     return seams_.members.is_member() ? wire::NodeStanding::member : wire::NodeStanding::former;
   }
   if (options_.has_data) return wire::NodeStanding::damaged;
-  return options_.has_initial_members ? wire::NodeStanding::forming : wire::NodeStanding::waiting;
+  // A founder that was removed and emptied joins like any new node.
+  const bool is_welcome = foreign_ != nullptr && takes_empty_nodes(*foreign_);
+  const bool is_forming = options_.has_initial_members && !is_welcome;
+  return is_forming ? wire::NodeStanding::forming : wire::NodeStanding::waiting;
 }
 
 std::vector<std::string> MembershipStatus::blockers() const {
@@ -62,10 +70,46 @@ std::vector<std::string> MembershipStatus::blockers() const {
         "it, start the node without cluster.initial_members; to make a new cluster, name only "
         "nodes that belong to no cluster"};
   }
+  if (foreign_ != nullptr) return {awaited_step()};
+  if (!options_.contacts.empty()) return missing_seeds();
   return {"this node waits until it is joined to a cluster; run `cluster-admin join " +
           options_.address +
           "` at a member; to make a new cluster instead, name all its nodes in "
           "cluster.initial_members"};
+}
+
+std::vector<std::string> MembershipStatus::missing_seeds() const {
+  std::vector<std::string> out;
+  for (const auto& [door, why] : seams_.silent_nodes.known()) {
+    out.push_back("this node cannot find its cluster: " + words(why, {door.text()}));
+  }
+  if (!out.empty()) return out;
+  return {"this node waits until it is joined to a cluster, but has found none yet at " +
+          options_.contacts.front().text() +
+          (options_.contacts.size() > 1 ? " and its other seeds" : "") +
+          "; it keeps trying, and makes no cluster itself"};
+}
+
+/// Says what must happen before this empty node is a member of the cluster that it has found.
+std::string MembershipStatus::awaited_step() const {
+  const autopilot::Policy& policy = foreign_->autopilot().policy;
+  const std::string by_hand = "run `cluster-admin join " + options_.address + "` at a member";
+  const bool replaces = policy.replace_after.count() != 0 && !policy.is_dry_run;
+  if (options_.is_spare && replaces) {
+    return "this node is a spare, and waits until the autopilot replaces a dead member by it";
+  }
+  if (options_.is_spare) {
+    return std::string("this node is a spare, but the autopilot ") +
+           (policy.is_dry_run ? "only advises" : "replaces no dead members") +
+           "; see `cluster-admin autopilot`, or " + by_hand;
+  }
+  if (takes_empty_nodes(*foreign_)) {
+    return "this node has found its cluster, and waits until the autopilot joins it; "
+           "`cluster-admin autopilot` at a member says what holds that back";
+  }
+  return std::string("this node waits until it is joined to the cluster that it has found") +
+         (policy.joins ? ", whose autopilot only advises (a dry run); " : "; ") + by_hand +
+         (replaces ? "; until then, the autopilot may replace a dead member by it" : "");
 }
 
 /// Returns a message for the operator if this node has left the cluster, was removed, or is being
@@ -106,8 +150,14 @@ void MembershipStatus::report() {
 }
 
 void MembershipStatus::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
-  if (foreign_ == nullptr || epoch->number() > foreign_->number()) foreign_ = epoch;
+  const bool is_other = foreign_ == nullptr || epoch->cluster() != foreign_->cluster();
+  if (is_other || epoch->number() > foreign_->number()) foreign_ = epoch;
   report();
+}
+
+bool MembershipStatus::has_seen(const gossip::EpochMark& mark) const {
+  return seams_.members.epoch() == nullptr && foreign_ != nullptr &&
+         foreign_->number() == mark.number && foreign_->hash() == mark.hash;
 }
 
 }  // namespace coterie

@@ -14,6 +14,9 @@
 
 namespace coterie {
 
+/// Returns true if the autopilot joins empty nodes, and lets them recover as lost members.
+[[nodiscard]] bool takes_empty_nodes(const Epoch& epoch);
+
 /// Reports whether this node belongs to a cluster and, if not, why and what the operator can do.
 class MembershipStatus {
  public:
@@ -30,6 +33,8 @@ class MembershipStatus {
     bool has_data = false;
     /// True if the setting cluster.initial_members lists the nodes that form a new cluster.
     bool has_initial_members = false;
+    bool is_spare = false;
+    std::vector<Address> contacts = {};  ///< the other initial members, and the seeds
   };
   MembershipStatus(Seams seams, Options options) : seams_(seams), options_(std::move(options)) {}
 
@@ -43,8 +48,12 @@ class MembershipStatus {
   /// Remembers the epoch of a cluster that this node does not belong to yet. Then logs why this
   /// node is not a member, if the reasons have changed.
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
+  /// Returns true if this node has no epoch, and note_foreign() has had the one with this mark.
+  [[nodiscard]] bool has_seen(const gossip::EpochMark& mark) const;
 
  private:
+  [[nodiscard]] std::vector<std::string> missing_seeds() const;
+  [[nodiscard]] std::string awaited_step() const;
   [[nodiscard]] std::vector<std::string> blockers_of_member() const;
   [[nodiscard]] std::vector<std::string> missing_founders() const;
 

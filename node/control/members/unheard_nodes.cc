@@ -11,7 +11,7 @@ namespace coterie {
 UnheardNodes::UnheardNodes(const Seams& seams, const Options& options)
     : members_(seams.members),
       gossip_(seams.gossip.gossip()),
-      initial_members_(options.initial_members),
+      contacts_(options.contacts),
       questions_({.calls = seams.calls,
                   .epochs = seams.epochs,
                   .gossip = gossip_,
@@ -36,7 +36,7 @@ UnheardNodes::UnheardNodes(const Seams& seams, const Options& options)
                       .is_bound_there = options.is_bound_at_door}) {}
 
 /// Returns the nodes from which gossip is expected but does not arrive. Gossip is expected from all
-/// members or, before the first epoch, from the nodes that are to form the new cluster.
+/// members or, before the first epoch, from the initial members and the seeds.
 std::vector<SilentNodes::Door> UnheardNodes::unheard() const {
   std::set<Address> heard = {gossip_.self().address};
   for (const auto* member : gossip_.members()) {
@@ -45,7 +45,7 @@ std::vector<SilentNodes::Door> UnheardNodes::unheard() const {
   std::vector<SilentNodes::Door> out;
   const auto& epoch = members_.epoch();
   if (epoch == nullptr) {
-    for (const Address& address : initial_members_) {
+    for (const Address& address : contacts_) {
       if (!heard.contains(address)) out.push_back({.address = address, .node = {}});
     }
   } else if (members_.is_member()) {

@@ -42,7 +42,7 @@ class UnheardNodes {
   };
   struct Options {
     std::string cluster_name;
-    std::vector<Address> initial_members;
+    std::vector<Address> contacts;  ///< the initial members and the seeds
     RunId run;
     /// True if this node listens for gossip on exactly the IP address and port that it announces.
     /// No other process can then listen there.
@@ -62,7 +62,7 @@ class UnheardNodes {
 
   const Membership& members_;
   const gossip::Gossip& gossip_;
-  std::vector<Address> initial_members_;
+  std::vector<Address> contacts_;
   TcpProbes questions_;
   AddressClaims claims_;
   SilentNodes silent_nodes_;

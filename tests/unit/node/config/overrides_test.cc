@@ -143,6 +143,19 @@ TEST_CASE("founders and later nodes can have the same settings") {
   CHECK(with("db-2.peers:7402,{hostname}.peers:7402").cluster.initial_members.size() == 2);
   CHECK(with("db-1.peers:7402,db-2.peers:7402").cluster.initial_members.empty());
   CHECK(refusal_of_overrides({"cluster.initial_members=a:1"}).contains("cluster.others_wait"));
+  CHECK(with("db-1.peers:7402,db-2.peers:7402").cluster.seeds.size() == 2);
+  CHECK(with("db-2.peers:7402,{hostname}.peers:7402").cluster.seeds.empty());
+}
+
+TEST_CASE("an empty node with seeds is no founder, whatever its initial members are") {
+  for (const std::string members : {"127.0.0.1:7402", "a:1"}) {
+    const Config config =
+        overridden({"cluster.seeds=b:2", "cluster.initial_members=" + members}).value();
+    CHECK(config.cluster.initial_members.empty());
+    CHECK(config.cluster.seeds == std::vector{Address{.host = "b", .port = 2}});
+  }
+  CHECK(refusal_of_overrides({"cluster.seeds=0.0.0.0:7402"}).contains("nobody can connect"));
+  CHECK(refusal_of_overrides({"cluster.seeds=127.0.0.1:7400"}).contains("gossip addresses"));
 }
 
 }  // namespace coterie
