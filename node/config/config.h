@@ -121,6 +121,7 @@ struct Config {
     std::string secret_key;
     std::string redis_password;
     std::vector<std::string> s3_buckets;
+    bool autopilot_joins = false;
 
     [[nodiscard]] bool has_credentials() const {
       return !admin_password.empty() || !secret_key.empty() || !redis_password.empty();
