@@ -55,7 +55,8 @@ Control::Environment Lifecycle::environment() {
           .look_at_logs = [this] { look_at_logs(); },
           .on_compared = [this] { on_compared(); },
           .on_restored = [this](const Error& why) { on_restored(why); },
-          .worker = parts_.worker};
+          .worker = parts_.worker,
+          .on_action = parts_.on_action};
 }
 
 void Lifecycle::start(Transport& transport, Datagrams& datagrams) {

@@ -55,6 +55,8 @@ class Lifecycle final : public Mesh {
     std::function<std::string()> obstacle = {};
     /// Returns the free disk space of the shards. If this is empty, they share the disk of `files`.
     std::function<std::uint64_t()> disk_free = {};
+    /// See Control::Environment::on_action. May be left empty.
+    std::function<void(const autopilot::Action&)> on_action = {};
   };
 
   Lifecycle(Parts parts, Control::Options options, Random random);

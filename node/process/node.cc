@@ -151,7 +151,11 @@ Lifecycle::Parts Node::lifecycle_parts() {
           .look_at_machine = [this] { look_at_machine(); },
           .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
           .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
-          .disk_free = [this] { return drives_.space().available; }};
+          .disk_free = [this] { return drives_.space().available; },
+          .on_action =
+              [this](const autopilot::Action& action) {
+                if (note_action_) note_action_(action);
+              }};
 }
 
 Result<void> Node::run() {
@@ -238,6 +242,13 @@ bool Node::order_keys(KeyOrder order, KeysAnswered done) {
   });
 }
 
+bool Node::advise(Autopilot::Advised done) {
+  return loop_.mailbox().post([this, done = std::move(done)]() mutable {
+    if (lifecycle_.is_stopping()) return done(fail(ErrorCode::unavailable, "the node is stopping"));
+    lifecycle_.control().advise(std::move(done));
+  });
+}
+
 void Node::collect_status(Duration patience, std::function<void(NodeStatus)> done) {
   const Control& control = lifecycle_.control();
   const Control::Options& options = lifecycle_.options();
@@ -256,6 +267,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->changes = control.changes();
   status->names = control.names();
   status->open_orders = control.open_orders();
+  status->autopilot_holds = control.autopilot_holds();
   status->gossip = control.gossip_counters();
   status->clock = control.clock_status();
   status->local_health = control.gossip().local_health_multiplier();

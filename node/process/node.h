@@ -63,7 +63,8 @@ struct NodeStatus {
   Traffic control_traffic;  // the TCP traffic of the control loop
   TlsStatus tls = {};
   FileStatus files = {};
-  std::string obstacle = {};  ///< see Node::delay_readiness_with()
+  std::string obstacle = {};                          ///< see Node::delay_readiness_with()
+  std::vector<autopilot::Hold> autopilot_holds = {};  ///< see Control::autopilot_holds()
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
@@ -98,6 +99,10 @@ class Node {
   void delay_readiness_with(std::function<std::string()> obstacle) {
     obstacle_ = std::move(obstacle);
   }
+  /// `note` gets each new action of the autopilot, on the control loop. Call this before run().
+  void note_actions_with(std::function<void(const autopilot::Action&)> note) {
+    note_action_ = std::move(note);
+  }
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
@@ -129,6 +134,8 @@ class Node {
   bool order(topology::Order order, Control::Answered done);
   /// Like order(), but for an operator's order to list or change the gossip keys.
   bool order_keys(KeyOrder order, KeysAnswered done);
+  /// Like order(), but asks what the autopilot would do now.
+  bool advise(Autopilot::Advised done);
   /// Runs `task` on the thread of the shard that holds the partition. May be called from any
   /// thread. Returns false if the node is too busy or stopping. The task is dropped if the shards
   /// are not running.
@@ -161,6 +168,7 @@ class Node {
   Listeners listeners_;
   std::function<FileStatus()> report_files_;
   std::function<std::string()> obstacle_;
+  std::function<void(const autopilot::Action&)> note_action_;
   activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
 };
 

@@ -71,6 +71,13 @@ NodeAccounts::NodeAccounts(const Config& config, const Clock& clock, Log& log)
 Result<void> NodeAccounts::open(Node& node) {
   const Config& config = node.config();
   if (auto opened = audit_.open(); !opened) return opened;
+  node.note_actions_with([this](const autopilot::Action& action) {
+    audit_.record({.event = "autopilot",
+                   .details = {{"action", std::string(name(action.kind))},
+                               {"why", action.why},
+                               {"epoch", std::to_string(action.epoch)},
+                               {"bytes", std::to_string(action.bytes)}}});
+  });
   auto files = PosixFileSystem::open(config.node.data_directory);
   if (!files) return std::unexpected(files.error());
   files_ = *std::move(files);
