@@ -49,19 +49,19 @@ void Asker::stop() {
 }
 
 Source Asker::source() {
-  return {
-      .status = [this] { return status(); },
-      .inspect = [this](PartitionId partition,
-                        Bytes key) { return inspect(partition, std::move(key)); },
-      .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
-      .order = [this](const topology::Order& what) { return order(what); },
-      .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
-      .stop = [this] { node_.stop(); },
-      .activity = [this] { return reports(); },
-      .read = [this](const std::vector<PageRead>& reads,
-                     Deadline deadline) { return read(reads, deadline); },
-      .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
-                       Deadline deadline) { return unread(shard, std::move(asked), deadline); }};
+  return {.status = [this] { return status(); },
+          .inspect = [this](PartitionId partition,
+                            Bytes key) { return inspect(partition, std::move(key)); },
+          .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
+          .order = [this](const topology::Order& what) { return order(what); },
+          .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
+          .stop = [this] { node_.stop(); },
+          .activity = [this] { return reports(); },
+          .read = [this](const std::vector<PageRead>& reads,
+                         Deadline deadline) { return read(reads, deadline); },
+          .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
+                           Deadline deadline) { return unread(shard, std::move(asked), deadline); },
+          .advise = [this] { return advise(); }};
 }
 
 template <class T>
@@ -114,6 +114,17 @@ Result<topology::Answer> Asker::order(const topology::Order& what) {
   {
     auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
     (void)node_.order(what, [promise](Answer answer) { promise->set(std::move(answer)); });
+  }
+  auto answer = wait_for(slot, limits::admin_order_patience);
+  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+}
+
+Result<Autopilot::Advice> Asker::advise() {
+  using Answer = Result<Autopilot::Advice>;
+  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
+    (void)node_.advise([promise](Answer answer) { promise->set(std::move(answer)); });
   }
   auto answer = wait_for(slot, limits::admin_order_patience);
   return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));

@@ -3,7 +3,7 @@ fmt = dependency('fmt', include_type: 'system')
 subdir('console')
 admin_lib = static_library('coterie_admin',
   'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'routes.cc', 'shard_reads.cc',
-  'api/activity_admin.cc', 'api/bucket_orders.cc', 'api/change_documents.cc',
+  'api/activity_admin.cc', 'api/autopilot_admin.cc', 'api/bucket_orders.cc', 'api/change_documents.cc',
   'api/changes_admin.cc', 'api/compact_admin.cc',
   'api/documents.cc', 'api/explain.cc', 'api/handoff_admin.cc',
   'api/keys_admin.cc', 'api/merging_values.cc', 'api/orders.cc', 'api/repair_admin.cc', 'api/scrub_admin.cc',
@@ -16,7 +16,7 @@ admin_lib = static_library('coterie_admin',
   'health/unfinished.cc',
   'http/host_turns.cc', 'http/http_server.cc', 'http/ready_check.cc',
   'metrics/activity_metrics.cc', 'metrics/file_metrics.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
-  'metrics/feed_metrics.cc', 'metrics/shard_metrics.cc',
+  'metrics/autopilot_metrics.cc', 'metrics/feed_metrics.cc', 'metrics/shard_metrics.cc',
   link_with: console_lib,
   include_directories: root, implicit_include_directories: false, override_options: one_unit + unhurried,
   dependencies: [node, accounts, nlohmann_json, httplib, fmt, threads])

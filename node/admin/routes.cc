@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "base/utf8.h"
 #include "node/admin/api/activity_admin.h"
+#include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/api/compact_admin.h"
@@ -228,6 +229,17 @@ HttpAnswer order_changes(const NodeStatus& status, const HttpRequest& request,
   return answer_of(act_on_changes(status, request, source));
 }
 
+HttpAnswer advice(const NodeStatus& status, const HttpRequest& request, const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(look_at_autopilot(status, request, source, wall_now()));
+}
+
+HttpAnswer order_autopilot(const NodeStatus& status, const HttpRequest& request,
+                           const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(set_autopilot(status, request, source, wall_now()));
+}
+
 HttpAnswer no_get(const NodeStatus&, const HttpRequest& request, const Source&) {
   auto answer = refusal(
       {.code = ErrorCode::invalid_argument, .message = request.path + " accepts only POST"});
@@ -272,6 +284,8 @@ constexpr Route all_routes[] = {
      "staged changes, their plan, and changes under way; POST: stage, unstage, clear, commit, "
      "abort, pause, resume, create_bucket, set_bucket, force_lineage",
      changes, order_changes},
+    {"/v1/autopilot", "its actions, its next step, and what holds it back; POST: sets its policy",
+     advice, order_autopilot},
     {"/v1/keys", "the ids of the keys that encrypt gossip; POST: add, use, retire", gossip_keys,
      gossip_keys},
     {"/v1/drain", "POST: stops this node cleanly", no_get, order_drain},

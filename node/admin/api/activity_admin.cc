@@ -190,7 +190,8 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
   Json own = parse(status_document(alone, judge(facts_of(status)), now));
   if (own.is_object()) {
     own["cluster"].erase("epoch_agreed");
-    own.erase("feeds");  // The control loop cannot wait for the readers' cursors.
+    own.erase("feeds");      // The control loop cannot wait for the readers' cursors.
+    own.erase("autopilot");  // Without the other nodes, each node would report its holds.
   }
   // Omit from the report the keys that a repair or verify command has listed. hide_keys() does not
   // recognize them, so they would be visible to users who may not read them.

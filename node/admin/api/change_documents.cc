@@ -8,6 +8,7 @@
 
 #include "node/admin/health/verdict.h"
 #include "ring/sites.h"
+#include "ring/tilts.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::admin {
@@ -228,11 +229,17 @@ transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards) {
   return out;
 }
 
-std::string changes_document(NodeId self, const topology::Answer& answer) {
+std::string changes_document(NodeId self, const topology::Answer& answer,
+                             const std::string& balancing) {
   Json out = {{"format", 1}, {"node", to_hex(self)}, {"name", short_name(self)}};
   out["epoch"] = epoch_json(answer.epoch->number());
   out["staged"] = staged_of(answer.staged);
   out["plan"] = answer.plan ? plan_of(*answer.plan, answer.report) : Json();
+  if (answer.plan) {
+    out["plan"]["tilted_before"] = is_tilted(answer.epoch->members());
+    out["plan"]["tilted_after"] = is_tilted(answer.plan->members);
+  }
+  out["balancing"] = Json::parse(balancing);
   out["why_no_plan"] = answer.why_no_plan;
   out["dropped"] = answer.dropped;
   out["changes"] = changes_json(answer.changes);

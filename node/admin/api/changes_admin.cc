@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/text.h"
+#include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/orders.h"
@@ -218,10 +219,15 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
   const std::string what = field(order, "what");
   if (what == "join") return join(order);
   if (what == "replicas") return replicas_order(order);
+  if (what == "balance") {
+    const auto resets = flag_in(order, "reset");
+    if (!resets) return std::unexpected(resets.error());
+    return topology::StageBalance{.resets = *resets};
+  }
   constexpr std::array of_members = {"leave", "replace", "weight", "zone", "site", "remove"};
   if (std::ranges::find(of_members, what) == of_members.end()) {
     return wrong_order(
-        "\"what\" should be join, leave, replace, weight, zone, site, replicas or remove");
+        "\"what\" should be join, leave, replace, weight, zone, site, replicas, balance or remove");
   }
   const auto node = node_in(order, "node");
   if (!node) return std::unexpected(node.error());
@@ -288,11 +294,6 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
   return topology::Pause{.change = *change, .is_paused = is_pause};
 }
 
-Result<std::string> document_of(const NodeStatus& status, const Result<topology::Answer>& answer) {
-  if (!answer) return std::unexpected(answer.error());
-  return changes_document(status.node, *answer);
-}
-
 }  // namespace
 
 std::string why_needed(const NodeStatus& status, NodeId node) {
@@ -316,7 +317,9 @@ void warn_of_stop(Node& node, Log& log) {
 }
 
 Result<std::string> look_at_changes(const NodeStatus& status, const Source& source) {
-  return document_of(status, source.order(topology::Look{}));
+  const auto answer = source.order(topology::Look{});
+  if (!answer) return std::unexpected(answer.error());
+  return changes_document(status.node, *answer);
 }
 
 Result<std::string> act_on_changes(const NodeStatus& status, const HttpRequest& request,
@@ -325,7 +328,9 @@ Result<std::string> act_on_changes(const NodeStatus& status, const HttpRequest& 
   if (!fields) return std::unexpected(fields.error());
   const auto order = order_of(status, *fields);
   if (!order) return std::unexpected(order.error());
-  return document_of(status, source.order(*order));
+  const auto answer = source.order(*order);
+  if (!answer) return std::unexpected(answer.error());
+  return changes_document(status.node, *answer, balancing_text(status, request, source, *answer));
 }
 
 Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/wire/feature_bits.h"
+#include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
@@ -435,6 +436,7 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     out["partitions"] = Json();
     out["may_fail"] = Json();
   }
+  out["autopilot"] = status.view == nullptr ? Json() : Json::parse(autopilot_summary(status, now));
   out["files"] = files_of(status.files);
   out["feeds"] = Json::array();
   for (const FeedReport& feed : feeds) out["feeds"].push_back(feed_of(feed));

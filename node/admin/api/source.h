@@ -42,6 +42,8 @@ struct Source {
   std::function<std::vector<Result<RecordPage>>(const std::vector<PageRead>&, Deadline)> read;
   /// Says for each request of a reader what this shard would still send.
   std::function<Result<std::vector<Unread>>(ShardIndex, std::vector<wire::Notes>, Deadline)> unread;
+  /// Asks all nodes, and returns what the autopilot would do now (Control::advise()).
+  std::function<Result<Autopilot::Advice>()> advise = {};
 };
 
 }  // namespace coterie::admin

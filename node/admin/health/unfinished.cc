@@ -36,14 +36,19 @@ void judge_ring_changes(const Epoch& epoch, std::vector<Problem>& out) {
   }
   if (!epoch.changes().empty() || epoch.members().size() > epoch.partitions()) return;
   const std::set<NodeId> owners(epoch.contents().owners.begin(), epoch.contents().owners.end());
+  const autopilot::State& pilot = epoch.autopilot();
+  const bool is_repeated = pilot.policy.joins && !pilot.policy.is_dry_run &&
+                           !pilot.actions.empty() &&
+                           pilot.actions.back().kind == autopilot::ActionKind::abort;
+  const char* advice = is_repeated ? "the autopilot repeats the join when all members answer"
+                                   : "give it its share with `cluster-admin plan` and `commit`";
   for (const Member& member : epoch.members()) {
     if (member.is_witness || owners.contains(member.id)) continue;
     out.push_back({Level::ok,
                    "member_without_data",
                    "node " + short_name(member.id) +
-                       " is a member but owns no partition, as after an aborted join; give it its "
-                       "share with `cluster-admin plan` and `commit`, or take it out with "
-                       "`cluster-admin leave " +
+                       " is a member but owns no partition, as after an aborted join; " + advice +
+                       (is_repeated ? "; or" : ", or") + " take it out with `cluster-admin leave " +
                        short_name(member.id) + "`",
                    {}});
   }

@@ -13,6 +13,7 @@
 #include "node/admin/health/settings_facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/health/voters.h"
+#include "ring/autopilot/situation.h"
 
 namespace coterie::admin {
 namespace {
@@ -99,7 +100,20 @@ void judge_silences(const Facts& facts, const Impact& impact, std::vector<Proble
   }
 }
 
-void judge_member(const MemberFacts& member, const Impact& impact, std::vector<Problem>& out) {
+/// Says what the autopilot will do about a dead member. Returns an empty string if it does nothing.
+std::string healing_text(const Facts& facts) {
+  const autopilot::Policy& policy = facts.epoch->autopilot().policy;
+  if (policy.replace_after.count() == 0 || policy.is_dry_run) return "";
+  const auto away = std::ranges::count_if(facts.members, [](const MemberFacts& member) {
+    return member.sight != Sight::alive && !member.is_removed;
+  });
+  if (away > 1) return "; the autopilot removes nobody while several nodes are away";
+  return "; otherwise the autopilot gives it up after " +
+         autopilot::time_text(policy.replace_after) + ", if that is safe";
+}
+
+void judge_member(const MemberFacts& member, const Impact& impact, const std::string& healing,
+                  std::vector<Problem>& out) {
   if (is_silent(member)) return;
   const Level level = impact.level;
   const std::string then = "; " + impact.text + "; ";
@@ -128,8 +142,10 @@ void judge_member(const MemberFacts& member, const Impact& impact, std::vector<P
                      {}});
       return;
     case Sight::dead:
-      out.push_back(
-          {level, "node_dead", title(member) + " is dead" + then + start_again(member), {}});
+      out.push_back({level,
+                     "node_dead",
+                     title(member) + " is dead" + then + start_again(member) + healing,
+                     {}});
       return;
     case Sight::left:
       out.push_back(
@@ -140,7 +156,8 @@ void judge_member(const MemberFacts& member, const Impact& impact, std::vector<P
           {level,
            "node_unheard",
            title(member) + " has sent nothing since this node started" + then +
-               "start it, or check whether gossip (UDP and TCP) passes between the two nodes",
+               "start it, or check whether gossip (UDP and TCP) passes between the two nodes" +
+               healing,
            {}});
       return;
   }
@@ -151,6 +168,7 @@ void judge_members(const Facts& facts, std::span<const SiteHealth> sites, const 
                    std::vector<Problem>& out) {
   std::set<std::string> away;
   std::vector<Problem> of_nodes;
+  const std::string healing = healing_text(facts);
   for (const auto& each : facts.members) {
     // The operator needs other advice for a member that is being removed, or that is known to run.
     const Member* member =
@@ -158,7 +176,7 @@ void judge_members(const Facts& facts, std::span<const SiteHealth> sites, const 
     if (member != nullptr && is_away_with_site(*member, sites)) {
       away.insert(member->site);
     } else {
-      judge_member(each, impact, of_nodes);
+      judge_member(each, impact, healing, of_nodes);
     }
   }
   for (const std::string& site : away) {

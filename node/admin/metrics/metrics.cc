@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/env/posix/system.h"
 #include "node/admin/health/facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/metrics/activity_metrics.h"
+#include "node/admin/metrics/autopilot_metrics.h"
 #include "node/admin/metrics/feed_metrics.h"
 #include "node/admin/metrics/file_metrics.h"
 #include "node/admin/metrics/metrics_page.h"
@@ -221,6 +223,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   write_tls(page, status.tls);
   write_files(page, status.files);
   write_feeds(page, feeds);
+  write_autopilot(page, status, SystemClock().wall_now());
   return page.take();
 }
 
