@@ -34,6 +34,9 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command site_command();
 [[nodiscard]] Command replicas_command();
 [[nodiscard]] Command remove_command();
+[[nodiscard]] Command balance_command();
+// Defined in commands/autopilot_command.cc:
+[[nodiscard]] Command autopilot_command();
 // Defined in commands/plan_commands.cc:
 [[nodiscard]] Command plan_command();
 [[nodiscard]] Command commit_command();

@@ -9,8 +9,10 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/autopilot_command.h"
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/commands/removal.h"
+#include "client/admin_tool/views/autopilot_views.h"
 #include "client/admin_tool/views/name_views.h"
 
 namespace coterie::admin_tool {
@@ -190,6 +192,28 @@ int run_remove(const Options& options, const RemoveOptions& own) {
   return show(options, *answer, staged_view(with_names(*answer, names), look));
 }
 
+struct BalanceOptions {
+  bool resets = false;
+  bool is_sure = false;
+};
+
+int run_balance(const Options& options, const BalanceOptions& own) {
+  if (const int code = check_autopilot_support(options); code != exit_well) return code;
+  Json order = stage_order(options);
+  if (own.resets) {
+    order["reset"] = true;
+    return stage(options, std::move(order), {.is_committed = own.is_sure});
+  }
+  const auto answer = tell_changes(options, order.dump());
+  if (!answer) return answer.error();
+  const std::string named = for_people(options, *answer);
+  const auto loads = balancing_view(named, look_of(options));
+  if (!loads || Json::parse(*answer).at("staged").empty()) return show(options, *answer, loads);
+  if (!options.json) std::printf("%s\n", loads->text.c_str());
+  if (own.is_sure) return commit_staged(options, *answer, false);
+  return show(options, *answer, staged_view(named, look_of(options)));
+}
+
 }  // namespace
 
 Command join_command() {
@@ -318,6 +342,22 @@ Command remove_command() {
         list.add_flag("--force", own.is_forced, force_help);
       },
       run_remove);
+}
+
+Command balance_command() {
+  return command_with<BalanceOptions>(
+      {.name = "balance",
+       .summary = "Stage a change: even out bytes and requests",
+       .details = "The command measures all partitions, and stages the moves that relieve busy or "
+                  "full nodes. Run it while the usual load is on the cluster.",
+       .examples = R"(
+  cluster-admin balance                       show the load, and stage the moves)"},
+      [](OptionList& list, BalanceOptions& own) {
+        list.add_flag("--reset", own.resets,
+                      "undo all balancing: each node gets as many partitions as its weight says");
+        list.add_flag("--yes", own.is_sure, yes_help);
+      },
+      run_balance);
 }
 
 }  // namespace coterie::admin_tool

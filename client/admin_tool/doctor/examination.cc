@@ -29,16 +29,6 @@ const Json* with_id(const Json& list, const std::string& id) {
   return nullptr;
 }
 
-/// Describes a key in one line of ASCII, so that control characters in it never reach a terminal.
-std::string key_label(const Json& entry) {
-  const auto escaped = [&entry](const char* field) { return entry.at(field).dump(-1, ' ', true); };
-  std::string out = "bucket " + escaped("bucket");
-  for (const char* field : {"key", "key_base64", "sort_key", "sort_key_base64", "partition"}) {
-    if (entry.contains(field)) out += std::string(", ") + field + " " + escaped(field);
-  }
-  return out + (entry.value("key_is_cut", false) ? " (the key is longer)" : "");
-}
-
 /// Parses the "report" field of a /v1/status response into `node`.
 void read_report(const Json& report, ExaminedNode& node) {
   const std::uint64_t shards = report.at("shards").size();
@@ -80,6 +70,16 @@ void read_sites(const Json& cluster, Examination& out) {
   }
 }
 
+void read_autopilot(const Json& pilot, Examination& out) {
+  if (pilot.is_null()) return;
+  out.balances_itself = pilot.at("mode") == "acts" && pilot.at("policy").at("balance") == true;
+  for (const auto& hold : pilot.at("holds")) {
+    if (hold.at("needs_operator") != true) continue;
+    out.problems.push_back(
+        {.code = "autopilot_held", .text = "the autopilot is held back: " + text_at(hold, "text")});
+  }
+}
+
 Examination read_status(const Json& status) {
   Examination out;
   for (const auto& problem : status.at("problems")) {
@@ -92,6 +92,7 @@ Examination read_status(const Json& status) {
   }
   if (status.at("partitions").is_null()) return out;
   read_sites(status.at("cluster"), out);
+  read_autopilot(status.value("autopilot", Json()), out);  // Older builds do not send this field.
   out.replicas = number(status.at("cluster"), "replicas");
   out.partitions = number(status.at("partitions"), "total");
   out.is_settled = number(status.at("partitions"), "changing") == 0;

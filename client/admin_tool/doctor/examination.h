@@ -87,6 +87,7 @@ struct Examination {
   std::uint64_t partitions = 0;
   std::uint64_t buckets = 0;
   bool is_settled = true;  ///< true if all members are alive and no change of owners is under way
+  bool balances_itself = false;  ///< true if the autopilot evens out the load
   std::vector<Comparison> comparisons{};
   std::map<std::string, std::uint64_t> siblings_by_key{};
   std::map<std::string, double> requests_a_second_by_key{};

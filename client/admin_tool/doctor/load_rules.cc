@@ -108,12 +108,19 @@ Finding uneven(const Examination& cluster, const std::vector<Burden>& burdens, c
               .remedy = "Give it more " + resource +
                         ", or add a node to its zone. Weights cannot help, because copies must "
                         "stay spread over nodes and zones."};
-  if (can_weights_help(cluster, burdens, most)) {
+  if (!can_weights_help(cluster, burdens, most)) return out;
+  if (cluster.balances_itself) {
     out.remedy =
-        "If this lasts, stage these weights, read the plan, and commit it. Nodes that join later "
-        "need weights on the same scale.";
-    out.commands = weight_commands(burdens);
+        "The autopilot evens out bytes and requests; see what it does. If they are even, this "
+        "machine is smaller than the others, and needs a lower weight.";
+    out.commands = {"cluster-admin autopilot"};
+    return out;
   }
+  out.remedy =
+      "If this lasts, try `cluster-admin balance`, which evens out bytes and requests. If the "
+      "machines differ in size, stage these weights, read the plan, and commit it. Nodes that join "
+      "later need weights on the same scale.";
+  out.commands = weight_commands(burdens);
   return out;
 }
 

@@ -75,4 +75,15 @@ std::string zone_text(const Json& node) {
   return site.empty() ? zone : site + "/" + zone;
 }
 
+/// Describes a key in one line of ASCII, so that control characters in it never reach a terminal.
+template <class Json>
+[[nodiscard]] std::string key_label(const Json& entry) {
+  const auto escaped = [&entry](const char* field) { return entry.at(field).dump(-1, ' ', true); };
+  std::string out = "bucket " + escaped("bucket");
+  for (const char* field : {"key", "key_base64", "sort_key", "sort_key_base64", "partition"}) {
+    if (entry.contains(field)) out += std::string(", ") + field + " " + escaped(field);
+  }
+  return out + (entry.value("key_is_cut", false) ? " (the key is longer)" : "");
+}
+
 }  // namespace coterie::admin_tool

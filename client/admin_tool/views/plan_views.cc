@@ -199,9 +199,21 @@ std::string fullest_disk(const Json& plan) {
          ")\n";
 }
 
+/// After balancing, the number of a node's partitions says little about how full it is.
+std::string fullest_line(const Json& plan) {
+  // Older builds do not send these fields.
+  if (plan.value("tilted_after", false)) {
+    return "the shares count partitions, and follow the measured load. To see the load: "
+           "cluster-admin autopilot\n";
+  }
+  if (plan.value("tilted_before", false)) {
+    return "the shares follow the weights again, and no longer the measured load\n";
+  }
+  return "fullest node: " + fullest(plan, "before") + ", " + fullest(plan, "after") + "\n";
+}
+
 std::string balance(const Json& plan) {
-  return "fullest node: " + fullest(plan, "before") + ", " + fullest(plan, "after") + "\n" +
-         fullest_disk(plan) +
+  return fullest_line(plan) + fullest_disk(plan) +
          "partitions in too few zones: " + with_commas(number(plan, "zones_violated_before")) +
          " now, " + with_commas(number(plan, "zones_violated_after")) + " after\n";
 }

@@ -110,6 +110,14 @@ void add_feeds(Json& merged, const Json& theirs) {
   }
 }
 
+/// Only one member reports what holds the autopilot back. Older builds report no autopilot.
+void add_holds(Json& merged, const Json& theirs) {
+  const Json pilot = theirs.value("autopilot", Json());
+  if (pilot.is_null() || merged.value("autopilot", Json()).is_null()) return;
+  Json& holds = merged.at("autopilot").at("holds");
+  if (holds.is_null()) holds = pilot.at("holds");
+}
+
 void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
                 std::int64_t asked_offset) {
   const Json theirs = Json::parse(fetched.body);
@@ -146,6 +154,7 @@ void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
   if (!is_member) return;
   add_views(merged, theirs, id);
   add_feeds(merged, theirs);
+  add_holds(merged, theirs);
 }
 
 /// Finds nodes that hold significantly fewer records than others, a sign of missed writes. Record

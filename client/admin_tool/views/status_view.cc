@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/admin_tool/views/autopilot_views.h"
 #include "client/admin_tool/views/feed_views.h"
 #include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/file_views.h"
@@ -409,10 +410,10 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
   return read_document<Json>(document, [&](const Json& status) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
-               background_lines(status) + contention_line(status) + tls_lines(status) +
-               encryption_line(status) + "\n" + site_table(status, use_color) +
-               node_table(status, use_color) + file_lines(document, use_color) +
-               feed_lines(document, use_color);
+               autopilot_lines(document, use_color) + background_lines(status) +
+               contention_line(status) + tls_lines(status) + encryption_line(status) + "\n" +
+               site_table(status, use_color) + node_table(status, use_color) +
+               file_lines(document, use_color) + feed_lines(document, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;
