@@ -19,7 +19,7 @@ storage_sources = files(
   'table/prefetch_pool.cc',
   'values/cipher.cc', 'values/data_keys.cc', 'values/packer.cc', 'values/resealer.cc',
   'values/value_collector.cc', 'values/value_files.cc', 'values/value_ledger.cc',
-  'values/value_reader.cc', 'values/value_reference.cc',
+  'values/value_reader.cc', 'values/value_reference.cc', 'values/value_shares.cc',
 )
 storage_lib = static_library('coterie_storage', storage_sources,
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,

@@ -13,7 +13,8 @@ ValueUpkeep::Shared::Shared(const LogStoreParts& parts, const LogStoreOptions& o
     : files(parts.files, parts.table,
             {.directory = options.values_directory,
              .large_bytes = options.large_value_bytes,
-             .file_bytes = options.segment_bytes},
+             .file_bytes = options.segment_bytes,
+             .partitions = options.partitions},
             Packer(keys, options.encryption.fill, options.large_value_bytes)),
       collector(parts.files, parts.table, files),
       resealer(parts.files, parts.table, files, keys, options.encryption) {}

@@ -22,6 +22,7 @@ struct ValueFiles::Draft {
   std::deque<Bytes> made;  // the values that `entries` have in place of those of the commit
   value_ledger::Accounts accounts;  // the new accounts of the files that change
   std::map<std::uint64_t, List> lists;
+  std::vector<ValueShares::Change> changes;
   bool has_copied = false;
 
   Account& account(const value_ledger::Accounts& known, std::uint64_t file) {
@@ -30,7 +31,11 @@ struct ValueFiles::Draft {
 };
 
 ValueFiles::ValueFiles(FileSystem& files, Table& table, Options options, Packer packer)
-    : files_(files), table_(table), options_(std::move(options)), packer_(std::move(packer)) {}
+    : files_(files),
+      table_(table),
+      options_(std::move(options)),
+      packer_(std::move(packer)),
+      shares_(options_.partitions) {}
 
 std::string ValueFiles::path_of(std::uint64_t file) const {
   return options_.directory + "/" + value_file_name(file);
@@ -45,6 +50,7 @@ Result<void> ValueFiles::open(std::optional<Note> new_format) {
     set_account(file, account);
     next_number_ = file + 1;
   }
+  shares_.open(accounts_);
   auto names = files_.list(options_.directory);
   if (!names && names.error().code != ErrorCode::not_found) return std::unexpected(names.error());
   if (!names) names.emplace();
@@ -69,7 +75,9 @@ void ValueFiles::set_account(std::uint64_t file, std::optional<Account> account)
     auto& files = by_level_[std::to_underlying(level)];
     accounts_[file].has(level) ? (void)files.insert(file) : (void)files.erase(file);
   }
-  if (!account) accounts_.erase(file);
+  if (account) return;
+  accounts_.erase(file);
+  shares_.forget(file);
 }
 
 bool ValueFiles::is_large(const Table::Entry& entry) const {
@@ -108,6 +116,7 @@ Result<void> ValueFiles::commit(Commit commit) {
     return done;
   }
   for (const auto& [file, account] : draft.accounts) set_account(file, account);
+  for (const auto& change : draft.changes) shares_.apply(change);
   if (is_new_format) new_format_.reset();
   return {};
 }
@@ -118,8 +127,10 @@ Result<void> ValueFiles::count_deaths(Draft& draft) const {
   return table_.look_up_apart(draft.entries, [&](const Table::Entry& entry, BytesView stored) {
     if (!holds_user_data(entry.space)) return;
     const auto old = ValueReference::decode(entry.key, stored);
-    if (old && accounts_.contains(old->file))
-      draft.account(accounts_, old->file).on_death(old->size);
+    if (!old || !accounts_.contains(old->file)) return;
+    draft.account(accounts_, old->file).on_death(old->size);
+    draft.changes.push_back(
+        {.entry = entry, .file = old->file, .bytes = old->size, .is_death = true});
   });
 }
 
@@ -151,6 +162,7 @@ Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
     Account& account = draft.account(accounts_, place->file);
     account.live_bytes += place->size;
     account.dead_bytes -= std::min(account.dead_bytes, place->size);
+    draft.changes.push_back({.entry = entry, .file = place->file, .bytes = place->size});
     auto& list = draft.lists[place->file];
     list.offset = place->offset;
     list.names.push_back(name);

@@ -17,6 +17,7 @@
 #include "storage/values/packer.h"
 #include "storage/values/value_ledger.h"
 #include "storage/values/value_reference.h"
+#include "storage/values/value_shares.h"
 
 namespace coterie {
 
@@ -34,6 +35,7 @@ class ValueFiles {
     std::size_t large_bytes = 0;
     /// A collecting file is closed at this size.
     std::size_t file_bytes = 0;
+    std::uint32_t partitions = 1;
   };
   /// An entry of the space `meta`.
   struct Note {
@@ -92,6 +94,12 @@ class ValueFiles {
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] Packer& packer() { return packer_; }
 
+  [[nodiscard]] const ValueShares& shares() const { return shares_; }
+  /// See ValueShares::count_next_file().
+  [[nodiscard]] std::optional<std::size_t> count_next_file() {
+    return shares_.count_next_file(table_);
+  }
+
   /// The sums of all accounts. Any thread may call these.
   [[nodiscard]] std::uint64_t live_bytes() const { return live_bytes_; }
   [[nodiscard]] std::uint64_t dead_bytes() const { return dead_bytes_; }
@@ -117,6 +125,7 @@ class ValueFiles {
   Table& table_;
   const Options options_;
   Packer packer_;
+  ValueShares shares_;
   std::optional<Note> new_format_;
   std::atomic<bool> is_allowed_ = false;
   value_ledger::Accounts accounts_;
