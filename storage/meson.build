@@ -2,7 +2,7 @@ storage_sources = files(
   'file_names.cc', 'key_check.cc',
   'engine/checkpoint_parts.cc', 'engine/checkpoint_schedule.cc', 'engine/checkpointer.cc',
   'engine/compactor.cc', 'engine/damaged_partitions.cc', 'engine/log_store.cc', 'engine/merger.cc',
-  'engine/shard_data.cc', 'engine/snapshots.cc',
+  'engine/partition_sizes.cc', 'engine/shard_data.cc', 'engine/size_sample.cc', 'engine/snapshots.cc',
   'engine/shard_trees.cc', 'engine/shard_values.cc', 'engine/store_health.cc', 'engine/store_recovery.cc',
   'engine/table_losses.cc', 'engine/table_room.cc', 'engine/tree_deepening.cc', 'engine/value_upkeep.cc',
   'lmdb/environment.cc', 'lmdb/guard.cc', 'lmdb/lmdb_files.cc', 'lmdb/reader.cc',

@@ -184,6 +184,11 @@ struct StoreStatus {
   [[nodiscard]] std::uint64_t data_bytes() const { return map_bytes + value_bytes; }
 };
 
+struct PartitionBytes {
+  PartitionId partition;
+  std::uint64_t bytes = 0;
+};
+
 /// The data of one shard. All methods are called on the shard's loop, and none of them waits for a
 /// sync.
 class Store {
@@ -284,6 +289,10 @@ class Store {
   [[nodiscard]] virtual bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                        const TreeCell& cell) = 0;
   [[nodiscard]] virtual StoreStatus status() const = 0;
+  /// Returns about how much disk space the living records of each partition take, in the order of
+  /// the partitions. Empty ones are left out. The call reads no data, but begins to measure the
+  /// partitions that have changed. So call it regularly.
+  [[nodiscard]] virtual std::vector<PartitionBytes> partition_bytes() { return {}; }
   /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
   /// called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;

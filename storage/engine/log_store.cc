@@ -46,6 +46,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
             return skim(Detail::outline, Space::records, from, to, visit);
           },
           parts.pages, parts.clock, parts.timers),
+      sizes_(parts, data_, checkpointer_, value_upkeep_.files(), [this] { arm_turn_end(); }),
       health_(parts, data_, *value_upkeep_.files(), options_),
       snapshots_(snapshots_parts()),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
@@ -229,7 +230,7 @@ void LogStore::set_packing(const PackingRules& rules) {
 }
 
 Result<void> LogStore::check_writes(std::span<const Write> writes) {
-  if (is_closing_) return fail(ErrorCode::closed, "the store is closing");
+  if (closing_.has_begun) return fail(ErrorCode::closed, "the store is closing");
   if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
   if (auto checked = check_keys(writes); !checked) return checked;
   return health_.check_room(writes);
@@ -248,6 +249,7 @@ LogPosition LogStore::take(std::span<Write> writes) {
   const auto position = committer_->add(stored, stored.data() != writes.data());
   for (auto& write : stored) {
     snapshots_.on_write(write);
+    sizes_.on_write(write);
     data_.apply(position, write);
   }
   arm_turn_end();
@@ -322,7 +324,7 @@ Backlog LogStore::backlog() const {
 }
 
 Result<LogPosition> LogStore::clear_damage(PartitionId partition) {
-  if (is_closing_ || health_.state() == StoreState::stopped) {
+  if (closing_.has_begun || health_.state() == StoreState::stopped) {
     return fail(ErrorCode::closed, "the store has stopped");
   }
   arm_turn_end();
@@ -353,6 +355,7 @@ void LogStore::freeze() {
   if (data_.active().is_empty()) return;
   schedule_.on_freeze();
   snapshots_.on_freeze();
+  sizes_.on_freeze();
   checkpointer_.freeze(data_.freeze(last()));
   continue_checkpoint();
   request_sync();
@@ -381,7 +384,7 @@ void LogStore::on_progress() {
     told_ = latest;
     if (handler_) handler_();
   }
-  if (is_closing_) continue_close();
+  if (closing_.has_begun) continue_close();
 }
 
 /// Frees the part of the log that a checkpoint has moved to the table.
@@ -391,12 +394,12 @@ void LogStore::recycle_log() {
   room_.renew();
   committer_->recycle(recycled_);
   value_upkeep_.on_checkpoint();
-  if (recycled_ == last() && !is_closing_) data_.memory().release(options_.at_rest);
+  if (recycled_ == last() && !closing_.has_begun) data_.memory().release(options_.at_rest);
 }
 
 void LogStore::update_health() {
   health_.update(*committer_, checkpointer_);
-  if (is_closing_) return;
+  if (closing_.has_begun) return;
   room_.update(data_.overlay_bytes());
   // If the disk or the table is full, check for free space again after `full_retry`. The timer also
   // starts a checkpoint. That writes the deletes to the table, so their log segments can be reused.
@@ -404,7 +407,7 @@ void LogStore::update_health() {
 }
 
 void LogStore::compact(const CompactionTurn& turn) {
-  if (is_closing_ || compactor_.is_under_way()) return;
+  if (closing_.has_begun || compactor_.is_under_way()) return;
   compact_from_ = last();
   compactor_.start(turn);
 }
@@ -433,21 +436,22 @@ LogStore::News LogStore::news() const {
 }
 
 void LogStore::close(std::move_only_function<void()> done) {
-  check(!is_closing_, "a store is closed once");
-  is_closing_ = true;
+  check(!closing_.has_begun, "a store is closed once");
+  closing_.has_begun = true;
   schedule_.stop_holding();
   compactor_.cancel();
   merger_.stop();
+  sizes_.stop();
   value_upkeep_.stop();
   snapshots_.give_up_all("it is stopping");
-  close_done_ = std::move(done);
+  closing_.done = std::move(done);
   close_timer_.start(Duration::zero());
 }
 
 /// Completes close() once all data has been checkpointed. If the checkpoint fails, closing is still
 /// safe, because the data is in the log.
 void LogStore::continue_close() {
-  if (!close_done_ || close_timer_.is_running()) return;
+  if (!closing_.done || close_timer_.is_running()) return;
   if (committer_->is_busy() || checkpointer_.is_busy()) return;
   const auto log_works = [this]() { return !committer_->failure() && !committer_->full(); };
   if (log_works() && synced() != last()) {
@@ -464,7 +468,7 @@ void LogStore::continue_close() {
   // that the progress handler is not called for it.
   told_ = news();
   // This must come last, because the callback may destroy this store.
-  std::exchange(close_done_, nullptr)();
+  std::exchange(closing_.done, nullptr)();
 }
 
 }  // namespace coterie

@@ -13,6 +13,7 @@
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
+#include "storage/engine/partition_sizes.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/snapshots.h"
 #include "storage/engine/store_health.h"
@@ -68,6 +69,7 @@ class LogStore final : public Store {
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell) override;
   [[nodiscard]] StoreStatus status() const override;
+  [[nodiscard]] std::vector<PartitionBytes> partition_bytes() override { return sizes_.report(); }
   [[nodiscard]] Backlog backlog() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void compact(const CompactionTurn& turn) override;
@@ -125,6 +127,11 @@ class LogStore final : public Store {
     std::string note;
     bool had_table_losses = false;
   };
+  /// The state of close().
+  struct Closing {
+    bool has_begun = false;
+    std::move_only_function<void()> done;
+  };
   /// The log positions and the health of the store. The store calls the progress handler whenever
   /// one of these fields changes.
   struct News {
@@ -147,6 +154,7 @@ class LogStore final : public Store {
   ShardData data_;
   CheckpointSchedule schedule_;
   TreeDeepening deepening_;
+  PartitionSizes sizes_;
   DamagedPartitions damaged_;
   StoreHealth health_;
   StoreSnapshots snapshots_;
@@ -162,8 +170,7 @@ class LogStore final : public Store {
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;
   SingleTimer close_timer_;
-  bool is_closing_ = false;
-  std::move_only_function<void()> close_done_;
+  Closing closing_;
 };
 
 }  // namespace coterie

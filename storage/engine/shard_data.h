@@ -32,6 +32,11 @@ class ShardData {
                                   Detail detail = Detail::whole) const {
     return scan({active_.get(), checkpointer_.frozen(), table_}, space, from, to, visit, detail);
   }
+  /// Visits records in their stored form. A large value in the table is only a reference.
+  [[nodiscard]] Result<void> scan_stored(const KeyRange& range, const Store::Visitor& visit) const {
+    return scan_merged(active_.get(), checkpointer_.frozen(), table_, Space::records, range.from,
+                       range.to, visit);
+  }
   /// See scan_merged().
   struct Layers {
     const Overlay* newer = nullptr;

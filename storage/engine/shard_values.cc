@@ -95,7 +95,7 @@ Table::OnTouched value_toucher(FileSystem& files, std::string directory) {
   return [&files, directory = std::move(directory)](const Wanted& wanted, BytesView key,
                                                     BytesView stored) -> std::size_t {
     const auto reference = ValueReference::decode(key, stored);
-    if (!holds_user_data(wanted.space) || !reference) return 0;
+    if (!holds_user_data(wanted.space) || !reference || wanted.detail == Detail::key) return 0;
     if (wanted.detail == Detail::outline && !reference->outline.empty()) return 0;
     const auto path = directory + "/" + value_file_name(reference->file);
     if (const auto file = files.open(path, FileSystem::Mode::read)) {

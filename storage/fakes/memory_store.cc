@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/codec.h"
 #include "storage/key_check.h"
 #include "storage/store_snapshot.h"
 
@@ -137,6 +138,17 @@ StoreStatus MemoryStore::status() const {
           .records = trees_.records(),
           .backlog = backlog_,
           .damaged = damaged_};
+}
+
+std::vector<PartitionBytes> MemoryStore::partition_bytes() {
+  std::vector<PartitionBytes> out;
+  for (const auto& [key, entry] : maps_[Space::records]) {
+    if (!entry.value) continue;
+    const PartitionId partition = trees_.partition_of(Token{ByteReader(key).u64_sorted()});
+    if (out.empty() || out.back().partition != partition) out.push_back({partition});
+    out.back().bytes += key.size() + entry.value->size();
+  }
+  return out;
 }
 
 Result<LogPosition> MemoryStore::clear_damage(PartitionId partition) {

@@ -66,6 +66,8 @@ class MemoryStore final : public Store {
                                const TreeCell& cell) override;
   [[nodiscard]] Result<std::shared_ptr<StoreSnapshot>> snapshot() override;
   [[nodiscard]] StoreStatus status() const override;
+  /// Adds up the sizes of the keys and values.
+  [[nodiscard]] std::vector<PartitionBytes> partition_bytes() override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   [[nodiscard]] Backlog backlog() const override { return backlog_; }
   /// Treats all writes as synced, stops the store, and calls `done` before returning.
