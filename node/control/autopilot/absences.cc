@@ -24,8 +24,12 @@ void Absences::open() {
   const auto bytes = read_file(files_, stopped_path);
   if (bytes && !*bytes) return;
   const auto content = bytes ? stopped_file.unseal(**bytes) : std::unexpected(bytes.error());
-  if (!content)
-    return log_.warn("autopilot", content.error().message + "; the node makes a new one");
+  if (!content) {
+    log_.warn("autopilot", content.error().message + "; the node makes a new one");
+    // A file that could not be read may still be good at the next start.
+    if (bytes) (void)replace_file(files_, stopped_path, stopped_file.seal({}));
+    return;
+  }
   for (ByteReader reader(*content); reader.ok() && reader.left() > 0;) {
     const NodeId node{.high = reader.u64(), .low = reader.u64()};
     stored_[node] = reader.u64();

@@ -3,6 +3,7 @@ unit_node = executable('unit_node',
   'common/features_test.cc', 'common/memory_test.cc',
   'config/cluster_settings_test.cc', 'config/config_test.cc', 'config/overrides_test.cc',
   'control/control_test.cc',
+  'control/autopilot/absences_test.cc', 'control/autopilot/request_rates_test.cc', '../gossip/world.cc',
   'control/epochs/birth_test.cc', 'control/epochs/change_driver_test.cc',
   'control/epochs/epoch_log_test.cc', 'control/epochs/voting_test.cc',
   'control/epochs/founding_test.cc', 'control/recovery/fence_requests_test.cc',
@@ -41,3 +42,6 @@ foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach
 plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]
+foreach bug, file : {'autopilot follows bursts': 'request_rates', 'goodbyes are forgotten': 'absences'}
+  plants += [['unit node', bug, unit_node, '--source-file=*/' + file + '_test.cc']]
+endforeach
