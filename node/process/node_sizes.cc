@@ -8,11 +8,10 @@ namespace coterie {
 
 ShardSizes measure(const Shard& shard, bool with_partitions) {
   const auto status = shard.status();
-  ShardSizes out{.records = {},
-                 .bytes = status.store.data_bytes() + status.store.overlay_bytes,
+  ShardSizes out{.bytes = status.store.data_bytes() + status.store.overlay_bytes,
                  .stream_bytes_a_second = status.streams.bytes_a_second_measured};
   if (!with_partitions) return out;
-  out.records = shard.partition_records();
+  out.partitions = shard.partition_bytes();
   const auto& counted = shard.meter().by_partition();
   for (std::uint32_t partition = 0; partition < counted.size(); ++partition) {
     const auto [led, free, writes] = counted[partition];
@@ -28,12 +27,7 @@ NodeSizes sum_of(const std::vector<ShardSizes>& shards) {
     out.data_bytes += shard.bytes;
     out.stream_bytes_a_second += shard.stream_bytes_a_second;
     std::ranges::copy(shard.request_counts, std::back_inserter(out.request_counts));
-    std::uint64_t records = 0;
-    for (const auto& [partition, count] : shard.records) records += count;
-    for (const auto& [partition, count] : shard.records) {
-      const auto share = static_cast<double>(count) / static_cast<double>(records);
-      bytes_of[partition] = static_cast<std::uint64_t>(static_cast<double>(shard.bytes) * share);
-    }
+    for (const auto& [partition, bytes] : shard.partitions) bytes_of[partition] = bytes;
   }
   for (const auto& [partition, bytes] : bytes_of) {
     out.partitions.push_back(partition.value);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "node/control/orders/node_facts.h"
@@ -10,9 +9,8 @@
 namespace coterie {
 
 struct ShardSizes {
-  /// The number of records in each partition. Empty if measure() was called without
-  /// `with_partitions`.
-  std::vector<std::pair<PartitionId, std::uint64_t>> records;
+  /// Empty if measure() was called without `with_partitions`.
+  std::vector<PartitionBytes> partitions = {};
   std::uint64_t bytes = 0;
   /// The measured rate at which the shard receives streamed partitions.
   std::uint64_t stream_bytes_a_second = 0;
@@ -21,8 +19,7 @@ struct ShardSizes {
 };
 
 [[nodiscard]] ShardSizes measure(const Shard& shard, bool with_partitions);
-/// Adds up the sizes of all shards. The result's free disk space is left unset. Partition sizes are
-/// estimated by dividing the bytes in a shard's table and overlay evenly among its records.
+/// Adds up the sizes of all shards. The result's free disk space is left unset.
 [[nodiscard]] NodeSizes sum_of(const std::vector<ShardSizes>& shards);
 
 }  // namespace coterie

@@ -495,15 +495,11 @@ void Shard::inspect(BytesView key, InspectionsDone done) {
                  std::move(done));
 }
 
-std::vector<std::pair<PartitionId, std::uint64_t>> Shard::partition_records() const {
-  std::vector<std::pair<PartitionId, std::uint64_t>> out;
-  const auto partitions = view_->epoch->partitions();
-  for (std::uint32_t p = options_.shard.value; p < partitions; p += options_.shards) {
-    const auto* tree = env_.store.tree(PartitionId{p});
-    if (tree != nullptr && tree->root().records > 0) {
-      out.emplace_back(PartitionId{p}, tree->root().records);
-    }
-  }
+std::vector<PartitionBytes> Shard::partition_bytes() const {
+  auto out = env_.store.partition_bytes();
+  std::erase_if(out, [this](const PartitionBytes& each) {
+    return !view_->epoch->holds(options_.node, each.partition);
+  });
   return out;
 }
 

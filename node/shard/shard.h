@@ -95,8 +95,8 @@ class Shard final : public TransportHandler {
   [[nodiscard]] ShardStatus status() const;
   [[nodiscard]] const coordinator::Counters& counters() const { return coordinator_.counters(); }
   [[nodiscard]] const activity::RequestMeter& meter() const { return service_.meter(); }
-  /// Returns the record count of each non-empty partition, sorted by partition.
-  [[nodiscard]] std::vector<std::pair<PartitionId, std::uint64_t>> partition_records() const;
+  /// Like Store::partition_bytes(), without the partitions that have moved to other nodes.
+  [[nodiscard]] std::vector<PartitionBytes> partition_bytes() const;
   /// Returns the anti-entropy component, so that admin commands can start, cancel, pause or resume
   /// it.
   [[nodiscard]] transfer::AntiEntropy& anti_entropy() { return upkeep_.repair().anti_entropy(); }

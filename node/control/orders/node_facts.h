@@ -31,8 +31,7 @@ struct NodeSizes {
   /// The partitions that the node holds, in ascending order. Empty if the node was asked only for
   /// totals.
   std::vector<std::uint32_t> partitions;
-  /// The estimated size of each partition in `partitions`: its record count times the mean record
-  /// size in its shard.
+  /// The disk space of the living records of each partition in `partitions`.
   std::vector<std::uint64_t> partition_bytes;
   /// The requests that the node has coordinated since its shards started. Partitions without any
   /// are left out. Empty if the node was asked only for totals. Other nodes get only rates.
