@@ -39,19 +39,23 @@ Result<void> EpochLog::open() {
     return fail(epoch.error().code, path + ": " + epoch.error().message +
                                         "; copy the file from another node of the cluster");
   }
-  newest_ = std::make_shared<const Epoch>(*std::move(epoch));
-  note_members(*newest_);
   names->pop_back();
   for (const std::string& name : *names) {
     const auto older = read_file(files_, std::string(directory) + "/" + name);
     if (!older || !*older) continue;
-    if (const auto known = decode_epoch(**older)) note_members(*known);
+    if (auto known = decode_epoch(**older)) take(std::make_shared<const Epoch>(*std::move(known)));
   }
+  take(std::make_shared<const Epoch>(*std::move(epoch)));
   return {};
 }
 
-void EpochLog::note_members(const Epoch& epoch) {
-  for (const Member& member : epoch.members()) ever_members_.insert(member.id);
+void EpochLog::take(std::shared_ptr<const Epoch> epoch) {
+  if (newest_ != nullptr &&
+      std::ranges::includes(epoch->members(), newest_->members(), {}, &Member::id, &Member::id)) {
+    dispensable_.push_back(newest_->number());
+  }
+  newest_ = std::move(epoch);
+  for (const Member& member : newest_->members()) ever_members_.insert(member.id);
 }
 
 std::vector<NodeId> EpochLog::former() const {
@@ -88,8 +92,11 @@ Result<void> EpochLog::add(std::shared_ptr<const Epoch> epoch) {
   if (auto synced = files_.sync_directory(std::string(directory)); !synced) return synced;
   // Storing the first epoch also creates the epoch directory, so sync its parent, too.
   if (auto synced = files_.sync_directory(""); !synced) return synced;
-  newest_ = std::move(epoch);
-  note_members(*newest_);
+  take(std::move(epoch));
+  for (; dispensable_.size() > kept_most; dispensable_.pop_front()) {
+    // A file that stays is found again at the next start.
+    (void)files_.remove(std::string(directory) + "/" + name_of(dispensable_.front()));
+  }
   return {};
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+#include <deque>
 #include <memory>
 #include <set>
 #include <string>
@@ -12,8 +14,13 @@
 namespace coterie {
 
 /// Stores the epochs that this node knows. Each is an immutable file in the directory "epochs".
+/// The autopilot makes epochs with nobody watching, so old files are deleted. The last epoch of
+/// each former member stays for ever, because former() needs it.
 class EpochLog {
  public:
+  /// The number of old epochs that are kept although former() does not need them.
+  static constexpr std::size_t kept_most = 256;
+
   explicit EpochLog(FileSystem& files) : files_(files) {}
 
   /// Reads the stored epochs, if any, and keeps the newest in memory. Skips damaged files of older
@@ -32,11 +39,13 @@ class EpochLog {
   [[nodiscard]] std::vector<NodeId> former() const;
 
  private:
-  void note_members(const Epoch& epoch);
+  /// Makes `epoch` the newest one in memory.
+  void take(std::shared_ptr<const Epoch> epoch);
 
   FileSystem& files_;
   std::shared_ptr<const Epoch> newest_;
   std::set<NodeId> ever_members_;
+  std::deque<EpochNumber> dispensable_;  // the stored epochs that may be deleted, the oldest first
 };
 
 }  // namespace coterie

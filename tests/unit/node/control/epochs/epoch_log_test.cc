@@ -39,6 +39,26 @@ TEST_CASE("an epoch that was added survives a power loss") {
   CHECK(*again.newest() == *sample_epoch());
 }
 
+TEST_CASE("old epochs are deleted, but former members are remembered") {
+  World world;
+  const EpochContents three = sample_epoch(3)->contents();
+  const EpochContents four = sample_epoch(4)->contents();
+  for (std::uint64_t run = 0; run < 2; ++run) {
+    EpochLog log(world.disk);
+    REQUIRE(log.open());
+    for (std::uint64_t number = run * 200 + 1; number <= run * 200 + 200; ++number) {
+      EpochContents contents = number <= 5 ? four : three;
+      contents.number.number = number;
+      REQUIRE(log.add(std::make_shared<const Epoch>(*Epoch::make(std::move(contents)))));
+    }
+  }
+  CHECK(world.disk.list("epochs")->size() == EpochLog::kept_most + 2);
+  EpochLog again(world.disk);
+  REQUIRE(again.open());
+  CHECK(again.newest()->number().number == 400);
+  CHECK(again.former() == std::vector{node_id(4)});
+}
+
 TEST_CASE("an epoch is whole after a longer one that a crash cut short") {
   World world;
   EpochLog log(world.disk);
