@@ -90,8 +90,9 @@ std::uint64_t PartitionSizes::value_bytes(PartitionId partition) const {
 bool PartitionSizes::is_stale(const Tally& tally, std::uint64_t records) const {
   if (tally.known.records < records) return true;
   if (tally.changes == 0) return false;
-  return tally.changes >= records / limits::size_stale_share ||
-         parts_.clock.now() >= tally.sampled_at + limits::size_stale_age;
+  const bool has_many = tally.changes >= records / limits::size_stale_share;
+  return parts_.clock.now() >=
+         tally.sampled_at + (has_many ? limits::size_fresh_age : limits::size_stale_age);
 }
 
 std::vector<PartitionBytes> PartitionSizes::report() {

@@ -46,7 +46,7 @@ class PartitionSizes {
   struct Tally {
     Entries known;              // the result of the last sample, plus the records added since
     std::uint64_t changes = 0;  // the records that were replaced or erased since that sample
-    Instant sampled_at;
+    Instant sampled_at = Instant::min();
     std::uint64_t overlay_value_bytes = 0;  // the large values in the active overlay
     /// The other large values. This is valid during a checkpoint, which moves some of them to
     /// files.

@@ -48,7 +48,8 @@ struct Sized : Rig {
     }
   }
   /// Asks for the sizes, and gives the store the time to measure them.
-  void measure() {
+  void measure(Duration after = limits::size_fresh_age) {
+    timers.advance(after);
     (void)store->partition_bytes();
     for (int step = 0; step < 300; ++step) {
       settle();
@@ -157,6 +158,19 @@ TEST_CASE("a few changes of a partition show after some minutes") {
   rig.fill(0, 0, 20, 3000);
   rig.timers.advance(limits::size_stale_age);
   rig.measure();
+  rig.check_sizes();
+}
+
+TEST_CASE("a partition that is overwritten all the time is not read all the time") {
+  Sized rig;
+  rig.fill(0, 0, 500, 10);
+  rig.fill(0, 0, 500, 100);
+  rig.measure();
+  const double before = rig.reported(0);
+  rig.fill(0, 0, 500, 1000);
+  rig.measure(limits::size_fresh_age / 2);
+  CHECK(rig.reported(0) == before);
+  rig.measure(limits::size_fresh_age / 2);
   rig.check_sizes();
 }
 
