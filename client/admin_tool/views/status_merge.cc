@@ -68,7 +68,8 @@ void add_views(Json& merged, const Json& theirs, const std::string& observer) {
     if (node == nullptr) continue;
     (*node)["seen_by"].push_back({{"id", observer}, {"state", seen.at("state")}});
     if (node->at("state") != "alive" || seen.at("state") == "alive") continue;
-    if (is_no_member(merged, node->at("id"))) continue;
+    // An empty node that waits holds no copies, so nothing depends on how the members see it.
+    if (node->at("member") == false || is_no_member(merged, node->at("id"))) continue;
     add_problem(merged, "degraded", "views_differ", node->at("id"),
                 "node " + observer.substr(0, 8) + " sees node " +
                     node->at("name").get<std::string>() + " as " +
