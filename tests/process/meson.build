@@ -14,6 +14,7 @@ foreach name, options : {
   'addresses': {},
   'admin': {'needs': wrong_clock},
   'analyze': {},
+  'autopilot_commands': {},
   'backup': {'needs': load},
   'bench': {'needs': coterie_bench, 'suites': 'alone'},
   'birth': {},

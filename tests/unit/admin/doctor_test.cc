@@ -190,6 +190,13 @@ TEST_CASE("doctor gives half the weight to a node with half the capacity") {
   CHECK(is_quiet(cluster));
 }
 
+TEST_CASE("doctor proposes no weights while the autopilot balances") {
+  auto cluster = healthy();
+  cluster.nodes[1].work->cpu_share = 0.8;
+  cluster.balances_itself = true;
+  CHECK(only_finding(cluster, "uneven_load", "b").commands == Texts{"cluster-admin autopilot"});
+}
+
 TEST_CASE("doctor compares the load only inside a site") {
   auto cluster = healthy();
   for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {

@@ -56,7 +56,7 @@ Record one_value(std::uint64_t sequence) {
 TEST_CASE("status: its fields are those of format 1") {
   const auto status = status_json(status_of());
   CHECK(fields(status) == Fields{"format", "verdict", "problems", "cluster", "partitions",
-                                 "may_fail", "files", "feeds", "nodes"});
+                                 "may_fail", "autopilot", "files", "feeds", "nodes"});
   CHECK(status["format"] == 1);
   CHECK(fields(status["verdict"]) == Fields{"level", "text"});
   CHECK(status["verdict"]["level"] == "ok");

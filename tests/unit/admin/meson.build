@@ -1,4 +1,5 @@
 test('unit admin', executable('unit_admin',
+  'autopilot_test.cc',
   'availability_test.cc',
   'changes_admin_test.cc',
   'configuration_doc_test.cc',
