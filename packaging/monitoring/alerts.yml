@@ -227,6 +227,14 @@ groups:
           summary: The node {{ $labels.instance }} drops notes of the feed {{ $labels.bucket }} early for lack of room.
           description: Raise feed.disk_percent, or keep notes for a shorter time with `cluster-admin bucket set --feed`.
 
+      - alert: CoterieAutopilotHeld
+        expr: sum by (job, code) (coterie_autopilot_holds{needs_operator="true"}) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: The autopilot is held back ({{ $labels.code }}), and may need an operator.
+          description: Run cluster-admin autopilot, which says why and what to do.
+
       - alert: CoterieClockWrong
         expr: abs(coterie_clock_ahead_seconds) > 0.5
         for: 10m

@@ -49,6 +49,7 @@ CAUSES = {
     "GarbageStays": ("coterie_s3_collector_failing{}", "0+0", "1+0"),
     "FeedReaderBehind": ('coterie_feed_reader_lag_seconds{bucket="b",reader="r"}', "49+0", "51+0"),
     "FeedNotesDropped": ("coterie_feed_notes_dropped_early_total{}", "9+0", "0+1"),
+    "AutopilotHeld": ('coterie_autopilot_holds{code="c",needs_operator="true"}', "0+0", "1+0"),
     "ClockWrong": ("coterie_clock_ahead_seconds{}", "0.4+0", "-0.6+0"),
     "MemoryLow": ("coterie_anonymous_memory_bytes{}", "89+0", "91+0"),
     "DescriptorsLow": ("process_open_fds{}", "69+0", "71+0"),
@@ -173,6 +174,8 @@ class Monitoring(unittest.TestCase):
                     self.assertIn(f"`{selector}`", METRICS_PAGE.read_text())
                 elif selector.startswith("coterie_tls_"):  # these nodes have no certificates
                     self.assertIn(f"# TYPE {selector} ", metrics)
+                elif selector.startswith("coterie_autopilot_holds"):  # their autopilot is off
+                    self.assertIn("# TYPE coterie_autopilot_holds ", metrics)
                 elif "gap_ahead" not in selector:  # watching_test.py has a reader in this state
                     wait_until(lambda: prometheus.query(selector), selector)
 
