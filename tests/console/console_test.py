@@ -157,6 +157,22 @@ class Console(unittest.TestCase):
         first.start()
         self.user("misses", "#gone")
 
+    def test_the_autopilot_is_shown(self):
+        with Cluster(peers=4, partitions=16) as cluster:
+            cluster.start()
+            first, *_, last = cluster.peers
+            self.user("opens", url_of(first))
+            self.user("sees", "#verdict", "All is well")
+            self.user("misses", "#autopilot-card")
+            admin(first, "autopilot", "set", "--replace-after=1h", "--patience=1s", "--dry-run")
+            self.user("sees", "#autopilot-now", "only advises")
+            self.user("sees", "#autopilot", "after 60 min.*Advice: nothing to do")
+            last.kill()
+            self.user("sees", "#autopilot p", "waiting Node .* is given up after")
+            admin(first, "autopilot", "set", "--replace-after=1s", "--dry-run=off")
+            self.user("sees", "#autopilot tr", "agoremove.*was dead for")
+            self.user("fitsOnAPhone")
+
     def test_only_administrators_give_orders(self):
         with Cluster(peers=1, extra='[accounts]\nmode = "required"\n') as cluster:
             cluster.start()

@@ -1,6 +1,7 @@
 // Asks the node again and again, and hands what it says to the panels.
 
 import {Refusal, get, hasAccount} from "./api.js";
+import {latestAdvice, showAutopilot} from "./autopilot.js";
 import {showCharts} from "./charts.js";
 import {logIn} from "./dialogs.js";
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
@@ -18,7 +19,8 @@ import {showVerdict} from "./verdict.js";
 import {showChanges, showWork} from "./work.js";
 
 const PANELS = [showHeader, showVerdict, showSites, showRing, showChanges, showNodes, showCharts,
-  showFiles, showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
+  showAutopilot, showFiles, showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests,
+  showBuckets];
 const PAUSE_LEAST_MS = 2000;
 // Each update asks all nodes, so the page asks less often in a large cluster.
 const PAUSE_PER_NODE_MS = 100;
@@ -72,6 +74,7 @@ async function fetchView(previous) {
   history.add(activity, timeMs / 1000);
   return {
     status, account, ring, timeMs,
+    advice: latestAdvice(status),
     points: history.points,
     self: status.nodes.find(node => node.self),
     nodes: nodesOf(status, activity),

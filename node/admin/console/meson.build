@@ -8,7 +8,8 @@ uplot = custom_target('uPlot',
   install_dir: [false, false, get_option('datadir') / 'doc/coterie'])
 
 console_files = custom_target('console files',
-  input: ['index.html', 'console.css', 'icon.svg', 'api.js', 'charts.js', 'dialogs.js', 'dom.js',
+  input: ['index.html', 'console.css', 'icon.svg', 'api.js', 'autopilot.js', 'charts.js',
+          'dialogs.js', 'dom.js',
           'explain.js', 'feeds.js', 'files.js', 'format.js', 'history.js', 'main.js', 'nodes.js',
           'requests.js', 'result_lines.js', 'results.js', 'ring.js', 'sites.js', 'verdict.js',
           'work.js', uplot],
