@@ -161,6 +161,7 @@ Result<Epoch> Birth::with_settings(const Epoch& bare) const {
   }
   EpochContents first = bare.contents();
   first.has_transactions = lacks_transactions(first);
+  first.autopilot.policy.joins = options_.config.first_start.autopilot_joins;
   // A bucket that gets its number may end the dispute about another number.
   while (redis::adopt_choices(first, redis::choose_for_empty(first.buckets, files))) {
     first.has_transactions = true;
