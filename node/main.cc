@@ -83,15 +83,10 @@ int complain(const coterie::Error& error) {
   return 1;
 }
 
-/// Does what --recover-as or --refill-shards asks for, before the node starts. Returns 0, or the
-/// exit code.
-int recover(const Config& config, const std::string& config_path,
-            const coterie::RecoverOrder& order) {
-  const auto user = coterie::become_service_user(config.node.data_directory, config_path);
-  if (!user) return complain(user.error());
+int prepare(const Config& config, const coterie::RecoverOrder& order, const std::string& user) {
   const auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
-  if (!user->empty()) (*log)->info("node", "this process runs as the user " + *user + ", not root");
+  if (!user.empty()) (*log)->info("node", "this process runs as the user " + user + ", not root");
   const auto prepared = coterie::prepare_recovery(config, order, **log);
   if (prepared) return 0;
   (*log)->error("node", prepared.error().message);
@@ -100,6 +95,14 @@ int recover(const Config& config, const std::string& config_path,
   const bool is_misnamed =
       code == coterie::ErrorCode::not_found || code == coterie::ErrorCode::invalid_argument;
   return is_misnamed ? exit_usage : 1;
+}
+
+/// Does what --recover-as or --refill-shards asks for, before the node starts. Returns 0, or the
+/// exit code.
+int recover(const Config& config, const std::string& config_path,
+            const coterie::RecoverOrder& order) {
+  const auto user = coterie::become_service_user(config.node.data_directory, config_path);
+  return user ? prepare(config, order, *user) : complain(user.error());
 }
 
 void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery, bool& only_prepares) {
@@ -207,8 +210,16 @@ void tell_url(const std::string& url_file, Config& config) {
   if (!written) config.warnings.push_back(written.error().message);
 }
 
-/// Returns the exit code, or nullopt if the node must start again.
-std::optional<int> run_node(Config config, const std::string& config_path) {
+auto reload_recorder(coterie::accounts::Audit& audit) {
+  return [&audit](const coterie::Result<void>& done) {
+    audit.record({.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
+  };
+}
+
+/// Returns the exit code, or nullopt if the node must start again. Sets `comeback` if it must
+/// recover as a member first.
+std::optional<int> run_node(Config config, const std::string& config_path,
+                            std::optional<coterie::Comeback::Order>& comeback) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
   for (const std::string& warning : config.warnings) (*log)->warn("node", warning);
@@ -260,9 +271,7 @@ std::optional<int> run_node(Config config, const std::string& config_path) {
     (*log)->error("admin", admin.error().message);
     return 1;
   }
-  const auto record_reload = [&audit](const coterie::Result<void>& done) {
-    audit.record({.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
-  };
+  const auto record_reload = reload_recorder(audit);
   node->watch_tls_files(record_reload);
   signals.serve(
       [&node = *node, &log = **log] {
@@ -274,8 +283,20 @@ std::optional<int> run_node(Config config, const std::string& config_path) {
   const auto outcome = node->run();
   users.stop();
   signals.end_service();
+  comeback = node->comeback();
   if (outcome) return node->wants_restart() ? std::nullopt : std::optional(0);
   return outcome.error().code == coterie::ErrorCode::refused ? exit_restored : 1;
+}
+
+int run_and_restart(Config config, const std::string& config_path) {
+  while (true) {
+    std::optional<coterie::Comeback::Order> comeback;
+    if (const auto code = run_node(config, config_path, comeback)) return *code;
+    if (!comeback) continue;
+    const int code = prepare(config, {.node = coterie::to_hex(comeback->member)}, "");
+    if (code != 0) return code;
+    if (config.cluster.seeds.empty()) config.cluster.seeds = comeback->seeds;
+  }
 }
 
 }  // namespace
@@ -342,7 +363,5 @@ int main(int argc, char** argv) {
     std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
     return 0;
   }
-  while (true) {
-    if (const auto code = run_node(*config, config_path)) return *code;
-  }
+  return run_and_restart(*std::move(config), config_path);
 }

@@ -170,7 +170,9 @@ Control::Control(Environment environment, Options options, Random random, OnView
           facts_of(options_)),
       orders_(orders_seams(),
               {options_.config.cluster.name, options_.config.streams.bytes_a_second}),
-      autopilot_(autopilot_seams(), options_.config.cluster.name),
+      autopilot_(autopilot_seams(),
+                 {env_.clock, env_.timers, gossip_, names_, survey_, status_, env_.on_comeback},
+                 facts_of(options_)),
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
@@ -229,6 +231,8 @@ Autopilot::Seams Control::autopilot_seams() {
           .gossip = gossip_.gossip(),
           .epochs = epochs_,
           .members = members_,
+          .names = names_,
+          .own = restore_.own(),
           .survey = survey_,
           .orders = orders_,
           .decisions = decisions_,
@@ -303,6 +307,7 @@ void Control::leave(std::function<void()> done) {
 void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();
+  status_.report();
   if (!is_member() || restored()) return;
   // A process that runs on a cloned data directory must not write its address into the epoch, or
   // the clone and the original would keep overwriting each other's address. So wait until the logs
@@ -415,6 +420,7 @@ void Control::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
   names_.on_foreign_epoch(epoch);
   founding_.note_foreign(*epoch);
   status_.note_foreign(epoch);
+  autopilot_.comeback().on_foreign_epoch();
 }
 
 wire::Hello Control::hello() const {

@@ -24,6 +24,7 @@
 #include "node/common/shard_evidence.h"
 #include "node/config/config.h"
 #include "node/control/autopilot/autopilot.h"
+#include "node/control/autopilot/comeback.h"
 #include "node/control/control_requests.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_fetcher.h"
@@ -85,6 +86,9 @@ class Control final : public TransportHandler, public DatagramHandler {
     Worker* worker = nullptr;
     /// Called on every member for each new action of the autopilot, whichever node has taken it.
     std::function<void(const autopilot::Action&)> on_action = {};
+    /// Called once if this empty node should recover as a member. The call may come from inside a
+    /// member function of Control.
+    std::function<void(Comeback::Order)> on_comeback = {};
   };
   struct Options {
     Config config;
@@ -191,7 +195,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// the directory holds less than they remember, the node must not serve.
   ///
   /// The node waits at most limits::marks_patience for the answers, or longer with several
-  /// sites. It still checks any that arrive later.
+  /// sites. It still checks any that arrive later. But if the autopilot replaces dead members, the
+  /// node waits for the first answer, however long that takes.
   [[nodiscard]] bool is_compared() const { return restore_.is_compared(); }
   /// If the data directory is an old copy or is in use by another process, returns a message that
   /// explains why this node must not serve and what to do. Otherwise returns nullopt.

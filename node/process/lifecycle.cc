@@ -56,7 +56,8 @@ Control::Environment Lifecycle::environment() {
           .on_compared = [this] { on_compared(); },
           .on_restored = [this](const Error& why) { on_restored(why); },
           .worker = parts_.worker,
-          .on_action = parts_.on_action};
+          .on_action = parts_.on_action,
+          .on_comeback = [this](Comeback::Order order) { on_comeback(std::move(order)); }};
 }
 
 void Lifecycle::start(Transport& transport, Datagrams& datagrams) {
@@ -191,6 +192,15 @@ void Lifecycle::restart() {
   parts_.log.warn("node", "this node starts again, to refill what a damaged file has lost");
   wants_restart_ = true;
   stop();
+}
+
+void Lifecycle::on_comeback(Comeback::Order order) {
+  if (is_stopping_) return;
+  parts_.log.warn("node", "this node starts again, to recover as node " + to_hex(order.member));
+  comeback_ = std::move(order);
+  wants_restart_ = true;
+  // Defer stop() to a later turn, because a method of Control is still on the call stack.
+  parts_.timers.start(Duration{0}, [this] { stop(); });
 }
 
 void Lifecycle::look_at_unconfirmed() {

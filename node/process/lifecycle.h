@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -75,6 +76,8 @@ class Lifecycle final : public Mesh {
   [[nodiscard]] const Result<void>& outcome() const { return outcome_; }
   /// Returns true if the node has stopped only in order to start again.
   [[nodiscard]] bool wants_restart() const { return wants_restart_ && !is_stop_announced_; }
+  /// Returns the member that this node must recover as before it starts again, if any.
+  [[nodiscard]] const std::optional<Comeback::Order>& comeback() const { return comeback_; }
 
   [[nodiscard]] Control& control() { return control_; }
   [[nodiscard]] const Control& control() const { return control_; }
@@ -121,6 +124,7 @@ class Lifecycle final : public Mesh {
   void on_restored(const Error& why);
   void look_at_logs();
   void restart();
+  void on_comeback(Comeback::Order order);
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
@@ -170,6 +174,7 @@ class Lifecycle final : public Mesh {
   std::size_t parts_to_retire_ = 0;
   TimerId stop_timer_;
   Result<void> outcome_;
+  std::optional<Comeback::Order> comeback_;
 };
 
 template <class Answer>

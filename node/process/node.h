@@ -108,6 +108,10 @@ class Node {
   [[nodiscard]] Result<void> run();
   /// Returns true if run() has ended only so that the node starts again.
   [[nodiscard]] bool wants_restart() const { return lifecycle_.wants_restart(); }
+  /// Returns the member that the node must recover as before it starts again, if any.
+  [[nodiscard]] const std::optional<Comeback::Order>& comeback() const {
+    return lifecycle_.comeback();
+  }
   /// Serves for `node.stop_delay_s`, finishes the requests in progress (for at most
   /// limits::drain_most), leaves the cluster's gossip and writes checkpoints. Then run() returns.
   /// This may be called from any thread, and more than once.

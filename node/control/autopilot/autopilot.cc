@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "node/control/autopilot/lost_members.h"
 #include "node/control/epochs/change_driver.h"
+#include "node/control/members/membership_status.h"
+#include "ring/transition/entries.h"
 
 namespace coterie {
 namespace {
@@ -16,6 +19,8 @@ constexpr std::size_t lookers_most = 3;
 constexpr auto look_pause_least = std::chrono::milliseconds(900);
 /// While the autopilot does not balance, the samples serve only `cluster-admin balance`.
 constexpr auto manual_sample_pause = std::chrono::seconds(10);
+/// A node that recovers is gone for a moment, because it starts again.
+constexpr auto comeback_grace = std::chrono::seconds(20);
 
 autopilot::MemberReport report_of(const NodeFacts& facts) {
   autopilot::MemberReport out{
@@ -37,10 +42,11 @@ Duration interval_of(const autopilot::Policy& policy) {
 
 }  // namespace
 
-Autopilot::Autopilot(Seams seams, std::string cluster_name)
+Autopilot::Autopilot(Seams seams, Comeback::Seams comeback, const NodeFacts& self)
     : seams_(std::move(seams)),
-      cluster_name_(std::move(cluster_name)),
+      cluster_name_(self.cluster_name),
       absences_(seams_.files, seams_.log, seams_.gossip),
+      comeback_(std::move(comeback), self),
       quiet_since_(seams_.clock.now()),
       news_at_(quiet_since_),
       looked_at_(quiet_since_) {}
@@ -56,7 +62,10 @@ void Autopilot::on_epoch() {
   if (!epoch.changes().empty()) quiet_since_ = news_at_;
   absences_.look(epoch, news_at_);
   // A new member does not repeat what happened before its time.
-  if (announced_ == 0) announced_ = epoch.number().number - 1;
+  if (announced_ == 0) {
+    announced_ = epoch.number().number - 1;
+    if (seams_.own.recovery() && takes_empty_nodes(epoch)) recovered_after_ = epoch.number().number;
+  }
   for (const autopilot::Action& action : epoch.autopilot().actions) {
     if (action.epoch <= announced_) continue;
     seams_.log.info("autopilot", std::string(name(action.kind)) + ": " + action.why);
@@ -80,9 +89,35 @@ void Autopilot::on_interval() {
   absences_.look(*seams_.epochs.newest(), now);
   absences_.keep();
   sample_requests(now);
+  record_recovery();
   if (is_acting_ || !is_look_due(now)) return;
   is_acting_ = true;
   advise([this](const Result<Advice>& advice) { act(*advice); });
+}
+
+/// The new epoch also lets this node vote again (see further_votes()).
+void Autopilot::record_recovery() {
+  if (!recovered_after_ || seams_.decisions.is_busy()) return;
+  if (seams_.own.recovery()->votes == Recovery::Votes::unknown) return;
+  const Epoch& epoch = *seams_.epochs.newest();
+  const std::string why = "node " + short_name(seams_.members.self()) +
+                          " came back without data, and copies it from the others";
+  const auto is_recorded = [&](const autopilot::Action& action) {
+    return action.epoch > *recovered_after_ && action.why == why;
+  };
+  if (std::ranges::any_of(epoch.autopilot().actions, is_recorded) || !takes_empty_nodes(epoch)) {
+    return recovered_after_.reset();
+  }
+  EpochContents next = transition::following(epoch);
+  next.autopilot.record(
+      {.epoch = next.number.number,
+       .at = seams_.view()->cluster_time(seams_.clock.now(), seams_.clock.wall_now()),
+       .kind = autopilot::ActionKind::recover,
+       .why = why});
+  auto made = Epoch::make(std::move(next));
+  if (!made) return recovered_after_.reset();
+  // If this fails, the next interval tries again.
+  seams_.decisions.propose(std::make_shared<const Epoch>(*std::move(made)), [](const auto&) {});
 }
 
 void Autopilot::sample_requests(Instant now) {
@@ -165,12 +200,28 @@ void Autopilot::advise(Advised done) {
   });
 }
 
-Autopilot::Advice Autopilot::judge(const FactsByAddress& answers) const {
+Autopilot::Advice Autopilot::judge(const FactsByAddress& answers) {
   const autopilot::Observation seen = observe(answers);
   const auto& epoch = seams_.epochs.newest();
   Advice out{epoch, autopilot::decide(*epoch, seen), seen.candidates};
   auto& step = out.decision.step;
+  const Instant now = seams_.clock.now();
+  for (const auto& [address, facts] : answers) {
+    if (facts && is_empty_node(*facts) &&
+        lost_member_of(*facts, *epoch, seams_.names.all(), answers) != nullptr) {
+      comeback_until_ = now + comeback_grace;
+    }
+  }
   if (!step || !step->plan) return out;
+  const bool gives_up = step->action.kind == autopilot::ActionKind::remove ||
+                        step->action.kind == autopilot::ActionKind::replace;
+  if (gives_up && now < comeback_until_) {
+    out.decision.holds.push_back(
+        {"recovering", "nobody is removed while an empty node may recover as the dead member",
+         false});
+    step.reset();
+    return out;
+  }
   if (const auto fine = seams_.orders.planner().check(*step->plan, answers); !fine) {
     out.decision.holds.push_back({"no_plan", fine.error().message, true});
     step.reset();
@@ -198,7 +249,7 @@ autopilot::Observation Autopilot::observe(const FactsByAddress& answers) const {
     out.versions[facts->node] = {facts->build, facts->features};
     if (epoch.member(facts->node) != nullptr) {
       out.members.push_back(report_of(*facts));
-    } else if (auto candidate = candidate_of(*facts, *peer)) {
+    } else if (auto candidate = candidate_of(*facts, *peer, answers)) {
       out.candidates.push_back(*std::move(candidate));
     }
   }
@@ -207,15 +258,18 @@ autopilot::Observation Autopilot::observe(const FactsByAddress& answers) const {
 
 /// A node that is alive in gossip has shown the cluster's name and key.
 std::optional<autopilot::Candidate> Autopilot::candidate_of(const NodeFacts& facts,
-                                                            const PeerView& peer) const {
-  const bool is_empty = facts.standing == wire::NodeStanding::waiting ||
-                        facts.standing == wire::NodeStanding::forming;
-  if (!is_empty || peer.liveness != wire::Liveness::alive) return std::nullopt;
+                                                            const PeerView& peer,
+                                                            const FactsByAddress& answers) const {
+  if (!is_empty_node(facts) || peer.liveness != wire::Liveness::alive) return std::nullopt;
   autopilot::Candidate out{.member = {.id = facts.node, .address = facts.gossip_address},
                            .is_spare = facts.is_spare,
                            .waited = seams_.clock.now() - seams_.gossip.find(facts.node)->since};
   const Newcomer wanted{.address = peer.gossip, .weight = {}, .zone = {}};
-  if (auto member = member_of(facts, wanted, *seams_.epochs.newest(), cluster_name_)) {
+  const Epoch& epoch = *seams_.epochs.newest();
+  if (const Member* lost = lost_member_of(facts, epoch, seams_.names.all(), answers)) {
+    out.obstacle = "it is to recover as node " + short_name(lost->id) +
+                   "; its own `status` says what it waits for";
+  } else if (auto member = member_of(facts, wanted, epoch, cluster_name_)) {
     out.member = *std::move(member);
   } else {
     out.obstacle = member.error().message;

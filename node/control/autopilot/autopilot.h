@@ -13,10 +13,12 @@
 #include "gossip/gossip.h"
 #include "node/common/ring_view.h"
 #include "node/control/autopilot/absences.h"
+#include "node/control/autopilot/comeback.h"
 #include "node/control/autopilot/request_rates.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/orders/node_survey.h"
 #include "node/control/orders/orders.h"
+#include "node/control/recovery/own_mark.h"
 #include "ring/autopilot/decision.h"
 
 namespace coterie {
@@ -33,6 +35,8 @@ class Autopilot {
     const gossip::Gossip& gossip;
     const EpochLog& epochs;
     const Membership& members;
+    const KnownNames& names;
+    const OwnMark& own;
     const NodeSurvey& survey;
     Orders& orders;
     EpochDecisions& decisions;
@@ -48,7 +52,11 @@ class Autopilot {
   };
   using Advised = std::function<void(Result<Advice>)>;
 
-  Autopilot(Seams seams, std::string cluster_name);
+  /// `self` has the facts that stay constant while the node runs.
+  Autopilot(Seams seams, Comeback::Seams comeback, const NodeFacts& self);
+
+  /// Returns the part that runs while this node is empty.
+  [[nodiscard]] Comeback& comeback() { return comeback_; }
 
   /// Call this once, after the stored epochs are loaded.
   void open();
@@ -67,14 +75,16 @@ class Autopilot {
   void sample_requests(Instant now);
   [[nodiscard]] bool is_look_due(Instant now);
   void act(const Advice& advice);
-  [[nodiscard]] Advice judge(const FactsByAddress& answers) const;
+  void record_recovery();
+  [[nodiscard]] Advice judge(const FactsByAddress& answers);
   [[nodiscard]] autopilot::Observation observe(const FactsByAddress& answers) const;
-  [[nodiscard]] std::optional<autopilot::Candidate> candidate_of(const NodeFacts& facts,
-                                                                 const PeerView& peer) const;
+  [[nodiscard]] std::optional<autopilot::Candidate> candidate_of(
+      const NodeFacts& facts, const PeerView& peer, const FactsByAddress& answers) const;
 
   Seams seams_;
   std::string cluster_name_;
   Absences absences_;
+  Comeback comeback_;
   RequestRates rates_;
   std::vector<Advised> waiting_;
   std::vector<autopilot::Hold> holds_;
@@ -84,6 +94,9 @@ class Autopilot {
   Instant news_at_;              // the last time at which a node or the epoch changed
   Instant looked_at_;
   std::optional<Instant> sampled_at_;
+  Instant comeback_until_;  // an empty node may be about to recover until this time
+  // Set while this node has yet to record its recovery: the last epoch from before that.
+  std::optional<std::uint64_t> recovered_after_;
   bool is_acting_ = false;
 };
 

@@ -29,6 +29,8 @@ wire::NodeStanding MembershipStatus::get() const {
     return seams_.members.is_member() ? wire::NodeStanding::member : wire::NodeStanding::former;
   }
   if (options_.has_data) return wire::NodeStanding::damaged;
+  // The id of this node is that of a removed member, so it cannot join.
+  if (!is_empty() && foreign_ != nullptr) return wire::NodeStanding::former;
   // A founder that was removed and emptied joins like any new node.
   const bool is_welcome = foreign_ != nullptr && takes_empty_nodes(*foreign_);
   const bool is_forming = options_.has_initial_members && !is_welcome;
@@ -41,6 +43,10 @@ std::vector<std::string> MembershipStatus::blockers() const {
   const auto& own = seams_.restore.own();
   const bool is_refused = seams_.members.is_named() && !seams_.members.is_member();
   const bool has_no_epoch = seams_.members.epoch() == nullptr;
+  if (own.recovery() && has_no_epoch && foreign_ != nullptr) {
+    return {"this node was to recover as node " + to_hex(seams_.members.self()) +
+            ", but the cluster has no such member; to add it as a new node, " + way_back()};
+  }
   if (own.recovery() && !is_refused && (has_no_epoch || own.is_without_life())) {
     return {"this node starts without data as node " + to_hex(seams_.members.self()) +
             " and waits for a member of its cluster; if this takes longer than a minute, write the "
@@ -53,10 +59,11 @@ std::vector<std::string> MembershipStatus::blockers() const {
         "the data directory holds data but no epoch; restore epochs/ from a backup, or empty the "
         "directory"};
   }
+  if (!comeback_.empty()) return {comeback_};
   if (foreign_ != nullptr) {
     const auto& members = foreign_->members();
     const auto at_own = std::ranges::find(members, options_.address, &Member::address);
-    if (at_own != members.end()) {
+    if (at_own != members.end() && !foreign_->is_leaving(at_own->id)) {
       const bool is_held = options_.has_initial_members && seams_.founding.is_held();
       return {wiped(*at_own) + (is_held ? ". This node makes no new cluster; if you want one, stop "
                                           "all nodes of the old cluster and restart this node"
@@ -115,17 +122,43 @@ std::string MembershipStatus::awaited_step() const {
 /// Returns a message for the operator if this node has left the cluster, was removed, or is being
 /// removed. Otherwise returns an empty list. Call this only once the node has an epoch.
 std::vector<std::string> MembershipStatus::blockers_of_member() const {
-  if (seams_.members.is_member()) return {};
-  const auto epoch = std::to_string(seams_.members.epoch()->number().number);
+  if (seams_.members.is_member()) {
+    if (!seams_.restore.awaits_any_member()) return {};
+    return {
+        "this node serves no data until another member answers, because the autopilot may have "
+        "removed it while it was away; start the other nodes, or check the network"};
+  }
+  const Epoch& newest = *seams_.members.epoch();
+  const auto epoch = std::to_string(newest.number().number);
   if (seams_.members.is_named()) {
     return {"this node is being removed as dead (epoch " + epoch +
-            ") and serves no data; stop it, and start it again only if that change is aborted"};
+            ") and serves no data; stop it, and start it again only if that change is aborted" +
+            (takes_empty_nodes(newest) ? "; once the change has ended, " + way_back() : "")};
   }
-  return {
-      "this node left the cluster or was removed from it (epoch " + epoch +
-      ") and serves no data, so its data can be deleted; to use the machine again, empty the data "
-      "directory, start the node without cluster.initial_members, and run `cluster-admin join " +
-      options_.address + "` at a member"};
+  return {"this node left the cluster or was removed from it (epoch " + epoch +
+          ") and serves no data, so its data can be deleted; to use the machine again, " +
+          way_back()};
+}
+
+/// Says how a node that the cluster has given up becomes a new member.
+std::string MembershipStatus::way_back() const {
+  const Epoch& epoch = seams_.members.epoch() != nullptr ? *seams_.members.epoch() : *foreign_;
+  if (!takes_empty_nodes(epoch)) {
+    return "empty the data directory, start the node without cluster.initial_members, and run "
+           "`cluster-admin join " +
+           options_.address + "` at a member";
+  }
+  // Without a member among its contacts, the empty node would not find this cluster.
+  std::string seed;
+  for (const Member& member : epoch.members()) {
+    if (member.id == seams_.members.self()) continue;
+    seed = " with cluster.seeds = [\"" + member.address + "\"]";
+    if (std::ranges::count(options_.contacts, member.address, &Address::text) == 0) continue;
+    seed.clear();
+    break;
+  }
+  return "empty the data directory and start the node again" + seed +
+         (options_.is_spare ? "; it then waits as a spare" : "; the autopilot then joins it");
 }
 
 /// Returns the reasons why the cluster has not formed yet. The list starts with one line for each
@@ -152,6 +185,16 @@ void MembershipStatus::report() {
 void MembershipStatus::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
   const bool is_other = foreign_ == nullptr || epoch->cluster() != foreign_->cluster();
   if (is_other || epoch->number() > foreign_->number()) foreign_ = epoch;
+  report();
+}
+
+bool MembershipStatus::is_empty() const {
+  return seams_.members.epoch() == nullptr && !options_.has_data &&
+         !seams_.restore.own().recovery();
+}
+
+void MembershipStatus::note_comeback(std::string text) {
+  comeback_ = std::move(text);
   report();
 }
 

@@ -50,8 +50,15 @@ class MembershipStatus {
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
   /// Returns true if this node has no epoch, and note_foreign() has had the one with this mark.
   [[nodiscard]] bool has_seen(const gossip::EpochMark& mark) const;
+  /// Returns the newest epoch that note_foreign() has had, or null.
+  [[nodiscard]] const std::shared_ptr<const Epoch>& foreign() const { return foreign_; }
+  /// Returns true if this node has neither an epoch nor data, and does not recover yet.
+  [[nodiscard]] bool is_empty() const;
+  /// Sets the text that says when this empty node recovers as a member; empty if it will not.
+  void note_comeback(std::string text);
 
  private:
+  [[nodiscard]] std::string way_back() const;
   [[nodiscard]] std::vector<std::string> missing_seeds() const;
   [[nodiscard]] std::string awaited_step() const;
   [[nodiscard]] std::vector<std::string> blockers_of_member() const;
@@ -61,6 +68,7 @@ class MembershipStatus {
   Options options_;
   // The newest epoch seen so far that does not list this node as a member.
   std::shared_ptr<const Epoch> foreign_;
+  std::string comeback_;
   std::vector<std::string> reported_;
 };
 

@@ -49,6 +49,10 @@ void RestoreCheck::on_epoch() {
 }
 
 void RestoreCheck::look_further() {
+  if (awaits_any_member()) {
+    for (const NodeId node : unanswered_) tell(node);
+    seek_missed_epoch();
+  }
   further_recovery();
   look();
 }
@@ -183,13 +187,27 @@ void RestoreCheck::seek_missed_epoch() {
   if (node) seams_.seek_epoch(*node);
 }
 
+bool RestoreCheck::awaits_any_member() const {
+  if (is_compared_ || !is_comparing_ || seams_.clock.now() < compare_until_) return false;
+  const Epoch& epoch = *seams_.members.epoch();
+  const autopilot::Policy& policy = epoch.autopilot().policy;
+  if (policy.replace_after.count() == 0 || policy.is_dry_run || !seams_.members.is_member()) {
+    return false;
+  }
+  // With fewer than three voters, no epoch is decided without each of them.
+  const auto voters = epoch.voters();
+  if (voters.size() <= 2 && std::ranges::count(voters, seams_.members.self()) != 0) return false;
+  const auto has_epoch = [](const auto& entry) { return entry.second.epoch != EpochNumber{}; };
+  return who_is_ahead() || (!unanswered_.empty() && std::ranges::none_of(replies_, has_epoch));
+}
+
 void RestoreCheck::look() {
   if (is_compared_ || restored_ || !is_comparing_) return;
   // Wait if this node may have missed an epoch, because that epoch may have changed the node's
   // partitions or removed the node from the cluster.
   const bool is_waiting = who_is_ahead() || !unanswered_.empty();
   if (is_waiting && seams_.clock.now() < compare_until_) return;
-  if (own_.is_without_life()) return;
+  if (own_.is_without_life() || awaits_any_member()) return;
   is_compared_ = true;
   if (seams_.on_compared) seams_.on_compared();
 }

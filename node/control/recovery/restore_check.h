@@ -89,6 +89,9 @@ class RestoreCheck {
   /// Returns true once the check for a restored data directory has ended and this node may serve.
   /// See Control::is_compared().
   [[nodiscard]] bool is_compared() const { return is_compared_; }
+  /// Returns true if the time for that check is over, but this node goes on waiting, because the
+  /// autopilot may have removed it and no member has said otherwise.
+  [[nodiscard]] bool awaits_any_member() const;
   /// Returns a message that explains why this node must not serve requests and what the operator
   /// should do, or nullopt if no problem was found.
   [[nodiscard]] const std::optional<std::string>& restored() const { return restored_; }

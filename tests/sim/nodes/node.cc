@@ -209,8 +209,10 @@ void SimNode::exit_soon() {
     const auto& outcome = running_->lifecycle.outcome();
     is_restored_ = !outcome && outcome.error().code == ErrorCode::refused;
     const bool restarts = outcome && running_->lifecycle.wants_restart();
+    const auto comeback = running_->lifecycle.comeback();
     world_.crash(index_, Crash::process);
     end_run();
+    if (restarts && comeback && !begin_anew(comeback->member)) log_.error("node", "cannot recover");
     if (restarts && !start()) log_.error("node", "cannot start again");
     if (is_restored_) start_later();
   });
