@@ -205,6 +205,10 @@ Result<void> start_local_cluster(const Options& options, const LocalOptions& own
                  node.name().c_str(), node.config->gossip.text().c_str(),
                  sites.empty() ? " --yes" : "", nodes[0].config->admin.text().c_str());
   }
+  if (sites.empty() && count > before) {
+    std::fputs("with `cluster-admin autopilot set --join on`, new nodes join by themselves\n",
+               stderr);
+  }
   return {};
 }
 

@@ -133,6 +133,9 @@ Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count
     auto node = draws ? with_free_ports(chosen) : with_usual_ports(nodes.size(), chosen);
     if (!node) return std::unexpected(node.error());
     node->cluster = name;
+    if (!is_new) {
+      for (const auto& other : nodes) node->seeds.push_back(other.gossip.text());
+    }
     nodes.push_back(*std::move(node));
   }
   if (!is_new) return {};
@@ -176,6 +179,9 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   if (config.s3) file << "\n[s3]\nlisten = " << toml::value(config.s3->text()) << "\n";
   if (config.http) file << "\n[http]\nlisten = " << toml::value(config.http->text()) << "\n";
   file << "\n[cluster]\nname = " << toml::value(config.cluster) << "\n";
+  toml::array seeds;
+  for (const auto& seed : config.seeds) seeds.push_back(seed);
+  if (!seeds.empty()) file << "seeds = " << seeds << "\n";
   if (is_initial) {
     toml::array members;
     for (const auto& member : config.initial_members) members.push_back(member);

@@ -25,12 +25,13 @@ struct LocalConfig {
   std::vector<std::string> initial_members;
   bool has_tls = false;   ///< true if the node's configuration names a TLS certificate
   std::string site = {};  ///< empty for none; local_witness_site makes the node a witness
+  std::vector<std::string> seeds = {};  ///< set by plan_local_nodes() for a node that is added
 };
 
 inline constexpr const char* local_witness_site = "witness";
 
 /// Appends node configurations to `nodes` until it has `count` entries. If `nodes` was empty, the
-/// new nodes form a new cluster. Otherwise they wait until the user joins them to the existing one.
+/// new nodes form a new cluster. Otherwise they find the existing one, and wait to be joined.
 [[nodiscard]] Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count,
                                             bool wants_free_ports);
 /// Fails if one of the node's addresses is already in use.
