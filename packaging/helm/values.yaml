@@ -12,6 +12,10 @@ imagePullSecrets: []
 initialNodes: 3
 # The number of pods, once the cluster grows or shrinks. The default is initialNodes.
 nodes: null
+# With `join`, added pods become members by themselves, and a pod with a new volume recovers.
+# This counts only at the installation. Later, use `cluster-admin autopilot set --join on`.
+autopilot:
+  join: false
 # Allows one update while pods are unready, for example to mend a bad setting. Set it to the number in Helm's error.
 riskQuorum: 0
 

@@ -21,6 +21,11 @@ class Values(unittest.TestCase):
     def test_lint(self):
         output("helm", "lint", "--strict", CHART, "--set=image.repository=coterie,insecure=true")
 
+    def test_the_autopilot_is_off_by_default(self):
+        command = ["helm", "template", CHART, "--set=image.repository=coterie,insecure=true"]
+        self.assertNotIn("autopilot_join", run(command)[1])
+        self.assertIn("autopilot_join=true", run([*command, "--set=autopilot.join=true"])[1])
+
     def test_mistakes_are_refused(self):
         for values, words in (("image.repository=", "set image.repository"),
                               ("insecure=false", "set tls.secretName"),
@@ -164,6 +169,22 @@ class Installed(unittest.TestCase):
             self.assertIn("riskQuorum=5", self.refusal())
             self.change("replace", "--dead", "coterie-1", f"coterie-1.{DOMAIN}:7402")
             self.wait_for_rollout()
+
+    def test_the_autopilot_joins_pods_and_recovers_a_volume(self):
+        self.kubelet = Kubelet(self.engine, self.api, zones=[None] * 5)
+        self.install("insecure=true,autopilot.join=true")
+        self.admin("autopilot", "set", "--patience", "10s")
+        with self.traffic():
+            self.upgrade("nodes=5")
+            self.wait_for_rollout()
+            self.admin("transfers", "--wait")
+            self.assertIn("cluster-admin leave coterie-4 --yes", self.refusal("--set=nodes=4"))
+
+            self.api.ask(CORE + "/persistentvolumeclaims/data-coterie-1", "DELETE")
+            self.api.ask(CORE + "/pods/coterie-1", "DELETE")
+            self.wait_for_new_pod("coterie-1")
+            self.wait_for_rollout()
+            self.wait(lambda: '"recover"' in self.admin("autopilot", "--json"), "it is recorded")
 
 
 if __name__ == "__main__":

@@ -22,12 +22,21 @@
 {{- range $number := until $before }}
 {{- $pod := printf "%s-%d" $name $number }}
 {{- $isReady := false }}
-{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- $status := lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" dict }}
+{{- range dig "conditions" list $status }}
 {{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) }}
 {{- end }}
 {{- if ne $isReady (lt $number $nodes) }}
-{{- $step := $isReady | ternary "let %s leave the cluster first" "wait until %s is ready" }}
+{{- $leave := "let %[1]s leave the cluster first (run `cluster-admin leave %[1]s --yes` and `cluster-admin transfers --wait` in another pod, repeat this update when %[1]s is unready, and then delete the volume data-%[1]s)" }}
+{{- $step := $isReady | ternary $leave "wait until %s is ready" }}
 {{- fail (printf "this update may cost the quorum: %s, or set riskQuorum=%d" (printf $step $pod) $.Release.Revision) }}
+{{- end }}
+{{- /* A pod is unready for a while after its start, although the autopilot may have joined it. */}}
+{{- range ge $number $nodes | ternary (dig "containerStatuses" list $status) list }}
+{{- $started := dig "state" "running" "startedAt" "" . | toDate "2006-01-02T15:04:05Z07:00" | unixEpoch }}
+{{- if lt (sub (now | unixEpoch) $started) (add $.Values.dnsCacheSeconds 5) }}
+{{- fail (printf "this update may cost the quorum: %s has just started and may be a member; try again in a minute, or set riskQuorum=%d" $pod $.Release.Revision) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -104,6 +113,9 @@ spec:
             - --set=first_start.secret_key_file=/secrets/credentials/secret-key
             {{- with .Values.s3Buckets }}
             - --set=first_start.s3_buckets={{ join "," . }}
+            {{- end }}
+            {{- if (.Values.autopilot).join }}
+            - --set=first_start.autopilot_join=true
             {{- end }}
             {{- if $secrets.tls }}
             - --set=tls.certificate=/secrets/tls/tls.crt
