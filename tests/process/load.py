@@ -11,9 +11,10 @@ PACE = 1500  # writes a second, for tests that mostly wait for the timers of the
 class Load:
     """A writer that records all acknowledged writes in a file."""
 
-    def __init__(self, cluster, bucket="default", in_flight=64, a_second=0, env=None):
+    def __init__(self, cluster, bucket="default", in_flight=64, a_second=0, env=None,
+                 file="acknowledged"):
         self.cluster, self.bucket, self.env = cluster, bucket, env
-        self.file = cluster.path("acknowledged")
+        self.file = cluster.path(file)
         self.counted_bytes, self.counted_lines = 0, 0
         self.process = subprocess.Popen(
             [LOAD, "write", "--bucket", bucket, "--in-flight", str(in_flight),

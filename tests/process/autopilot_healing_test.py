@@ -1,0 +1,93 @@
+"""The autopilot replaces a dead member, and leaves alone what it must not touch."""
+
+import os
+import signal
+import unittest
+
+from cluster import COTERIE, run, wait_until
+from piloted_cluster import PilotedCluster, redis_at, verdict, wait_for_verdict, wipe
+from redis_cluster import answers_ping
+
+
+class Healing(unittest.TestCase):
+    def check_serves_nothing(self, peer):
+        self.assertFalse(peer.is_ready() or answers_ping(peer.ports["redis"]))
+        code, out, _ = run([COTERIE, "get", "key", "--r", "1", "--seed", peer.address("client")])
+        self.assertNotIn("old", out)
+        self.assertNotEqual(code, 0)
+
+    def test_a_spare_replaces_a_member_which_then_returns(self):
+        with PilotedCluster() as cluster:
+            cluster.start()
+            first, second, lost = cluster.peers
+            cluster.set_policy("--join", "on", "--replace-after", "1s")
+            code, _, errors = run([COTERIE, "put", "key", "old", "--w", "3", *cluster.seeds()])
+            self.assertEqual(code, 0, errors)
+            lost.kill()
+            cluster.wait_for_hold("no_spare")
+            spare = cluster.arrive(spare=True)
+            cluster.wait_for_members([first, second, spare])
+            self.assertEqual(cluster.actions(), ["replace"])
+
+            # No member answers, so the node cannot learn of its removal.
+            for peer in (first, second, spare):
+                peer.signal(signal.SIGSTOP)
+            lost.start()
+            wait_for_verdict(lost, "until another member answers")
+            self.check_serves_nothing(lost)
+            for peer in (first, second, spare):
+                peer.signal(signal.SIGCONT)
+            wait_for_verdict(lost, "empty the data directory and start the node again;")
+            self.check_serves_nothing(lost)
+            self.assertIn("shard-0", os.listdir(lost.data))
+
+            # Its file still lists it among the initial members.
+            lost.terminate()
+            wipe(lost)
+            lost.start()
+            cluster.wait_for_members(cluster.peers)
+
+    def test_two_nodes_vanish_together_and_one_wakes_up_too_late(self):
+        with PilotedCluster(peers=5) as cluster:
+            cluster.start()
+            cluster.set_policy("--replace-after", "1s")
+            *living, killed, frozen = cluster.peers
+            killed.kill()
+            frozen.signal(signal.SIGSTOP)
+            wait_until(lambda: cluster.states()[3:] == ["dead"] * 2, "both are dead")
+            cluster.wait_for_hold("several_away")
+            self.assertEqual(cluster.actions(), [])
+            killed.start()
+            cluster.wait_for_members([*living, killed])
+            self.assertEqual(cluster.actions(), ["remove"])
+            frozen.signal(signal.SIGCONT)
+            wait_for_verdict(frozen, "was removed")
+            self.assertIn("`cluster-admin join", verdict(frozen))
+            self.check_serves_nothing(frozen)
+
+    def test_a_drained_node_is_left_alone_after_all_others_have_restarted(self):
+        with PilotedCluster(peers=4) as cluster:
+            cluster.start()
+            cluster.set_policy("--replace-after", "1s")
+            *others, drained = cluster.peers
+            with redis_at(drained) as client:
+                client.set("key", "kept")
+            cluster.admin("drain", drained.name)
+            drained.process.wait()
+            cluster.wait_for_hold("drained")
+            for peer in others:
+                peer.terminate()
+            for peer in others:
+                peer.start()
+            wait_until(lambda: all(peer.is_ready() for peer in others), "the others are back")
+            cluster.wait_for_hold("drained")
+            drained.start()
+            cluster.wait_ready()
+            cluster.wait_well()
+            self.assertEqual(cluster.actions(), [])
+            with redis_at(drained) as client:
+                self.assertEqual(client.get("key"), b"kept")
+
+
+if __name__ == "__main__":
+    unittest.main()
