@@ -88,6 +88,18 @@ class Healing(unittest.TestCase):
             with redis_at(drained) as client:
                 self.assertEqual(client.get("key"), b"kept")
 
+    def test_the_last_survivor_serves_after_a_forced_lineage(self):
+        with PilotedCluster() as cluster:
+            cluster.start()
+            cluster.set_policy("--replace-after", "1h")
+            survivor, *lost = cluster.peers
+            for peer in cluster.peers:
+                peer.kill()
+            survivor.start()
+            wait_for_verdict(survivor, "until another member answers")
+            cluster.admin("force-lineage", *(peer.name for peer in lost), "--yes")
+            wait_until(survivor.is_ready, "the survivor serves")
+
 
 if __name__ == "__main__":
     unittest.main()
