@@ -322,7 +322,9 @@ void Control::on_interval() {
 
 void Control::on_gossip(const gossip::Event& event) {
   // A waiting node is behind all members. It would fetch the same epoch again every second.
-  if (event.kind == gossip::EventKind::epoch_ahead && status_.has_seen(event.member.epoch)) return;
+  if (event.kind == gossip::EventKind::epoch_ahead && status_.has_seen(event.member.epoch)) {
+    return names_.ask_for_missing();
+  }
   names_.heard(event.member);
   autopilot_.on_gossip(event);
   GossipNews({env_.log, unheard_nodes_, fetcher_}, options_.identity.node).take(event);
