@@ -126,6 +126,11 @@ bool Situation::has_no_change(const std::string& what) {
 
 bool Situation::is_calm(const std::string& what) {
   if (!has_no_change(what)) return false;
+  if (!away.empty() && policy.replace_after.count() != 0) {
+    // Healing has a hold of its own if these members need an operator.
+    wait("member_away", what + " waits for " + nodes_text(away) + ", because all must answer");
+    return false;
+  }
   if (!away.empty()) {
     hold("member_away", what + " waits for " + nodes_text(away) +
                             "; all members must answer, so start or remove those that are away");

@@ -54,6 +54,11 @@ class Commands(unittest.TestCase):
             status = [ADMIN, "status", "--node", third.address("admin")]
             wait_until(lambda: "waiting (not_yet)" in run(status)[1], "the hold in the status")
             wait_until(lambda: "autopilot gives it up after 60m" in run(status)[1], "the advice")
+            self.assertIn("needs the load of all members", self.admin(first, "balance", code=1))
+            self.assertIn("waiting (member_away)",
+                          self.admin(first, "autopilot", "set", "--balance", "on"))
+            self.assertIn("held back (member_away)",
+                          self.admin(first, "autopilot", "set", "--replace-after", "off"))
 
     def start_newcomer(self, cluster):
         new, = cluster.make_peers(1, len(cluster.peers))
