@@ -104,7 +104,8 @@ Service::Service(const Parts& parts, const Options& options)
           },
           parts.settle),
       meter_(parts.log, options.slow),
-      quorums_(options.node, parts.clock, parts.links) {}
+      quorums_(options.node, parts.clock, parts.links),
+      stalls_(parts.clock.now()) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -137,8 +138,19 @@ void Service::refuse(const Call& call, const Error& error) {
   refuse(from_here(call), error);
 }
 
+bool Service::refuses_after_stall(const Incoming& in) {
+  if (view_->epoch->autopilot().policy.replace_after.count() == 0) return false;
+  note_running();
+  if (!stalls_.may_be_removed()) return false;
+  refuse(in, {.code = ErrorCode::unavailable,
+              .message = "this node was frozen for so long that the autopilot may have removed it; "
+                         "use another node, or try again in a few seconds"});
+  return true;
+}
+
 void Service::execute(const Incoming& in, const wire::Get& get) {
   const ClampedClock::Hold hold(parts_.clock);
+  if (refuses_after_stall(in)) return;
   const auto place = find(get.key, get.sloppy, {.asked = get.r, .is_for_feed = get.for_feed});
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, get)) return;
@@ -158,6 +170,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
 
 void Service::execute(const Incoming& in, const wire::Put& put) {
   const ClampedClock::Hold hold(parts_.clock);
+  if (refuses_after_stall(in)) return;
   auto place = find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
   if (!place) return refuse(in, place.error());
   place->asked.is_put = true;
@@ -188,6 +201,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
 }
 
 void Service::execute(const Incoming& in, const wire::Scan& scan) {
+  if (refuses_after_stall(in)) return;
   // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
   // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;

@@ -23,6 +23,7 @@
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
+#include "node/service/stall_watch.h"
 
 namespace coterie::service {
 
@@ -159,6 +160,10 @@ class Service {
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }
   void announce_stop() { quorums_.announce_stop(); }
+  /// Call this about once a second (see StallWatch).
+  void note_running() {
+    stalls_.note_running(parts_.clock.now(), view_->epoch->autopilot().policy);
+  }
 
   [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
@@ -260,6 +265,8 @@ class Service {
                                     const wire::Apply& apply);
 
   void refuse(const Incoming& in, const Error& error);
+  /// Refuses the request and returns true if this node may have been removed while it was frozen.
+  [[nodiscard]] bool refuses_after_stall(const Incoming& in);
   [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {
     return *protocols_[client.protocol.value];
   }
@@ -287,6 +294,7 @@ class Service {
   Counters counters_;
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
+  StallWatch stalls_;
   Instant next_large_answer_ = Instant::min();
 };
 

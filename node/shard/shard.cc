@@ -398,6 +398,7 @@ void Shard::settle() {
 }
 
 std::vector<Unreached> Shard::check_links() {
+  service_.note_running();
   // Gossip may have lacked room for the last report.
   if (links_.paces().take_news() || !links_.paces().findings().empty()) report_slow();
   links_.look_at_idle();

@@ -2,10 +2,13 @@
 
 import os
 import signal
+import socket
+import time
 import unittest
 
-from cluster import COTERIE, run, wait_until
+from cluster import COTERIE, PATIENCE, run, wait_until
 from piloted_cluster import PilotedCluster, redis_at, verdict, wait_for_verdict, wipe
+from ports import free_ports
 from redis_cluster import answers_ping
 
 
@@ -49,9 +52,12 @@ class Healing(unittest.TestCase):
 
     def test_two_nodes_vanish_together_and_one_wakes_up_too_late(self):
         with PilotedCluster(peers=5) as cluster:
+            *living, killed, frozen = cluster.peers
+            frozen.ports["http"], = free_ports(1)
+            with open(frozen.config, "a", encoding="utf-8") as file:
+                file.write(f'[http]\nlisten = "{frozen.address("http")}"\n')
             cluster.start()
             cluster.set_policy("--replace-after", "1s")
-            *living, killed, frozen = cluster.peers
             killed.kill()
             frozen.signal(signal.SIGSTOP)
             wait_until(lambda: cluster.states()[3:] == ["dead"] * 2, "both are dead")
@@ -60,7 +66,19 @@ class Healing(unittest.TestCase):
             killed.start()
             cluster.wait_for_members([*living, killed])
             self.assertEqual(cluster.actions(), ["remove"])
+
+            # The node wakes up, and for a moment no member can tell it of its removal.
+            for peer in (*living, killed):
+                peer.signal(signal.SIGSTOP)
             frozen.signal(signal.SIGCONT)
+            with socket.create_connection((frozen.host, frozen.ports["http"]), PATIENCE) as link:
+                link.sendall(b"GET /v1/buckets/default/keys/key?r=1 HTTP/1.1\r\n"
+                             b"Host: localhost\r\n\r\n")
+                time.sleep(0.5)
+                for peer in (*living, killed):
+                    peer.signal(signal.SIGCONT)
+                # Its own copy would give 404.
+                self.assertRegex(link.recv(1000), rb"^(HTTP/1.1 503|$)")
             wait_for_verdict(frozen, "was removed")
             self.assertIn("`cluster-admin join", verdict(frozen))
             self.check_serves_nothing(frozen)
