@@ -44,6 +44,7 @@ foreach bug : ['w plus pending', 'arbitrary source', 'unfenced source', 'fences 
                'fences of any site', 'first site for absent', 'inferred cut over']
   plants += [['unit explore stages', bug, explore_stages, '--abort-after=1']]
 endforeach
+plants += [['unit explore stages', 'removed counts as fenced', explore_stages, '-tc=*autopilot*']]
 
 # Changes and reads of linearizable partition keys.
 explore_registers_lib = static_library('coterie_explore_registers', 'registers/world.cc',

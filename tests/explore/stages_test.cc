@@ -144,6 +144,19 @@ TEST_CASE("who is removed for dead by a change that is aborted may come back as 
   }
 }
 
+// The autopilot removes nobody while a bucket has R = 1 or W = 1, because the other quorum would
+// need the dead node.
+TEST_CASE("a node that the autopilot has removed may go on serving") {
+  const stages::Scope scope{.from = ids_of({0, 1, 2}),
+                            .to = ids_of({0, 1, 3}),
+                            .removed = ids_of({2}),
+                            .may_removed_run = true,
+                            .has_abort = !coterie::test::is_small()};
+  const Explored explored = Explorer(stages::World(scope)).run();
+  CHECK(explored.violation == "");
+  MESSAGE(explored.states << " states, " << explored.seconds << " s");
+}
+
 TEST_CASE("at every stage of a resize, whoever reads sees what was acknowledged") {
   CHECK(explore_resize({.from = ids_of({0}), .to = ids_of({0, 1}), .has_crashes = true}) == "");
   CHECK(explore_resize({.from = ids_of({0, 1}), .to = ids_of({1}), .has_crashes = true}) == "");

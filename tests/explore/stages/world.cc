@@ -103,6 +103,7 @@ bool World::acknowledges(std::uint8_t nodes) const {
 
 Evidence World::evidence() const {
   Evidence out{.fenced = {}, .covered = {}, .removed = scope_->removed};
+  out.may_removed_run = scope_->may_removed_run;
   for (std::size_t i = 0; i < nodes_most; ++i) {
     if (nodes_[i].fenced == newest()) out.fenced.push_back(id_of(i));
     for (std::size_t to = 0; to < nodes_most; ++to) {

@@ -40,6 +40,7 @@ struct Scope {
   transition::SmallestQuorums smallest{.r = 2, .w = 2};  // smallest R and W of all buckets
   // Nodes that an operator has declared dead, although they are alive.
   std::vector<NodeId> removed;
+  bool may_removed_run = false;  // the autopilot has removed them, and not an operator
   bool has_cut_over = true;
   bool has_abort = true;
   /// True if nodes may crash. A new fence is first only in memory, and a crash loses it if it was
