@@ -90,6 +90,7 @@ class SimFile final : public File {
     inode_->durable = inode_->now;
     inode_->pending.clear();
     inode_->reserved = size;
+    inode_->holes.clear();
     system_.count_used_bytes();
     return {};
   }
@@ -104,9 +105,15 @@ class SimFile final : public File {
     return system_.names_of(inode_);
   }
 
-  /// The bytes become zeros, but keep their space.
+  /// The bytes become zeros, and the whole sectors among them give their space back.
   [[nodiscard]] Result<void> punch(std::uint64_t offset, std::uint64_t size) override {
-    return write_at(offset, Bytes(size, '\0'));
+    if (auto written = write_at(offset, Bytes(size, '\0')); !written) return written;
+    constexpr std::uint64_t sector = SimFileSystem::sector_bytes;
+    for (auto hole = (offset + sector - 1) / sector; hole < (offset + size) / sector; ++hole) {
+      inode_->holes.insert(hole);
+    }
+    system_.count_used_bytes();
+    return {};
   }
 
  private:
@@ -208,7 +215,7 @@ Result<void> SimFileSystem::remove(const std::string& path) {
       names_, [&path](const auto& entry) { return parent_of(entry.first) == path; });
   if (has_children) return fail(ErrorCode::io, "cannot remove '" + path + "': not empty");
   note("remove", path);
-  if (names_of(inode) == 1) used_bytes_ -= inode->reserved;
+  if (names_of(inode) == 1) used_bytes_ -= inode->taken_bytes();
   change_names(path, {.add = {}, .inode = {}, .remove = path});
   return {};
 }
@@ -220,7 +227,7 @@ Result<void> SimFileSystem::rename(const std::string& from, const std::string& t
   check(!inode->is_directory, "a simulated rename is of a file");
   note("rename", from + "\n" + to);
   if (from == to) return {};
-  if (const InodePtr replaced = find(to)) used_bytes_ -= replaced->reserved;
+  if (const InodePtr replaced = find(to)) used_bytes_ -= replaced->taken_bytes();
   change_names(from, {.add = to, .inode = inode, .remove = from});
   return {};
 }
@@ -242,7 +249,7 @@ void SimFileSystem::count_used_bytes() {
   used_bytes_ = 0;
   std::set<const Inode*> seen;
   for (const auto& [path, inode] : names_) {
-    if (seen.insert(inode.get()).second) used_bytes_ += inode->reserved;
+    if (seen.insert(inode.get()).second) used_bytes_ += inode->taken_bytes();
   }
 }
 
@@ -442,6 +449,7 @@ void SimFileSystem::lose_power() {
   for (const auto& [path, inode] : names_) {
     tear(*inode);
     inode->reserved = inode->now.size();
+    inode->holes.clear();
     note("left", path, 0, inode->now);
   }
   count_used_bytes();
@@ -461,6 +469,7 @@ std::shared_ptr<const SimFileSystem::Snapshot> SimFileSystem::snapshot() const {
     clone->pending.clear();
     clone->now = clone->durable;
     clone->reserved = clone->now.size();
+    clone->holes.clear();
     copy->names.emplace(path, std::move(clone));
   }
   return copy;
@@ -474,7 +483,7 @@ void SimFileSystem::restore(const Snapshot& snapshot) {
   used_bytes_ = 0;
   for (const auto& [path, inode] : snapshot.names) {
     names_.emplace(path, std::make_shared<Inode>(*inode));
-    used_bytes_ += inode->reserved;
+    used_bytes_ += inode->taken_bytes();
   }
   durable_names_ = names_;
 }

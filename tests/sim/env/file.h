@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,7 +73,12 @@ class SimFileSystem final : public FileSystem {
     Bytes now;
     std::uint64_t reserved = 0;
     Bytes durable;
-    std::deque<Change> pending;  // changes that are not durable yet, oldest first
+    std::deque<Change> pending;     // changes that are not durable yet, oldest first
+    std::set<std::uint64_t> holes;  // the sectors that were punched; a power loss forgets them
+
+    [[nodiscard]] std::uint64_t taken_bytes() const {
+      return reserved - holes.size() * sector_bytes;
+    }
   };
   using InodePtr = std::shared_ptr<Inode>;
   using Names = std::map<std::string, InodePtr>;
