@@ -62,6 +62,9 @@ class SimWorld {
   void crash(NodeIndex node, Crash how);
   /// Delays all events of the node, as if its process was stopped for this time.
   void pause(NodeIndex node, Duration time);
+  [[nodiscard]] bool is_paused(NodeIndex node) const {
+    return now_ < nodes_.at(node.value).paused_until;
+  }
 
   [[nodiscard]] Faults& faults(NodeIndex node);
   /// Returns the faults that apply to all links without faults of their own.

@@ -1,6 +1,7 @@
 #include "tests/sim/nodes/cluster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/records/key.h"
 
@@ -55,7 +56,7 @@ Cluster::Cluster(std::uint64_t seed, const Settings& settings)
     indexes.push_back(world_.add_node());
     members_.push_back(gossip_door(indexes.back()));
   }
-  for (const auto index : indexes) make_node(index);
+  for (const auto index : indexes) make_node(index, settings_of(index));
   for (std::size_t i = 0; i < settings.client_hosts; ++i) {
     clients_.push_back(std::make_unique<SimClient>(network_, world_.add_node()));
   }
@@ -67,7 +68,7 @@ void Cluster::Settings::draw_checkpoints(Random& random) {
   store.overlay_age = draw(random, std::chrono::milliseconds(100), std::chrono::seconds(5));
 }
 
-void Cluster::make_node(NodeIndex index) {
+SimNode::Settings Cluster::settings_of(NodeIndex index) const {
   SimNode::Settings node;
   const std::string host = SimNetwork::host(index);
   node.config.doors = {.client = {.host = host, .port = 7400},
@@ -75,9 +76,12 @@ void Cluster::make_node(NodeIndex index) {
                        .gossip = gossip_door(index),
                        .admin = {.host = host, .port = 7403},
                        .insecure = true};
-  const std::string site = settings_.sites.empty() ? "" : settings_.sites[nodes_.size()];
+  const std::string site =
+      nodes_.size() < settings_.sites.size() ? settings_.sites[nodes_.size()] : "";
   node.config.node.is_witness = site == "witness";
   if (!node.config.node.is_witness) node.config.node.site = site;
+  const auto& zones = settings_.zones;
+  if (!zones.empty()) node.config.node.zone = zones[nodes_.size() % zones.size()];
   node.config.cluster.initial_members = members_;
   node.config.cluster.replicas = settings_.replicas;
   node.config.cluster.partitions = settings_.partitions;
@@ -94,12 +98,25 @@ void Cluster::make_node(NodeIndex index) {
   node.brakes = settings_.brakes;
   node.has_runs = settings_.has_runs;
   node.has_cold_reads = settings_.has_cold_reads;
-  nodes_.push_back(std::make_unique<SimNode>(network_, story_, index, std::move(node)));
+  return node;
+}
+
+SimNode& Cluster::make_node(NodeIndex index, SimNode::Settings node) {
+  return *nodes_.emplace_back(std::make_unique<SimNode>(network_, story_, index, std::move(node)));
 }
 
 SimNode& Cluster::add_node() {
-  make_node(world_.add_node());
-  return *nodes_.back();
+  const NodeIndex index = world_.add_node();
+  return make_node(index, settings_of(index));
+}
+
+SimNode& Cluster::add_newcomer(const SimNode& like, bool is_spare) {
+  const NodeIndex index = world_.add_node();
+  SimNode::Settings node = settings_of(index);
+  node.config.node = like.config().node;
+  node.config.node.is_spare = is_spare;
+  node.config.cluster.seeds = std::exchange(node.config.cluster.initial_members, {});
+  return make_node(index, std::move(node));
 }
 
 SimNode* Cluster::find(NodeId id) {

@@ -52,6 +52,8 @@ class Cluster {
     SimPort port = {};
     /// The site of each node, including those that are added later. "witness" makes a witness.
     std::vector<std::string> sites = {};
+    /// The zones that the nodes get in turn. If this is empty, all nodes are in one zone.
+    std::vector<std::string> zones = {};
     SiteQuorum r_sites = SiteQuorum::none;  // of all eventual buckets
     SiteQuorum w_sites = SiteQuorum::none;
 
@@ -81,6 +83,9 @@ class Cluster {
   /// Adds a host with a new node. The configuration does not name this node among the
   /// `initial_members`.
   SimNode& add_node();
+  /// Adds a host with an empty node that looks for the cluster by itself. It has the zone and the
+  /// site of `like`.
+  SimNode& add_newcomer(const SimNode& like, bool is_spare);
   /// Returns the node with this id, or null if no node has it yet.
   [[nodiscard]] SimNode* find(NodeId id);
   /// Returns the cluster's first epoch, or null if no node has it yet. The result stays the same
@@ -115,7 +120,8 @@ class Cluster {
   [[nodiscard]] bool is_undisturbed_since(NodeIndex node, Instant since) const;
 
  private:
-  void make_node(NodeIndex index);
+  [[nodiscard]] SimNode::Settings settings_of(NodeIndex index) const;
+  SimNode& make_node(NodeIndex index, SimNode::Settings node);
 
   Settings settings_;
   SimWorld world_;

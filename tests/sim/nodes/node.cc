@@ -12,7 +12,6 @@ namespace coterie::sim {
 namespace {
 
 constexpr std::size_t mailbox_tasks = 4096;
-constexpr const char* build = "simulated";
 
 }  // namespace
 
@@ -55,7 +54,7 @@ struct SimNode::Running {
                   {.config = node.settings_.config,
                    .identity = identity,
                    .run = RunId{node.random_.next()},
-                   .build = build,
+                   .build = node.build_,
                    .gossip = {},
                    .has_data = node.has_data(),
                    .mark_keepers = node.settings_.mark_keepers,
@@ -237,11 +236,16 @@ bool SimNode::is_broken() const {
   return false;
 }
 
+void SimNode::order(topology::Order order, Control::Answered done) {
+  running_->lifecycle.control().order(std::move(order), std::move(done));
+}
+
 void SimNode::order_keys(const KeyOrder& order, KeysAnswered done) {
   running_->lifecycle.control().order_keys(order, std::move(done));
 }
 
 void SimNode::propose(std::shared_ptr<const Epoch> next, Control::Decided done) {
+  proposed_.insert(next->number().number);
   running_->lifecycle.control().propose(std::move(next), std::move(done));
 }
 

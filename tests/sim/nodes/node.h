@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/config/config.h"
@@ -81,6 +83,9 @@ class SimNode final {
   /// Makes the node behave like one with an older version of the program, or normally again.
   void set_older(bool older);
   [[nodiscard]] bool is_older() const { return is_older_; }
+  /// Sets the name of the version that the node announces from its next start on.
+  void set_build(std::string build) { build_ = std::move(build); }
+  [[nodiscard]] const std::string& build() const { return build_; }
 
   [[nodiscard]] NodeIndex index() const { return index_; }
   [[nodiscard]] const Config& config() const { return settings_.config; }
@@ -98,6 +103,10 @@ class SimNode final {
   [[nodiscard]] std::shared_ptr<const RingView> view() const;
   /// Calls Control::propose. The node must be up.
   void propose(std::shared_ptr<const Epoch> next, Control::Decided done);
+  /// Returns whether propose() was ever called for an epoch with this number.
+  [[nodiscard]] bool has_proposed(std::uint64_t number) const { return proposed_.contains(number); }
+  /// Calls Control::order. The node must be up.
+  void order(topology::Order order, Control::Answered done);
   /// Calls Control::order_keys. The node must be up.
   void order_keys(const KeyOrder& order, KeysAnswered done);
   /// Returns the store that holds this partition. The node must be ready.
@@ -166,6 +175,8 @@ class SimNode final {
   bool is_restored_ = false;
   std::uint64_t begun_anew_ = 0;
   bool is_older_ = false;
+  std::string build_ = "simulated";
+  std::set<std::uint64_t> proposed_;
   std::unique_ptr<Running> running_;
 };
 

@@ -37,6 +37,11 @@ std::string in_words(const Change& change, PartitionId partition) {
   return "change " + std::to_string(change.id) + ", partition " + std::to_string(partition.value);
 }
 
+/// An operator promises that a removed node is dead. The autopilot cannot know that.
+bool may_removed_run(const Epoch& epoch, const Change& change) {
+  return epoch.autopilot().opener_of(change.id) != nullptr;
+}
+
 Step next_step(Stage stage) {
   if (stage == Stage::cut_over) return Step::finish;
   return stage == Stage::aborting ? Step::end_abort : Step::cut_over;
@@ -115,7 +120,9 @@ void EpochWatch::check_fences(const Epoch& before, const Change& change, Partiti
         smallest = std::min({smallest, bucket.r, bucket.w});
     }
     const auto unfenced = std::ranges::count_if(group, [&](NodeId owner) {
-      if (std::ranges::count(change.removed, owner) != 0) return false;
+      if (std::ranges::count(change.removed, owner) != 0 && !may_removed_run(before, change)) {
+        return false;
+      }
       const auto* node = cluster_.find(owner);
       return node != nullptr && node->is_ready() && node->has_copy(partition) &&
              node->fenced(partition) < configuration.number &&
@@ -152,6 +159,7 @@ void EpochWatch::check_coverage(const Epoch& before, const Change& change, Parti
 transition::Evidence EpochWatch::evidence(const Epoch& epoch, const Change& change,
                                           PartitionId partition) const {
   transition::Evidence out{.fenced = {}, .covered = {}, .removed = change.removed};
+  out.may_removed_run = may_removed_run(epoch, change);
   const auto number = epoch.configuration(partition);
   for (const NodeId holder : epoch.holders(partition)) {
     const auto* node = cluster_.find(holder);
