@@ -1,6 +1,7 @@
 sim_cluster_lib = static_library('coterie_sim_cluster',
   'beside.cc', 'changes.cc', 'register_clients.cc',
   'simulation.cc', 'transaction_clients.cc', 'workload.cc',
+  'autopilot/load.cc',
   'faults/fault_kinds.cc', 'faults/key_rotations.cc', 'faults/nemesis.cc',
   'nodes/client.cc', 'nodes/cluster.cc', 'nodes/node.cc', 'nodes/older.cc', 'nodes/shards.cc',
   'nodes/story.cc', 'nodes/table.cc',
@@ -45,6 +46,7 @@ endforeach
 
 # The seed draws the features. A focus spends all runs on one subject.
 sim_mix = executable('sim_mix',
+  'autopilot/activity.cc', 'autopilot/presence.cc', 'autopilot/trials.cc', 'autopilot/watch.cc',
   'backups/activity.cc', 'backups/bank.cc',
   'feed/activity.cc', 'feed/mirror.cc', 'feed/writers.cc',
   'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
@@ -64,6 +66,7 @@ foreach run : [
   ['ports', 'ports', '6', '1'],
   ['backups', 'backups', '16', '2'],
   ['merging', 'merging', '16', '2'],
+  ['autopilot', 'autopilot', '11', '1'],
 ]
   test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
     suite: 'sim', timeout: 300)
@@ -77,6 +80,12 @@ foreach row : [
   ['merging', 'change from outline', '1', '30'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
+  ['autopilot', 'removed counts as fenced', '13', '30'],
+  ['autopilot', 'autopilot trusts its clock', '9', '30'],
+  ['autopilot', 'dry run acts', '10', '30'],
+  ['autopilot', 'goodbyes are forgotten', '5', '30'],
+  ['autopilot', 'autopilot ignores upgrades', '7', '30'],
+  ['autopilot', 'autopilot ignores staged changes', '8', '30'],
 ]
   plants += [['sim ' + row[0], row[1], sim_mix,
               ['--focus', row[0], '--first', row[2], '--seeds', row[3], '--until-failure']]]

@@ -2,15 +2,19 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 namespace coterie::sim {
 namespace {
 
-constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions",
-                                      "files",   "feeds",     "backups",    "merging"};
+constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions", "files",
+                                      "feeds",   "backups",   "merging",    "autopilot"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
+/// The autopilot makes a run much longer. The first seeds, which every check runs, leave it to its
+/// own focus.
+constexpr std::uint64_t first_with_autopilot = 100;
 
 SiteScenario site_scenario(std::uint64_t number) {
   using Fate = SiteScenario::Fate;
@@ -100,23 +104,47 @@ void mix_sites(Recipe& recipe, Random& random) {
   }
 }
 
-}  // namespace
-
-std::vector<std::string> Recipe::traits() const {
-  std::vector<std::string> out;
-  for (const Feature feature : features) {
-    out.emplace_back(feature_names.at(static_cast<std::size_t>(feature)));
-  }
-  if (sites) out.emplace_back("sites");
-  if (!sites && cluster.nodes > cluster.replicas) out.emplace_back("more nodes than copies");
-  if (cluster.sloppy) out.emplace_back("sloppy buckets");
-  if (cluster.changes_keys) out.emplace_back("encrypted disks");
-  if (cluster.encrypts_gossip) out.emplace_back("encrypted gossip");
-  if (std::ranges::count(episodes, Episode::storm) != 0) out.emplace_back("a storm");
-  return out;
+autopilot::Policy draw_policy(Random& random) {
+  autopilot::Policy policy;
+  policy.joins = random.chance(0.9);
+  policy.replace_after = std::chrono::seconds(8 + random.below(5));
+  policy.balances = random.chance(0.7);
+  policy.is_dry_run = random.chance(0.1);
+  policy.percent_per_day = random.chance(0.25) ? 20 : limits::autopilot_percent_most;
+  policy.patience = std::chrono::seconds(1 + random.below(3));
+  return policy;
 }
 
-Recipe mixed_recipe(std::uint64_t seed) {
+/// Lets the trials take the place of an operator's scenario for sites, or come before the storm.
+void add_autopilot(Recipe& recipe, std::uint64_t seed) {
+  Random random(seed ^ 0x70696c6f);
+  recipe.features.insert(Feature::autopilot);
+  recipe.policy = draw_policy(random);
+  // Neighbouring seeds begin with different trials, so that a few seeds have all kinds.
+  recipe.trials = {static_cast<Trial>(seed % trial_kinds)};
+  for (auto more = 1 + random.below(2); more > 0; --more) {
+    recipe.trials.push_back(static_cast<Trial>(random.below(trial_kinds)));
+  }
+  recipe.leisure *= 2;
+  // A removed node takes one copy with it, and the promises allow for one lost copy.
+  recipe.storm.destroys_data = false;
+  std::erase(recipe.episodes, Episode::site_change);
+  recipe.episodes.insert(std::ranges::find(recipe.episodes, Episode::storm), Episode::trials);
+  Cluster::Settings& cluster = recipe.cluster;
+  // An empty disk is refilled by anti-entropy.
+  if (std::ranges::count(recipe.trials, Trial::disk_is_lost) != 0)
+    cluster.anti_entropy.enabled = true;
+  if (recipe.sites) {
+    recipe.sites = {"autopilot", site_scenario(1).first, {}};
+    cluster.sites = recipe.sites->first;
+    cluster.nodes = cluster.sites.size();
+  } else if (random.chance(0.3)) {
+    cluster.zones = {"a", "b", "c"};
+    cluster.nodes = random.chance(0.5) ? 6 : cluster.nodes;
+  }
+}
+
+Recipe mix_without_autopilot(std::uint64_t seed) {
   Random random(seed ^ 0x6d6978);
   Recipe recipe = one_site(random, random.next());
   while (recipe.features.size() < 2) {
@@ -142,6 +170,42 @@ Recipe mixed_recipe(std::uint64_t seed) {
   // Destroyed data could make the index of the file store lose changes.
   if (!recipe.has(Feature::files) && random.chance(0.5)) allow_damage(recipe);
   add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+}  // namespace
+
+std::vector<std::string> Recipe::traits() const {
+  std::vector<std::string> out;
+  for (const Feature feature : features) {
+    out.emplace_back(feature_names.at(static_cast<std::size_t>(feature)));
+  }
+  if (sites) out.emplace_back("sites");
+  if (!sites && cluster.nodes > cluster.replicas) out.emplace_back("more nodes than copies");
+  if (!cluster.zones.empty()) out.emplace_back("zones");
+  if (policy.is_dry_run) out.emplace_back("a dry run");
+  if (cluster.sloppy) out.emplace_back("sloppy buckets");
+  if (cluster.changes_keys) out.emplace_back("encrypted disks");
+  if (cluster.encrypts_gossip) out.emplace_back("encrypted gossip");
+  if (std::ranges::count(episodes, Episode::storm) != 0) out.emplace_back("a storm");
+  return out;
+}
+
+Recipe mixed_recipe(std::uint64_t seed) {
+  Recipe recipe = mix_without_autopilot(seed);
+  const bool may_have = seed >= first_with_autopilot;
+  if (may_have && Random(seed ^ 0x6175746f).chance(0.4)) add_autopilot(recipe, seed);
+  return recipe;
+}
+
+Recipe autopilot_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6175746f);
+  Recipe recipe = mix_without_autopilot(seed);
+  // These runs are long, so they keep only one of the other features.
+  const auto kept = static_cast<std::ptrdiff_t>(random.below(recipe.features.size()));
+  recipe.features = {Feature::records, *std::next(recipe.features.begin(), kept)};
+  std::erase(recipe.episodes, Episode::stall);
+  add_autopilot(recipe, seed);
   return recipe;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "ring/autopilot_state.h"
 #include "ring/site.h"
 #include "tests/sim/nodes/cluster.h"
 
@@ -21,6 +22,7 @@ enum class Feature : std::uint8_t {
   feeds,
   backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
   merging,  // counters, sets and maps
+  autopilot,
 };
 
 /// What happens to the cluster while the clients work.
@@ -33,8 +35,25 @@ enum class Episode : std::uint8_t {
   readers_leave,  // the readers of feeds stop until the end
   node_leaves,
   node_dies,
-  storm,  // the Nemesis strikes while the ring changes; no episode may follow
+  trials,  // each Trial of the recipe happens
+  storm,   // the Nemesis strikes while the ring changes; no episode may follow
 };
+
+/// A situation in which the autopilot must act, or must not.
+enum class Trial : std::uint8_t {
+  nodes_arrive,
+  node_is_lost,
+  node_is_cut_off,  // from the other nodes, but not from its clients
+  node_flaps,
+  one_way_cut,
+  node_is_drained,
+  several_vanish,  // two nodes, a zone or a site
+  upgrade,
+  operator_stages,
+  clock_is_days_off,
+  disk_is_lost,
+};
+inline constexpr std::uint64_t trial_kinds = 11;
 
 /// The sites of a cluster, and what its operator does.
 struct SiteScenario {
@@ -73,6 +92,8 @@ struct Recipe {
     bool of_merging = false;  // the merging bucket has a feed and a reader
   };
   Feeds feeds;
+  autopilot::Policy policy;
+  std::vector<Trial> trials;
   bool restores_merging = false;  // the merging bucket is backed up and restored at the end
 
   [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
@@ -90,6 +111,7 @@ struct Recipe {
 [[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe backups_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe merging_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe autopilot_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for
 /// good. The readers must not wait for it.
 [[nodiscard]] Recipe lost_notes_recipe(std::uint64_t seed);

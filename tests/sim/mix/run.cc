@@ -7,6 +7,7 @@
 
 #include "node/redis/commands/run.h"
 #include "node/s3/index/function.h"
+#include "tests/sim/autopilot/activity.h"
 #include "tests/sim/backups/activity.h"
 #include "tests/sim/feed/activity.h"
 #include "tests/sim/files/activity.h"
@@ -84,6 +85,11 @@ class MixRun {
         return make_backups(scene_);
       case Feature::merging:
         return make_merging(scene_);
+      case Feature::autopilot: {
+        auto activity = std::make_unique<AutopilotActivity>(scene_);
+        autopilot_ = activity.get();
+        return activity;
+      }
       case Feature::records:
         break;
     }
@@ -118,6 +124,8 @@ class MixRun {
         return episodes_.node_leaves();
       case Episode::node_dies:
         return episodes_.node_dies();
+      case Episode::trials:
+        return autopilot_->play_trials();
       case Episode::storm:
         return episodes_.storm();
     }
@@ -126,6 +134,7 @@ class MixRun {
   void come_to_rest() {
     scene_.wait_for([this] { return std::ranges::all_of(activities_, &Activity::is_idle); }, 60s,
                     "calls hang");
+    if (autopilot_ != nullptr) autopilot_->settle();
     scene_.wait_for([this] { return scene_.epoch().changes().empty() && scene_.are_alike(); }, 180s,
                     "the healed cluster does not come to rest");
     for (SimNode* node : scene_.members()) {
@@ -142,6 +151,7 @@ class MixRun {
   Episodes episodes_{scene_};
   std::vector<std::unique_ptr<Activity>> activities_;
   std::optional<SiteEpisodes> sites_;
+  AutopilotActivity* autopilot_ = nullptr;
 };
 
 }  // namespace

@@ -132,7 +132,8 @@ std::size_t Scene::position_of(const SimNode& node) {
 
 std::string Scene::site_of(const SimNode& node) {
   if (!recipe.sites) return "";
-  const std::string& site = recipe.cluster.sites[position_of(node)];
+  if (node.config().node.is_witness) return "witness";
+  const std::string& site = node.config().node.site;
   return site.empty() ? "east" : site;
 }
 

@@ -50,6 +50,8 @@ class Scene {
 
   /// Returns the newest epoch that any node has shown. It stays valid until the run ends.
   [[nodiscard]] const Epoch& epoch() const { return *watch_.newest(); }
+  /// Returns null if no node has shown this epoch.
+  [[nodiscard]] const Epoch* epoch(std::uint64_t number) const { return watch_.find(number).get(); }
   /// Returns the members, without those that are gone for good.
   [[nodiscard]] std::vector<SimNode*> members();
   [[nodiscard]] SimNode& some_member();

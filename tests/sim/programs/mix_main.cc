@@ -94,6 +94,10 @@ constexpr Floor merging_floors[] = {
     {"changes of the ring proposed", 5},
     {"cuts", 2},
 };
+constexpr Floor autopilot_floors[] = {
+    {"autopilot: join", 2},
+    {"autopilot: replace", 2},
+};
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
 struct Focus {
@@ -111,11 +115,13 @@ constexpr Focus focuses[] = {
     {"ports", ports_recipe, ports_floors, 6},
     {"backups", backups_recipe, backups_floors, 16},
     {"merging", merging_recipe, merging_floors, 16},
+    {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
 };
 
 constexpr const char* mix_usage =
-    "--focus NAME: all (the default), files, feed, sites, ports, backups, merging or lost-notes\n"
+    "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot\n"
+    "  or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

@@ -107,6 +107,10 @@ void SiteEpisodes::check_at_risk(std::optional<Duration> at_most) {
   constexpr Duration late_most = 3s;
   const Epoch& epoch = scene_.epoch();
   const auto members = scene_.members();
+  if (!epoch.autopilot().actions.empty()) {
+    has_first_owners_ = false;
+    at_most.reset();
+  }
   if (epoch.sites().size() < 2 || has_dead_member()) return;
   if (!std::ranges::all_of(members, &SimNode::is_ready)) return;
   for (const Site& site : epoch.sites()) {
