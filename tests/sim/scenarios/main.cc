@@ -17,6 +17,7 @@ struct NamedScenario {
 };
 
 constexpr auto scenarios = std::to_array<NamedScenario>({
+    {"balance", balance_scenario::run},
     {"buckets", buckets_scenario::run},
     {"changes", changes_scenario::run, "--beside"},
     {"clients", clients_scenario::run},

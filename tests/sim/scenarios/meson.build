@@ -1,9 +1,10 @@
-sim_scenario = executable('sim_scenario', 'main.cc',
+sim_scenario = executable('sim_scenario', 'main.cc', 'balance.cc',
   'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'handoff.cc', 'links.cc', 'votes.cc',
   cpp_args: test_args, implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [client, node, sim_env, plant])
 
 foreach name, arguments : {
+  'balance': 'balance --seeds 3 --small 1',
   'buckets': 'buckets --seeds 20 --small 2',
   'changes': 'changes --first 201 --seeds 200 --small 8',
   'changes beside': 'changes --beside --first 901 --seeds 100 --small 8',

@@ -7,6 +7,9 @@
 
 namespace coterie::sim {
 
+namespace balance_scenario {
+int run(const SeedArguments& arguments);
+}
 namespace buckets_scenario {
 int run(const SeedArguments& arguments);
 }
