@@ -189,6 +189,8 @@ struct IsDoneBy {
   }
   bool operator()(const plan::Balance& balance) const {
     if (balance.moves.empty()) return !is_tilted(epoch.members());
+    // During a resize, the new owners do not fit into the table of the old ones.
+    if (epoch.is_resizing()) return false;
     const std::vector<NodeId> owners = plan::owners_when_ended(epoch);
     return std::ranges::all_of(balance.moves, [&](const plan::Balance::Move& move) {
       const auto& [partition, wanted] = move.handover;

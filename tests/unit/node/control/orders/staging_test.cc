@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "node/common/identity.h"
+#include "ring/plan/plan.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/world.h"
 #include "tests/unit/node/samples.h"
@@ -132,5 +133,25 @@ TEST_CASE("a damaged file of what was staged is told of, and does not keep a nod
     const auto opened = disk.opened();
     CHECK(opened.staged().empty());
     CHECK(opened.dropped().size() == 1);
+  }
+}
+
+TEST_CASE("a staged balance is dropped when the number of copies begins to change") {
+  const auto epoch = sample_epoch(6);
+  for (const std::uint32_t copies : {2U, 5U}) {
+    const auto resize =
+        plan::make_plan(*epoch, std::vector<plan::StagedChange>{plan::Replicas{copies}}, {});
+    REQUIRE(resize);
+    // The move has the first owners of the resize, so it must not be taken for done.
+    const PartitionId first{0};
+    const auto wanted = std::span(resize->owners).first(epoch->replicas());
+    const plan::Balance balance{
+        {{{first, {wanted.begin(), wanted.end()}}, epoch->configuration(first)}}};
+    Disk disk;
+    auto staging = disk.opened();
+    REQUIRE(staging.add(*epoch, {}, balance));
+    REQUIRE(staging.settle(resize->next, {}));
+    CHECK(staging.staged().empty());
+    CHECK(staging.dropped().size() == 1);
   }
 }
