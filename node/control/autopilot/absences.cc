@@ -13,6 +13,8 @@ namespace {
 
 constexpr const char* stopped_path = "stopped";
 constexpr SealedFile stopped_file{.name = "the file `stopped` in the data directory"};
+/// Gossip may hear an outdated claim that a member is alive, but does not believe it for this long.
+constexpr auto surely_alive_after = std::chrono::minutes(2);
 
 std::uint32_t whole_seconds(Duration time) {
   return static_cast<std::uint32_t>(time / std::chrono::seconds(1));
@@ -50,8 +52,12 @@ bool Absences::look_at(NodeId node, Instant now) {
   const auto state = known == nullptr ? gossip::MemberState::dead : known->state;
   if (state == gossip::MemberState::left) {
     goodbyes_[node] = known->incarnation;
-  } else if (const auto goodbye = goodbyes_.find(node); goodbye != goodbyes_.end()) {
-    if (known != nullptr && known->incarnation > goodbye->second) goodbyes_.erase(goodbye);
+  } else if (const auto goodbye = goodbyes_.find(node);
+             goodbye != goodbyes_.end() && known != nullptr) {
+    // A member that has recovered with an empty disk counts its incarnations from 1 again.
+    const bool runs =
+        state == gossip::MemberState::alive && now - known->since >= surely_alive_after;
+    if (runs || known->incarnation > goodbye->second) goodbyes_.erase(goodbye);
   }
   const auto last = absences_.find(node);
   const bool was_away = last != absences_.end() && !last->second.until;

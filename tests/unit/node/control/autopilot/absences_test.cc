@@ -161,6 +161,17 @@ TEST_CASE("a goodbye does not excuse a later run of the member") {
   CHECK(!world.other().value().is_stopped);
 }
 
+TEST_CASE("a goodbye does not excuse a member that has recovered with an empty disk") {
+  Watcher world;
+  world.stop_other();
+  world.watch(200s);
+  world.cluster.restart(2, {0}, -999);
+  world.watch(130s);
+  world.cluster.crash(2);
+  world.watch(20s);
+  CHECK(!world.other().value().is_stopped);
+}
+
 TEST_CASE("a member that leaves the epoch is forgotten, with its goodbye") {
   Watcher world;
   world.stop_other();
