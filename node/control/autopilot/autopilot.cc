@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <iterator>
 #include <utility>
 
 #include "base/planted.h"
@@ -17,6 +18,8 @@ namespace {
 /// Only this many members look regularly, so that a large cluster is not flooded with surveys.
 constexpr std::size_t lookers_most = 3;
 constexpr auto look_pause_least = std::chrono::milliseconds(900);
+/// A look asks all members, and may have to make plans. Both take longer in a large cluster.
+constexpr auto look_pause_per_member = std::chrono::milliseconds(30);
 /// While the autopilot does not balance, the samples serve only `cluster-admin balance`.
 constexpr auto manual_sample_pause = std::chrono::seconds(10);
 /// A node that recovers is gone for a moment, because it starts again.
@@ -141,8 +144,9 @@ bool Autopilot::is_look_due(Instant now) {
     holds_.clear();
     return false;
   }
-  const Duration pause =
-      std::clamp<Duration>((now - news_at_) / 8, look_pause_least, interval_of(policy));
+  const Duration pause = std::max<Duration>(
+      std::clamp<Duration>((now - news_at_) / 8, look_pause_least, interval_of(policy)),
+      look_pause_per_member * std::ssize(epoch.members()));
   return now >= looked_at_ + pause * static_cast<Duration::rep>(1 + 3 * rank);
 }
 
