@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 
 namespace coterie {
 namespace {
@@ -50,7 +51,12 @@ std::vector<SitePart> untilted_parts(std::span<const Member> members, const Owne
 }
 
 void set_tilts(std::vector<Member>& members, const Ownership& ring) {
-  for (const SitePart& part : untilted_parts(members, ring)) {
+  // A member without partitions is left out. Otherwise the tilts of all others would rise, and it
+  // would get less than its share later.
+  const std::set<NodeId> owning(ring.owners.begin(), ring.owners.end());
+  std::vector<Member> holders = members;
+  std::erase_if(holders, [&owning](const Member& one) { return !owning.contains(one.id); });
+  for (const SitePart& part : untilted_parts(holders, ring)) {
     std::map<NodeId, double> owned;
     for (const NodeId owner : part.owners) ++owned[owner];
     const std::vector<double> fair = fair_shares(part);

@@ -20,15 +20,21 @@ constexpr int gatherings_most = 6;
 constexpr int reorder_rest = 6;
 constexpr auto shedding_pause_most = std::chrono::minutes(1);
 
-/// Returns true if the autopilot had to abort a change, and a member still has no partition.
+/// Returns true if the autopilot had to abort its last change of the members, and a member still
+/// has no partition.
 bool has_unfinished_join(const Situation& situation) {
-  const auto& actions = situation.epoch.autopilot().actions;
-  const auto last = std::find_if(actions.rbegin(), actions.rend(), [](const Action& action) {
-    return action.kind != ActionKind::recover;
-  });
-  return last != actions.rend() && last->kind == ActionKind::abort &&
-         std::ranges::any_of(situation.epoch.members(),
-                             [&](const Member& one) { return !situation.is_established(one.id); });
+  bool is_aborted = false;
+  bool changed_members = false;  // true if the previous action did
+  for (const Action& action : situation.epoch.autopilot().actions) {
+    if (action.kind == ActionKind::recover) continue;
+    if (changed_members) is_aborted = action.kind == ActionKind::abort;
+    changed_members = action.kind == ActionKind::join || action.kind == ActionKind::replace ||
+                      action.kind == ActionKind::remove;
+    if (changed_members) is_aborted = false;
+  }
+  return is_aborted && std::ranges::any_of(situation.epoch.members(), [&](const Member& one) {
+           return !situation.is_established(one.id);
+         });
 }
 
 /// Stages the join, or returns why the candidate cannot join.
@@ -102,23 +108,32 @@ std::string tenths_text(double number) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-/// Describes the fullest disk if one fills up, or else the busiest member if it is overloaded.
-/// Returns an empty string if neither is so.
-std::string trouble_in(const std::vector<MemberLoad>& loads) {
-  const MemberLoad fullest = std::ranges::max(loads, {}, &MemberLoad::disk);
-  if (fullest.disk > disk_filling) {
-    return "the disk of node " + short_name(fullest.node) + " is " +
-           std::to_string(std::lround(fullest.disk * 100)) + "% full";
-  }
+/// Describes the busiest member. Returns an empty string if it is not overloaded.
+std::string overload_in(const std::vector<MemberLoad>& loads) {
   const MemberLoad busiest = std::ranges::max(loads, {}, busyness);
   if (!busiest.is_overloaded) return {};
   return "node " + short_name(busiest.node) + " has " + tenths_text(busyness(busiest)) +
          " times its share of the " + (busiest.bytes < busiest.requests ? "requests" : "bytes");
 }
 
+/// Describes the fullest disk if one fills up. Otherwise the same as overload_in().
+std::string trouble_in(const std::vector<MemberLoad>& loads) {
+  const MemberLoad fullest = std::ranges::max(loads, {}, &MemberLoad::disk);
+  if (fullest.disk > disk_filling) {
+    return "the disk of node " + short_name(fullest.node) + " is " +
+           std::to_string(std::lround(fullest.disk * 100)) + "% full";
+  }
+  return overload_in(loads);
+}
+
+/// Describes the trouble that the moves relieve.
+std::string reason_for(const Balancing& balancing) {
+  return balancing.sheds ? trouble_in(balancing.before) : overload_in(balancing.before);
+}
+
 Action action_of(const Balancing& chosen) {
   std::string why =
-      trouble_in(chosen.before) + "; partitions that move: " + std::to_string(chosen.moved.size());
+      reason_for(chosen) + "; partitions that move: " + std::to_string(chosen.moved.size());
   if (!chosen.reordered.empty()) {
     why += ", that get another coordinator: " + std::to_string(chosen.reordered.size());
   }
@@ -131,7 +146,7 @@ Action action_of(const Balancing& chosen) {
 
 /// `ideal` is what the balancer would do without the limits of the autopilot.
 std::optional<Step> even_out(Situation& situation, const Balancing& ideal) {
-  const std::string trouble = trouble_in(ideal.before);
+  std::string trouble = trouble_in(ideal.before);
   if (trouble.empty()) return std::nullopt;
   const auto& seen = situation.seen;
   if (std::ranges::max(ideal.before, {}, &MemberLoad::disk).disk > disk_filling && !ideal.sheds) {
@@ -141,6 +156,7 @@ std::optional<Step> even_out(Situation& situation, const Balancing& ideal) {
     situation.wait("cannot_balance", trouble + ", but no move would help");
   }
   if (ideal.change.moves.empty() || !situation.is_calm("balancing")) return std::nullopt;
+  trouble = reason_for(ideal);
   if (!seen.facts.unsure.empty()) {
     return situation.wait("refilling", "balancing waits until all copies are refilled");
   }
@@ -152,10 +168,14 @@ std::optional<Step> even_out(Situation& situation, const Balancing& ideal) {
   }
   const auto limits = limits_for(situation, ideal.sheds ? ActionKind::shed : ActionKind::balance);
   const Balancing chosen = balance(situation.epoch, seen.facts, seen.requests, limits);
-  if (chosen.change.moves.empty()) {
+  // The pause and the budget of shedding are not meant for other moves.
+  const auto helps = [&ideal](const Balancing& one) {
+    return !one.change.moves.empty() && one.sheds == ideal.sheds;
+  };
+  if (!helps(chosen)) {
     const Balancing affordable =
         balance(situation.epoch, seen.facts, seen.requests, {.bytes = limits.bytes});
-    if (!affordable.change.moves.empty()) {
+    if (helps(affordable)) {
       return situation.wait("recently_moved", trouble + ", but the partitions that would help " +
                                                   "have changed owners too recently");
     }

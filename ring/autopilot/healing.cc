@@ -47,7 +47,8 @@ Missed missed(const Situation& situation, NodeId node) {
   const auto established = std::ranges::count_if(situation.epoch.members(), [&](const Member& one) {
     return situation.is_established(one.id);
   });
-  auto half = static_cast<std::size_t>(established / 2);
+  // Of two members, the other one must do. A majority would need the word of the missing one.
+  auto half = established <= 2 ? 0 : static_cast<std::size_t>(established / 2);
   if (is_planted("autopilot trusts one member")) {
     half = 0;
     out.heard_by.reset();
@@ -148,8 +149,7 @@ std::vector<const Candidate*> spares_for(const Situation& situation, const Membe
   std::vector<const Candidate*> out;
   for (const Candidate& candidate : situation.seen.candidates) {
     const Member& spare = candidate.member;
-    const bool fits =
-        spare.is_witness ? dead.is_witness : !dead.is_witness && spare.site == dead.site;
+    const bool fits = spare.is_witness == dead.is_witness && spare.site == dead.site;
     const bool is_ready = candidate.waited >= situation.gathering_time();
     if (fits && is_ready && situation.obstacle_of(candidate).empty()) out.push_back(&candidate);
   }

@@ -255,5 +255,29 @@ TEST_CASE("a staged balance stands alone, and is refused once its partitions hav
   CHECK(plan::make_plan(world.epoch, std::vector{change}, {}).error().message.contains("again"));
 }
 
+TEST_CASE("beside a full disk that nobody can relieve, balancing names its own reason") {
+  World world("abc", balances);
+  world.disks[node(1)] = world.held_by(node(1)) * 100 / 85;
+  for (PartitionId partition{0}; partition.value < 256; ++partition.value) {
+    world.requests[partition.value].led = world.epoch.owners(partition)[0] == node(2) ? 30 : 10;
+  }
+  const auto step = world.decision().step;
+  REQUIRE(step);
+  CHECK(step->action.why.starts_with("node " + short_name(node(2)) + " has 1.8 times"));
+}
+
+TEST_CASE("the short wait for shedding lets no other balancing begin") {
+  World world("aabbcc", balances);
+  world.disks[node(1)] = world.held_by(node(1)) * 100 / 85;
+  for (PartitionId partition{0}; partition.value < 256; ++partition.value) {
+    world.requests[partition.value].led = world.epoch.owners(partition)[0] == node(3) ? 30 : 10;
+  }
+  world.amend([&](EpochContents& next) {
+    next.autopilot.record({.at = world.now, .millionths = 1'000'000});
+  });
+  world.quiet_for = 1min;
+  CHECK(outcome(world) == "budget");
+}
+
 }  // namespace
 }  // namespace coterie::autopilot::samples

@@ -254,5 +254,62 @@ TEST_CASE("an operator's change is never aborted, and an operator's abort is not
   CHECK(outcome(world) == "");
 }
 
+TEST_CASE("of two members, the one that is left says why it cannot heal") {
+  World world(plan::samples::cluster(in_zones("aa"), 64, 2, 2, 2), heals);
+  world.kill(1);
+  CHECK(outcome(world) == "no_spare");
+}
+
+TEST_CASE("only a witness of the same site replaces a witness") {
+  std::vector<Member> members = in_zones("aaaaaaa");
+  for (std::size_t i = 0; i < 6; ++i) members[i].site = i < 3 ? "east" : "west";
+  members[6].site = "north";
+  members[6].is_witness = true;
+  World world(*first_epoch({.cluster = {.high = 1, .low = 2},
+                            .partitions = 64,
+                            .replicas = 3,
+                            .members = members,
+                            .buckets = {{.id = {}, .name = "words"}},
+                            .sites = *first_sites(members, 3)}),
+              heals);
+  world.kill(7);
+  Member& spare = world.arrive(8, "a").member;
+  spare.is_witness = true;
+  spare.site = "east";
+  CHECK(outcome(world) == "no_spare");
+  spare.site = "north";
+  CHECK(outcome(world) == "replace");
+}
+
+TEST_CASE("an aborted join is repeated in full, although a disk has shed partitions meanwhile") {
+  World world("aaaaa");
+  world.arrive(6, "a");
+  world.begin(*world.decision().step);
+  world.candidates.clear();
+  world.kill(6, 10min);
+  REQUIRE(world.settle().size() == 1);
+  world.absences.clear();
+  world.disks[node(1)] = world.held_by(node(1)) * 100 / 85;
+  world.quiet_for = 1min;
+  REQUIRE(outcome(world) == "shed");
+  world.settle();
+  world.quiet_for = 10min;
+  REQUIRE(outcome(world) == "join");
+  world.settle();
+  CHECK(world.epoch.partitions_of(node(6)).size() >= 127);
+}
+
+TEST_CASE("an operator's abort of a join is not undone after an aborted balancing") {
+  World world("aaaa");
+  world.amend([&](EpochContents& next) {
+    next.autopilot.record({.at = world.now, .kind = ActionKind::balance});
+    next.autopilot.record({.at = world.now, .kind = ActionKind::abort});
+  });
+  world.epoch = plan::samples::planned(world.epoch, {plan::Join{member(5, "a")}}).next;
+  world.epoch = plan::samples::stepped(world.epoch, transition::Step::abort, {});
+  world.finish();
+  CHECK(outcome(world) == "");
+}
+
 }  // namespace
 }  // namespace coterie::autopilot::samples
