@@ -44,7 +44,7 @@ class Growth(unittest.TestCase):
             # Each key has three copies again, so a further node may fail.
             nodes = cluster.peers[0].get("/v1/status")["nodes"]
             self.assertEqual(sum(node["partitions"] for node in nodes), 3 * 16)
-            cluster.admin("verify")
+            wait_until(lambda: cluster.try_admin("verify")[0] == 0, "all copies are equal")
             cluster.peers[0].kill()
             later.verify(self)
             load.verify(self)
