@@ -498,7 +498,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   const Instant now = env_.clock.now();
   const Epoch& epoch = *source_.ring().epoch;
   if (call->is_in_doubt && call->is_bound() &&
-      (run != call->run || epoch.number() != call->epoch)) {
+      (run != call->run || !keeps_coordinator(*call, epoch))) {
     std::string before = call->last_sent_error ? call->last_sent_error->message : "no answer";
     finish(*call, {.code = ErrorCode::unknown_outcome,
                    .message = std::move(before) +

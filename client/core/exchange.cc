@@ -319,6 +319,16 @@ const std::string& bucket_of(const Call::Request& request) {
       request);
 }
 
+bool keeps_coordinator(const Call& call, const Epoch& epoch) {
+  if (epoch.number() == call.epoch) return true;
+  const Bucket* bucket = epoch.bucket(bucket_of(call.request));
+  const EpochNumber next{.lineage = call.epoch.lineage, .number = call.epoch.number + 1};
+  if (bucket == nullptr || epoch.number() != next) return false;
+  // The first writes of a change may fail, because the new owners are still starting.
+  const PartitionId partition = partition_of(call.request, epoch, bucket->id);
+  return epoch.stage(partition) == Stage::open && epoch.owns(call.target.node, partition);
+}
+
 PartitionId partition_of(const Call::Request& request, const Epoch& epoch, BucketId bucket) {
   const auto of = [&](const Bytes& partition_key) {
     return epoch.partition(epoch.token(bucket, partition_key));

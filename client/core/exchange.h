@@ -18,6 +18,9 @@ namespace coterie::client {
 /// Returns the partition that a request is for.
 [[nodiscard]] PartitionId partition_of(const Call::Request& request, const Epoch& epoch,
                                        BucketId bucket);
+/// Returns true if the node that got the last try has coordinated the call's partition ever since,
+/// as far as the client knows. Otherwise it might forward a retry to a node that has not seen it.
+[[nodiscard]] bool keeps_coordinator(const Call& call, const Epoch& epoch);
 /// Returns how much memory a request takes while it is in progress.
 [[nodiscard]] std::size_t bytes_of(const Call::Request& request);
 /// Runs the checks on a request that do not need a node, such as the size limits for key, value and

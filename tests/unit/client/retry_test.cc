@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "base/wire/write_window.h"
+#include "client/core/exchange.h"
 #include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
+#include "ring/transition/entries.h"
 #include "tests/unit/client/fake_cluster.h"
 
 using namespace coterie;
@@ -120,6 +122,32 @@ TEST_CASE("a put that was on a lost connection is tried again at the same node, 
     CHECK(bench.time.now() - begun < 1s);  // the client gives up at once, not at the deadline
     CHECK(bench.core.counters().in_doubt == 1);
   }
+}
+
+TEST_CASE("a node still recognises a retry if a change has only just opened") {
+  Bench bench;
+  const Epoch& old = *bench.cluster.epoch;
+  client::Call call;
+  call.request = client::ScanCall{};
+  auto& scan = std::get<client::ScanCall>(call.request);
+  scan.range.bucket = old.buckets().front().name;
+  const PartitionId partition = client::partition_of(call.request, old, old.buckets().front().id);
+  const auto owners = old.owners(partition);
+  call.target.node = owners.front();
+  call.epoch = old.number();
+  CHECK(client::keeps_coordinator(call, old));
+
+  EpochContents next = transition::following(old);
+  REQUIRE(transition::open_change(
+      next, {{.partition = partition, .new_owners = {owners.begin(), owners.end()}}}, {}));
+  CHECK(client::keeps_coordinator(call, *Epoch::make(next)));
+  SUBCASE("the client has missed an epoch") {
+    ++next.number.number;
+  }
+  SUBCASE("the node is no owner") {
+    call.target.node = NodeId{.high = 99, .low = 99};
+  }
+  CHECK_FALSE(client::keeps_coordinator(call, Epoch::make(next).value()));
 }
 
 TEST_CASE("a put in doubt stays so, even if a later try is definitely refused") {
