@@ -78,12 +78,19 @@ void RegisterClients::stop() {
   if (transactions_) transactions_->stop();
 }
 
+void RegisterClients::take_new_keys() {
+  const std::size_t in_use = histories_.size() - first_key_;
+  first_key_ = histories_.size();
+  histories_.resize(first_key_ + in_use);
+}
+
 void RegisterClients::step(std::size_t session) {
   auto& world = cluster_.world();
   const Duration think = draw(random_, Duration{0}, think_most_);
   world.schedule(world.life(NodeIndex{0}), think, "register session", [this, session] {
     if (is_stopped_) return;
-    const auto key = static_cast<KeyNumber>(random_.below(histories_.size()));
+    const auto key =
+        first_key_ + static_cast<KeyNumber>(random_.below(histories_.size() - first_key_));
     const auto deadline = random_.chance(0.3) ? draw(random_, 50ms, 500ms) : draw(random_, 1s, 8s);
     send(*hosts_[session % hosts_.size()], key, draw_batch(key),
          std::chrono::ceil<std::chrono::milliseconds>(deadline),

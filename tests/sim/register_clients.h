@@ -28,6 +28,9 @@ class RegisterClients {
   /// Starts the sessions. Each sends one call after the other until stop() is called.
   void start();
   void stop();
+  /// Lets the sessions go on with new partition keys. judge() cannot decide a long history in which
+  /// many calls have an unknown outcome.
+  void take_new_keys();
   /// Whether all calls have ended.
   [[nodiscard]] bool is_idle() const {
     return running_ == 0 && (!transactions_ || transactions_->is_idle());
@@ -66,6 +69,7 @@ class RegisterClients {
   std::optional<TransactionClients> transactions_;
   std::size_t sessions_ = 0;
   Duration think_most_{};
+  KeyNumber first_key_ = 0;  // the sessions no longer use the keys below this one
   bool is_stopped_ = false;
   std::size_t running_ = 0;
   std::uint64_t values_ = 0;

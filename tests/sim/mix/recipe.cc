@@ -110,7 +110,9 @@ autopilot::Policy draw_policy(Random& random) {
   policy.replace_after = std::chrono::seconds(8 + random.below(5));
   policy.balances = random.chance(0.7);
   policy.is_dry_run = random.chance(0.1);
-  policy.percent_per_day = random.chance(0.25) ? 20 : limits::autopilot_percent_most;
+  // In a dry run, nothing else may hold the autopilot back.
+  const bool is_thrifty = random.chance(0.25) && !policy.is_dry_run;
+  policy.percent_per_day = is_thrifty ? 20 : limits::autopilot_percent_most;
   policy.patience = std::chrono::seconds(1 + random.below(3));
   return policy;
 }

@@ -79,6 +79,25 @@ Operation RecordActivity::ask(OperationKind kind, KeyIndex key, const SimNode& n
   return scene_.history.operations[index];
 }
 
+void RegisterActivity::start() {
+  clients_.start();
+  // These runs are several times as long as the others.
+  if (scene_.recipe.has(Feature::autopilot)) renew_keys_later();
+}
+
+void RegisterActivity::stop() {
+  is_stopped_ = true;
+  clients_.stop();
+}
+
+void RegisterActivity::renew_keys_later() {
+  scene_.later(10s, [this] {
+    if (is_stopped_) return;
+    clients_.take_new_keys();
+    renew_keys_later();
+  });
+}
+
 void RegisterActivity::judge() {
   if (has_storm(scene_.recipe) && !scene_.history.damages.empty()) scene_.run_for(storm_aftermath);
   // A quorum has two of three owners, so a change may be lost if one of them silently forgets it.

@@ -36,14 +36,17 @@ class RegisterActivity final : public Activity {
   explicit RegisterActivity(Scene& scene)
       : scene_(scene), clients_(scene.cluster, scene.random.fork()) {}
 
-  void start() override { clients_.start(); }
-  void stop() override { clients_.stop(); }
+  void start() override;
+  void stop() override;
   [[nodiscard]] bool is_idle() const override { return clients_.is_idle(); }
   void judge() override;
 
  private:
+  void renew_keys_later();
+
   Scene& scene_;
   RegisterClients clients_;
+  bool is_stopped_ = false;
 };
 
 }  // namespace coterie::sim

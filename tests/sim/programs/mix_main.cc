@@ -95,8 +95,9 @@ constexpr Floor merging_floors[] = {
     {"cuts", 2},
 };
 constexpr Floor autopilot_floors[] = {
-    {"autopilot: join", 2},
-    {"autopilot: replace", 2},
+    {"autopilot: join", 3},    {"autopilot: replace", 3},        {"autopilot: recover", 1},
+    {"autopilot: reorder", 3}, {"removed nodes that return", 2}, {"runs with a dry run", 1},
+    {"runs with sites", 1},    {"register calls judged", 300},   {"faults", 50},
 };
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
