@@ -86,6 +86,8 @@ foreach row : [
   ['autopilot', 'goodbyes are forgotten', '5', '30'],
   ['autopilot', 'autopilot ignores upgrades', '7', '30'],
   ['autopilot', 'autopilot ignores staged changes', '8', '30'],
+  ['autopilot', 'autopilot without a budget', '12', '30'],
+  ['autopilot', 'autopilot swings', '14', '30'],
 ]
   plants += [['sim ' + row[0], row[1], sim_mix,
               ['--focus', row[0], '--first', row[2], '--seeds', row[3], '--until-failure']]]
