@@ -125,10 +125,11 @@ class Balancing {
   /// The first owner of a partition does the work for reads in a linearizable bucket.
   void even_out_requests() {
     const NodeId busy = cluster_.nodes().front()->id();
-    std::vector<double> rates(first_->partitions(), 2);
+    // The balancer ignores an excess of 10 requests per second, so the mean must be above 50.
+    std::vector<double> rates(first_->partitions(), 3);
     PartitionId hot{0};
     while (first_->owns(busy, hot)) ++hot.value;
-    rates[hot.value] = 100;
+    rates[hot.value] = 150;
     const NodeId burning = first_->owners(hot).front();
     while (peak_of(loads_in(*first_, rates, 1), burning) < 2) {
       const PartitionId one{static_cast<std::uint32_t>(random_.below(rates.size()))};
