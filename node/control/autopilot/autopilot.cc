@@ -161,15 +161,20 @@ void Autopilot::act(const Advice& advice) {
   holds_ = holds;
   const bool is_dry_run =
       advice.epoch->autopilot().policy.is_dry_run && !is_planted("dry run acts");
-  const auto advised = step && is_dry_run ? std::optional(step->action.kind) : std::nullopt;
-  if (advised && advised != advised_) {
-    seams_.log.info("autopilot", "a dry run does nothing, but it would " +
-                                     std::string(name(*advised)) + ": " + step->action.why);
+  is_acting_ = false;
+  if (!step) return advised_.reset();
+  const autopilot::ActionKind kind = step->action.kind;
+  const bool is_new = std::exchange(advised_, kind) != kind;
+  if (is_dry_run && is_new) {
+    seams_.log.info("autopilot", "a dry run does nothing, but it would " + std::string(name(kind)) +
+                                     ": " + step->action.why);
   }
-  advised_ = advised;
+  // Another program may fill a disk for a moment, so shedding needs two looks in a row.
+  if (is_new && kind == autopilot::ActionKind::shed && !is_planted("autopilot sheds at once"))
+    return;
   // A step is proposed at once or not at all, because its facts get old.
-  is_acting_ = step && !is_dry_run && seams_.members.is_member() && !seams_.decisions.is_busy();
-  if (!is_acting_) return;
+  if (is_dry_run || !seams_.members.is_member() || seams_.decisions.is_busy()) return;
+  is_acting_ = true;
   seams_.decisions.propose(step->next, [this](const Result<void>& decided) {
     is_acting_ = false;
     if (!decided) seams_.log.info("autopilot", "a step was not taken: " + decided.error().message);

@@ -88,7 +88,7 @@ class Autopilot {
   RequestRates rates_;
   std::vector<Advised> waiting_;
   std::vector<autopilot::Hold> holds_;
-  std::optional<autopilot::ActionKind> advised_;  // the advice of a dry run at the last look
+  std::optional<autopilot::ActionKind> advised_;  // the kind of the step at the last look
   std::uint64_t announced_ = 0;  // the actions up to this epoch have been passed to on_action
   Instant quiet_since_;          // the last time at which a change of owners was under way
   Instant news_at_;              // the last time at which a node or the epoch changed

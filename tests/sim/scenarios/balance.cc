@@ -156,9 +156,22 @@ class Balancing {
   /// Writes until the node with the small disk would hold a tenth more than fits on it.
   void fill_disk() {
     SimNode& small = *cluster_.nodes().front();
-    cluster_.world().faults(small.index()).disk.capacity_bytes = small_disk_bytes;
+    auto& capacity = cluster_.world().faults(small.index()).disk.capacity_bytes;
+    capacity = small_disk_bytes;
     switch_on();
     std::uint32_t written = 0;
+    while (written < 2 * first_->partitions()) {
+      write(PartitionId{written++ % first_->partitions()}, 64 << 10);
+    }
+    for (int round = 0; round < 3; ++round) {
+      // Another program takes nearly all free space, for less than the time between two looks.
+      run_for(2 * patience + 300ms);
+      capacity = small_disk_bytes - *small.disk().free_bytes() + (256 << 10);
+      run_for(800ms);
+      capacity = small_disk_bytes;
+    }
+    run_for(2 * patience);
+    demand(plans() == 0, "a disk that was full for a moment sheds partitions");
     std::uint64_t least_free = small_disk_bytes;
     while (!bad_ && bytes_in(*first_).at(small.id()) < 1.1 * small_disk_bytes) {
       for (int i = 0; i < 4; ++i) write(PartitionId{written++ % first_->partitions()}, 64 << 10);

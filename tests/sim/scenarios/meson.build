@@ -35,6 +35,7 @@ foreach bug, arguments : {
   'lww loser': 'clock --seeds 40',
   'forgotten acceptance': 'epochs --seeds 16',
   'drop hint': 'handoff --seeds 500',
+  'autopilot sheds at once': 'balance --first 3 --seeds 1',
 }
   plants += [['sim ' + arguments.split()[0], bug, sim_scenario, arguments.split() + ['--until-failure']]]
 endforeach
