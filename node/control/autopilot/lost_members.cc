@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/control/members/membership_status.h"
+#include "ring/sites.h"
 
 namespace coterie {
 namespace {
@@ -76,6 +77,12 @@ std::string obstacle_to_recovery(const NodeFacts& empty, const Member& lost, con
   const auto voters = epoch.voters();
   if (voters.size() <= 2 && std::ranges::count(voters, lost.id) != 0) {
     return "the other voters are no majority";
+  }
+  // The volume may only not be mounted, and after a recovery the cluster refuses it.
+  for (const Bucket& bucket : epoch.contents().buckets) {
+    if (lost.is_witness || fewest_holders(epoch.contents(), bucket) > 1) continue;
+    return "that member may have the only copy of writes to bucket \"" + bucket.name +
+           "\", which one owner can acknowledge";
   }
   for (const Member& other : epoch.members()) {
     if (other.id == lost.id) continue;

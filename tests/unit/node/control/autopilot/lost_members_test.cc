@@ -106,4 +106,17 @@ TEST_CASE("an empty node does not recover while that could do harm") {
   CHECK(LostDisk(1).outcome().contains("no other copy"));
 }
 
+TEST_CASE("an empty node does not recover if the lost disk may have the only copy of a write") {
+  LostDisk scene;
+  Bucket& bucket = scene.contents.buckets.back();
+  bucket.r = 3;
+  SUBCASE("W is 1") {
+    bucket.w = 1;
+  }
+  SUBCASE("W was 1") {
+    bucket.least_w = 1;
+  }
+  CHECK(scene.outcome().contains("bucket \"interval\""));
+}
+
 }  // namespace coterie
