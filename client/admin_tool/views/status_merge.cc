@@ -122,9 +122,14 @@ void add_holds(Json& merged, const Json& theirs) {
 void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
                 std::int64_t asked_offset) {
   const Json theirs = Json::parse(fetched.body);
-  const Json* own = own_entry(theirs);
   auto* node = find_node(merged, id);
-  if (own == nullptr || node == nullptr) return;
+  if (node == nullptr) return;
+  if (theirs.contains("error")) {
+    (*node)["report_error"] = theirs.at("error").at("message").get<std::string>();
+    return;
+  }
+  const Json* own = own_entry(theirs);
+  if (own == nullptr) return;
   if (own->at("id") != id) {
     (*node)["report_error"] = "another node answers at its admin address";
     return;

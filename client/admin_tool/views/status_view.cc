@@ -380,7 +380,8 @@ std::string encryption_line(const Json& status) {
   std::map<std::string, std::string> nodes_in;
   for (const auto& node : status.at("nodes")) {
     const auto& report = node.at("report");
-    if (report.is_null()) continue;
+    // Other nodes have no open shards, and so report "off" even if they have a key.
+    if (report.is_null() || !node.at("member").get<bool>()) continue;
     std::string& names = nodes_in[report.value("encryption", "off")];
     names += (names.empty() ? "" : ", ") + node_name_of(node);
   }

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/views/status_merge.h"
+#include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 
@@ -129,6 +130,20 @@ TEST_CASE("doors that do not answer, or answer something else, are named") {
   CHECK(stranger["nodes"][1]["report"].is_null());
   CHECK(stranger["nodes"][1]["report_error"] == "another node answers at its admin address");
   CHECK_FALSE(merge_status({.status = 200, .body = "[]", .at = noon}, {}));
+}
+
+TEST_CASE("the reason of a node that refuses to answer is passed on") {
+  const Fetched refusal{.status = 503, .body = R"({"error":{"message":"no users"}})", .at = noon};
+  CHECK(merged(status_of(), {{hex(2), refusal}})["nodes"][1]["report_error"] == "no users");
+}
+
+TEST_CASE("a node that is no member does not count as unencrypted") {
+  Json status = merged(status_of(), {{hex(2), answer_of(status_of(2))}});
+  status["nodes"][0]["report"]["encryption"] = "on";
+  const auto text = [&status] { return status_view(status.dump(), false).value().text; };
+  CHECK(text().contains("; off at "));
+  status["nodes"][1]["member"] = false;
+  CHECK_FALSE(text().contains("; off at "));
 }
 
 TEST_CASE("a node that came back with fewer records is not passed over") {
