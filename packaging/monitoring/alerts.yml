@@ -96,7 +96,9 @@ groups:
             the quorums of new buckets.
 
       - alert: CoterieNotHealthy
-        expr: min by (job) (coterie_verdict{level="ok"}) == 0
+        # A spare is never "ok", because it serves nothing.
+        expr: >-
+          min by (job) (coterie_verdict{level="ok"} unless on (job, instance) coterie_autopilot_spare == 1) == 0
         for: 15m
         labels: {severity: warning}
         annotations:

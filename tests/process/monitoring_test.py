@@ -145,6 +145,8 @@ class Monitoring(unittest.TestCase):
         tests.append(rule_test({**HEALTHY, gap: "1+0"}, "FeedReaderBehind", 1))
         cut = {CAUSES["QuorumLost"][0]: "1+0", 'coterie_verdict{level="degraded"}': "1+0"}
         tests.append(rule_test({**HEALTHY, **cut}, "QuorumLost", 0))
+        spare = {CAUSES["NotHealthy"][0]: "0+0", "coterie_autopilot_spare{}": "1+0"}
+        tests.append(rule_test({**HEALTHY, **spare}, ".*", 0))
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"rule_files": [str(FILES / "alerts.yml")], "evaluation_interval": "5m",
                        "tests": [rule_test(HEALTHY, ".*", 0), *tests]}, file)

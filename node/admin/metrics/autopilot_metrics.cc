@@ -12,6 +12,11 @@ namespace coterie::admin {
 
 void write_autopilot(Page& page, const NodeStatus& status, WallTime now) {
   using autopilot::ActionKind;
+  const bool hears_member = std::ranges::any_of(status.names.all(), [](const auto& entry) {
+    return entry.second.is_member && entry.second.is_alive;
+  });
+  page.gauge("autopilot_spare", "1 if this node has node.spare, hears a member, and waits.",
+             status.view == nullptr && status.config.node.is_spare && hears_member ? 1 : 0);
   if (status.view == nullptr) return;
   const autopilot::State& state = status.view->epoch->autopilot();
   page.gauge("autopilot_acts", "1 if the autopilot is on and does not only advise, otherwise 0.",

@@ -4,7 +4,7 @@
 
 namespace coterie::admin {
 
-/// Writes the metrics of the autopilot. There are none before the node has an epoch.
+/// Writes the metrics of the autopilot. Most exist only once the node has an epoch.
 void write_autopilot(Page& page, const NodeStatus& status, WallTime now);
 
 }  // namespace coterie::admin

@@ -133,4 +133,19 @@ TEST_CASE("a spare that one member misses is no fault") {
   CHECK(admin_tool::status_view(merged.value(), false).value().is_well);
 }
 
+TEST_CASE("a metric marks a spare that has found its cluster") {
+  NodeStatus status = piloted(healing);
+  status.config.node.is_spare = true;
+  const auto is_marked = [&status] {
+    return metrics_text(status, judge(facts_of(status))).contains("\ncoterie_autopilot_spare 1\n");
+  };
+  status.names = NodeNames({{.id = to_hex(node_id(2)), .is_alive = true}});
+  CHECK_FALSE(is_marked());
+  status.view = nullptr;
+  status.shards.clear();
+  CHECK(is_marked());
+  status.names = NodeNames({{.id = to_hex(node_id(2)), .is_alive = false}});
+  CHECK_FALSE(is_marked());
+}
+
 }  // namespace coterie::autopilot_admin_test
