@@ -24,7 +24,7 @@ constexpr double disk_receiving = 0.6;
 constexpr double bytes_kept = 0.5;
 // A move may overload the receiver if it still has less than this share of what the giver had.
 constexpr double clearly_less = 0.8;
-// A plan must take this share of the load from a member, or end its overload.
+// A member gives nothing away, unless that takes this share of its load or ends its overload.
 constexpr double gain_least = 0.05;
 // A member that has less than this much above its fair share is not overloaded.
 constexpr double excess_bytes_least = 256 * 1024;
@@ -73,17 +73,12 @@ class Balancer {
 
   Balancing run() {
     Balancing out{.before = loads(), .too_hot = too_hot()};
-    const std::vector<Holder> before = holders_;
     relieve_all({.by = by_disk});
     out.sheds = !moved_.empty();
     if (!out.sheds) {
       if (!is_planted("balancer moves data first")) relieve_all({by_requests, true});
       relieve_all({.by = by_bytes});
       relieve_all({.by = by_requests});
-    }
-    if (!out.sheds && !is_worth(before)) {
-      out.after = out.before;
-      return out;
     }
     out.after = loads();
     for (const std::uint32_t partition : changed_) {
@@ -109,6 +104,11 @@ class Balancer {
   struct Offer {
     std::uint32_t partition = 0;
     Amounts amounts = {};
+  };
+  struct Gift {
+    Offer offer;
+    std::size_t to = 0;
+    bool is_first_change = false;  // of this partition
   };
 
   /// A member without partitions is left out: its join was aborted, perhaps by an operator.
@@ -206,8 +206,19 @@ class Balancer {
       }
       if (!worst) return;
       is_done[*worst] = true;
+      const double had = holders_[*worst].has[way.by];
+      gifts_.clear();
       relieve(*worst, way);
+      if (is_worth(holders_[*worst], had, way.by)) continue;
+      for (const Gift& gift : gifts_) take_back(gift, *worst, way);
     }
+  }
+
+  [[nodiscard]] bool is_worth(const Holder& giver, double had, Measure by) const {
+    // A plan that is as large as a plan may be is the first of several.
+    const bool is_first_part = gifts_.size() >= limits::balanced_partitions;
+    return by == by_disk || is_first_part || !giver.is_overloaded(by) ||
+           giver.has[by] <= had * (1 - gain_least);
   }
 
   void relieve(std::size_t from, Way way) {
@@ -267,20 +278,33 @@ class Balancer {
       if (way.reorders || keeps_spread(owners, giver, holders_[to])) best = to;
     }
     if (!best) return false;
-    for (const Measure by : measures) {
-      holders_[from].has[by] -= offer.amounts[by];
-      holders_[*best].has[by] += offer.amounts[by];
-    }
-    changed_.insert(offer.partition);
-    if (way.reorders) {
-      std::swap(owners[0], *std::ranges::find(owners, *best));
-      return true;
-    }
-    *std::ranges::find(owners, from) = *best;
+    gifts_.push_back({offer, *best, changed_.insert(offer.partition).second});
+    hand_over(offer, from, *best, way);
+    if (way.reorders) return true;
     moved_.insert(offer.partition);
     ++given_[from];
     bytes_left_ -= bytes_[offer.partition];
     return true;
+  }
+
+  void take_back(const Gift& gift, std::size_t giver, Way way) {
+    const std::uint32_t partition = gift.offer.partition;
+    hand_over(gift.offer, gift.to, giver, way);
+    if (gift.is_first_change) changed_.erase(partition);
+    if (way.reorders) return;
+    moved_.erase(partition);
+    --given_[giver];
+    bytes_left_ += bytes_[partition];
+  }
+
+  void hand_over(const Offer& offer, std::size_t from, std::size_t to, Way way) {
+    for (const Measure by : measures) {
+      holders_[from].has[by] -= offer.amounts[by];
+      holders_[to].has[by] += offer.amounts[by];
+    }
+    const auto owners = owners_of(offer.partition);
+    if (way.reorders) return std::swap(owners[0], *std::ranges::find(owners, to));
+    *std::ranges::find(owners, from) = to;
   }
 
   [[nodiscard]] bool may_give(const Offer& offer, std::size_t from, Way way) {
@@ -318,18 +342,6 @@ class Balancer {
     return copies_beside(to) < copies_beside(from);
   }
 
-  [[nodiscard]] bool is_worth(const std::vector<Holder>& before) const {
-    for (std::size_t i = 0; i < before.size(); ++i) {
-      for (const Measure by : {by_bytes, by_requests}) {
-        const bool has_gained = holders_[i].has[by] <= before[i].has[by] * (1 - gain_least);
-        if (!before[i].is_overloaded(by)) continue;
-        if (has_gained || !holders_[i].is_overloaded(by)) return true;
-      }
-    }
-    // A plan that is as large as a plan may be is the first of several.
-    return changed_.size() >= limits::balanced_partitions;
-  }
-
   const Epoch& epoch_;
   const BalanceLimits& limits_;
   std::vector<std::uint64_t> bytes_;
@@ -337,6 +349,7 @@ class Balancer {
   std::uint64_t bytes_left_;
   std::vector<Holder> holders_;
   std::vector<std::size_t> owners_;  // indexes into holders_, laid out like EpochContents::owners
+  std::vector<Gift> gifts_;          // of the member that is being relieved
   std::set<std::uint32_t> changed_;
   std::set<std::uint32_t> moved_;  // the changed partitions that get a new owner; one in each
   std::map<std::size_t, std::size_t> given_;  // how many partitions each holder has given away

@@ -115,6 +115,24 @@ TEST_CASE("two hot partitions get different coordinators") {
   CHECK(world.epoch.owners(hot[0])[0] != world.epoch.owners(hot[1])[0]);
 }
 
+TEST_CASE("a member keeps its small partitions if giving them away would hardly help") {
+  World world("aaaaaaaaaa", balances);
+  std::ranges::fill(world.bytes, 10 * mib);
+  const PartitionId giant{0};
+  world.bytes[giant.value] = 20'000 * mib;
+  const auto owners = world.epoch.owners(giant);
+  const NodeId stuck = owners[0];
+  // Another member is overloaded by partitions that can move, so there is a plan.
+  const auto is_other = [&](const Member& one) { return std::ranges::count(owners, one.id) == 0; };
+  const NodeId other = std::ranges::find_if(world.epoch.members(), is_other)->id;
+  for (const PartitionId partition : world.epoch.partitions_of(other)) {
+    if (!world.epoch.owns(stuck, partition)) world.bytes[partition.value] = 300 * mib;
+  }
+  const auto before = world.epoch.partitions_of(stuck);
+  CHECK(!world.settle().empty());
+  CHECK(world.epoch.partitions_of(stuck) == before);
+}
+
 TEST_CASE("weights and zones decide what is fair") {
   auto members = in_zones("aaabc");
   members[0].weight = 3;
