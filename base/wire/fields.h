@@ -3,6 +3,7 @@
 #include <messages_generated.h>
 
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string_view>
 #include <type_traits>
@@ -153,7 +154,11 @@ class Fields {
             std::size_t most);
   template <std::integral T>
   void read(const flatbuffers::Vector<T>* list, std::vector<T>& out, Name name, std::size_t most) {
-    if (list != nullptr && within(list->size(), most, name)) out.assign(list->begin(), list->end());
+    if (list == nullptr || !within(list->size(), most, name)) return;
+    // FlatBuffers' verifier checks only the alignment of the list's length.
+    out.resize(list->size());
+    if (!out.empty()) std::memcpy(out.data(), list->Data(), out.size() * sizeof(T));
+    for (T& number : out) number = flatbuffers::EndianScalar(number);
   }
   /// Reads a list of structs or tables up to the first error. Calls `after_entry` after each entry.
   template <class Entry, class List, class Rule>
