@@ -66,8 +66,8 @@ std::string Comeback::obstacle_in_gossip(const Member& lost) const {
     const gossip::Member* known = seams_.gossip.gossip().find(member.id);
     if (known == nullptr || member.id == lost.id) continue;
     const auto meta = decode_meta(known->meta);
-    if (meta && !meta->unsure.empty()) {
-      return "node " + short_name(member.id) + " is refilling copies, too";
+    if (meta && has_weak_copies(*meta)) {
+      return "node " + short_name(member.id) + " has copies that are refilled or do not vote yet";
     }
   }
   return {};

@@ -98,6 +98,10 @@ std::string obstacle_to_recovery(const NodeFacts& empty, const Member& lost, con
   return {};
 }
 
+bool has_weak_copies(const MemberMeta& meta) {
+  return !meta.unsure.empty() || !meta.without_votes.empty();
+}
+
 bool was_stopped_cleanly(NodeId lost, const FactsByAddress& answers) {
   return std::ranges::any_of(answers, [lost](const auto& entry) {
     const auto* absence = entry.second ? current_absence(lost, *entry.second) : nullptr;

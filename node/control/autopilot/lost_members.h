@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "node/common/ring_view.h"
 #include "node/control/orders/node_facts.h"
 #include "node/control/orders/node_survey.h"
 #include "ring/epoch.h"
@@ -24,6 +25,10 @@ namespace coterie {
 [[nodiscard]] std::string obstacle_to_recovery(const NodeFacts& empty, const Member& lost,
                                                const Epoch& epoch, const NodeNames& names,
                                                const FactsByAddress& answers);
+
+/// Returns true if the member has copies that do not count in every quorum yet. A second member
+/// that begins anew meanwhile could leave registers and epochs without a majority for good.
+[[nodiscard]] bool has_weak_copies(const MemberMeta& meta);
 
 /// Returns true if a member reports that `lost` said goodbye, as a drained node does.
 [[nodiscard]] bool was_stopped_cleanly(NodeId lost, const FactsByAddress& answers);

@@ -106,6 +106,15 @@ TEST_CASE("an empty node does not recover while that could do harm") {
   CHECK(LostDisk(1).outcome().contains("no other copy"));
 }
 
+TEST_CASE("a member that is refilled but does not vote yet keeps others from recovering") {
+  MemberMeta meta;
+  CHECK(!has_weak_copies(meta));
+  meta.without_votes = all_partitions;
+  CHECK(has_weak_copies(meta));
+  std::swap(meta.without_votes, meta.unsure);
+  CHECK(has_weak_copies(meta));
+}
+
 TEST_CASE("an empty node does not recover if the lost disk may have the only copy of a write") {
   LostDisk scene;
   Bucket& bucket = scene.contents.buckets.back();
