@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "node/control/autopilot/lost_members.h"
+
 namespace coterie::sim {
 namespace {
 
@@ -295,6 +297,7 @@ void Trials::disk_is_lost() {
   const NodeId id = node.id();
   const auto has_recovered = [&] { return node.id() == id && node.is_ready(); };
   scene_.lose(node);
+  scene_.lost_disks.insert(id);
   if (policy_.joins) {
     node.wipe();
     scene_.run_for(draw(random_, 0s, 3s));
@@ -316,6 +319,15 @@ void Trials::disk_is_lost() {
         return node.is_ready() && std::ranges::all_of(scene_.epoch().partitions_of(id), is_sure);
       },
       300s, node.name() + " is not filled again");
+  // The promises allow for one lost disk at a time, and this one counts until its copies vote.
+  const auto sees_votes = [&](const SimNode* other) {
+    const auto view = other->view();
+    const PeerView* peer = view == nullptr || other == &node ? nullptr : view->peer(id);
+    return peer != nullptr && peer->liveness == wire::Liveness::alive &&
+           !has_weak_copies(peer->meta);
+  };
+  scene_.wait_for([&] { return std::ranges::any_of(scene_.members(), sees_votes); }, 300s,
+                  node.name() + " does not vote again");
 }
 
 }  // namespace coterie::sim

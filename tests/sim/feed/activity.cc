@@ -153,9 +153,10 @@ std::optional<Violation> FeedActivity::check_events(const Mirror& mirror) {
   const bool may_forget = mirror.bucket() == "interval" && !scene_.history.power_losses.empty();
   if (mirror.disorder() && !may_forget && !scene_.has_silent_loss()) return mirror.disorder();
 
-  // With W = 2, the notes of one node may be lost. Only one node is ever damaged.
-  const std::uint64_t losses =
-      scene_.epoch().contents().departures + (scene_.history.damages.empty() ? 0 : 1);
+  // With W = 2, the notes of one node may be lost. Other faults damage only one node.
+  const std::uint64_t damaged =
+      std::max<std::uint64_t>(scene_.lost_disks.size(), scene_.history.damages.empty() ? 0 : 1);
+  const std::uint64_t losses = scene_.epoch().contents().departures + damaged;
   const bool may_have_gap = feeds_.is_short || !feeds_.starts_in_peace || may_forget || losses >= 2;
   ++scene_.tally[may_have_gap ? "readers that may have gaps" : "readers that must have no gap"];
   if (!may_have_gap && losses == 1) ++scene_.tally["losses without a gap"];

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class Scene {
   SimNode* dead = nullptr;
   /// The node of an episode `slow_node`, from shortly before it gets slow. Otherwise null.
   const SimNode* slow = nullptr;
+  /// The members whose disks the trials of the autopilot have taken, one after the other.
+  std::set<NodeId> lost_disks;
   bool are_readers_away = false;
   bool is_calm = true;  ///< true until an episode other than `calm` begins
 
