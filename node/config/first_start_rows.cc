@@ -81,7 +81,7 @@ void add_first_start_rows(std::vector<Setting>& out) {
   out.push_back({"first_start", "s3_buckets", "names", "The S3 buckets that a new cluster makes.",
                  set_first_buckets,
                  [](const Config& c) { return values::list_of(c.first_start.s3_buckets); }});
-  out.push_back(flag_row(
+  out.push_back(values::flag_row(
       "first_start", "autopilot_join",
       "If true, a new cluster begins as after `cluster-admin autopilot set --join on`. Only the "
       "first of `cluster.initial_members` reads this.",

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "node/common/features.h"
 #include "node/common/shared_settings.h"
+#include "node/control/orders/settings_survey.h"
 #include "redis_formats/databases.h"
 #include "ring/birth.h"
 #include "ring/feeds.h"
