@@ -20,7 +20,7 @@ constexpr auto blocked_writes_patience = std::chrono::seconds(20);
 /// Each spare that is tried costs a plan.
 constexpr std::size_t spares_tried_most = 4;
 
-/// What the answering members say about one that has not answered.
+/// Sums up the other members' reports about a member that has not answered.
 struct Missed {
   std::optional<NodeId> heard_by;  // a member that still gets its gossip
   bool is_stopped = false;

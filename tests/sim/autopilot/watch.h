@@ -16,7 +16,7 @@ namespace coterie::sim {
 /// with the true state of the world and with the true time, and not with what the nodes report.
 class AutopilotWatch {
  public:
-  /// What an operator has begun and not ended yet.
+  /// The work that an operator has begun and not finished.
   struct Works {
     const SimNode* drained = nullptr;
     const SimNode* upgraded = nullptr;  ///< runs another version than the other members
@@ -26,7 +26,7 @@ class AutopilotWatch {
   AutopilotWatch(Scene& scene, const AimedLoad& load)
       : scene_(scene), load_(load), presence_(scene.cluster) {}
 
-  /// Watches from now on, until the run ends.
+  /// Checks each new epoch, from now until the run ends.
   void start();
 
   Works works;
