@@ -35,6 +35,18 @@ enum class RedisLayout : std::uint8_t {
   return layout == RedisLayout::tags ? "tags" : "atomic";
 }
 
+/// Says what a bucket does at its size limit. The numeric values are part of the epoch's encoding.
+enum class Eviction : std::uint8_t {
+  none = 0,      ///< it refuses further data
+  lru = 1,       ///< it deletes the keys that were used longest ago
+  expiring = 2,  ///< the same, but only among the keys that expire; users write `volatile`
+};
+
+[[nodiscard]] constexpr std::string_view name_of(Eviction eviction) {
+  if (eviction == Eviction::none) return "none";
+  return eviction == Eviction::lru ? "lru" : "volatile";
+}
+
 /// Returns R or W as users write it.
 [[nodiscard]] inline std::string quorum_text(SiteQuorum sites, std::uint32_t count) {
   if (sites == SiteQuorum::none) return std::to_string(count);
@@ -92,7 +104,21 @@ struct Bucket {
   /// and `w` are a majority of all copies, and requests do not use them.
   SiteQuorum r_sites = SiteQuorum::none;
   SiteQuorum w_sites = SiteQuorum::none;
+  /// The limit for the size of one copy of all records. 0 means that there is none.
+  std::uint64_t max_bytes = 0;
+  Eviction eviction = Eviction::none;
+  /// How often FLUSHDB has emptied the bucket. The Redis keys of a register with a lower number no
+  /// longer exist.
+  std::uint64_t flushes = 0;
+  /// Grows by one when a flush is prepared, and again when it is committed or given up.
+  std::uint64_t flush_step = 0;
 
+  /// Returns true while a flush is prepared. Requests wait meanwhile.
+  [[nodiscard]] bool is_flushing() const { return flush_step % 2 == 1; }
+  /// Returns true if only a cluster with EpochContents::has_large_changes can have this bucket.
+  [[nodiscard]] bool is_limited_or_flushed() const {
+    return max_bytes != 0 || eviction != Eviction::none || flush_step != 0;
+  }
   [[nodiscard]] bool has_site_quorums() const { return w_sites != SiteQuorum::none; }
   /// Returns true if the bucket's reads or writes depend on the site of the client.
   [[nodiscard]] bool is_local() const {

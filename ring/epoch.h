@@ -80,6 +80,9 @@ struct EpochContents {
   /// The sites of the new owners, while a resize changes them. Otherwise empty.
   std::vector<Site> new_sites = {};
   autopilot::State autopilot = {};
+  /// True if all members know wire::large_changes_feature, so that its formats may be stored. It is
+  /// never cleared.
+  bool has_large_changes = false;
 
   /// Returns true if the autopilot was set, or a member was balanced. Older builds refuse such an
   /// epoch.

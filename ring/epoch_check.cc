@@ -130,6 +130,9 @@ Result<void> check_buckets(const EpochContents& c) {
   for (const Bucket& bucket : c.buckets) {
     if (auto fine = check_bucket(bucket, c.replicas); !fine) return refuse(fine.error().message);
     if (!names.insert(bucket.name).second) return refuse("bucket " + bucket.name + " twice");
+    if (bucket.is_limited_or_flushed() && !c.has_large_changes) {
+      return refuse("bucket " + bucket.name + " has a size limit or a flush that is not allowed");
+    }
     if (!bucket.redis_database || bucket.is_staging()) continue;
     if (!databases.insert(*bucket.redis_database).second) return refuse("a Redis database twice");
   }

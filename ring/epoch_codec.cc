@@ -32,7 +32,9 @@ constexpr std::uint16_t format_feeds = 8;
 // The format version for epochs that use sites.
 constexpr std::uint16_t format_sites = 9;
 // The format version for epochs that use the autopilot, or have been balanced.
-constexpr std::uint16_t format = 10;
+constexpr std::uint16_t format_autopilot = 10;
+// The format version for epochs that allow large changes, flushes and size limits.
+constexpr std::uint16_t format = 11;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -66,7 +68,7 @@ void write(ByteWriter& writer, const Member& member, std::uint16_t version) {
   if (version < format_sites) return;
   writer.sized(member.site);
   writer.u8(member.is_witness ? 1 : 0);
-  if (version >= format) writer.varint(member.tilt);
+  if (version >= format_autopilot) writer.varint(member.tilt);
 }
 
 void write(ByteWriter& writer, const autopilot::State& state) {
@@ -92,7 +94,8 @@ void write(ByteWriter& writer, const autopilot::State& state) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (contents.uses_autopilot()) return format;
+  if (contents.has_large_changes) return format;
+  if (contents.uses_autopilot()) return format_autopilot;
   if (uses_sites(contents)) return format_sites;
   if (has_feeds(contents.buckets)) return format_feeds;
   if (has_compression(contents.buckets)) return format_packed;
@@ -132,6 +135,11 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   if (version < format_sites) return;
   writer.u8(std::to_underlying(bucket.r_sites));
   writer.u8(std::to_underlying(bucket.w_sites));
+  if (version < format) return;
+  writer.varint(bucket.max_bytes);
+  writer.u8(std::to_underlying(bucket.eviction));
+  writer.varint(bucket.flushes);
+  writer.varint(bucket.flush_step);
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -210,7 +218,7 @@ Bytes encode_contents(const EpochContents& contents) {
   if (version == format_settled) return out;
   writer.varint(contents.changes.size());
   for (const Change& change : contents.changes) write(writer, places, change);
-  if (version >= format) write(writer, contents.autopilot);
+  if (version >= format_autopilot) write(writer, contents.autopilot);
   return out;
 }
 
@@ -258,6 +266,7 @@ class Decoder {
   void read_head() {
     format_ = reader_.u16();
     out_.has_transactions = format_ == format_transactions;
+    out_.has_large_changes = format_ >= format;
     out_.number.lineage = reader_.u32();
     out_.number.number = reader_.u64();
     out_.cluster = read_id<ClusterId>();
@@ -298,7 +307,7 @@ class Decoder {
       if (format_ < format_sites) continue;
       member.site = reader_.sized();
       member.is_witness = reader_.u8() != 0;
-      if (format_ >= format) member.tilt = static_cast<std::uint32_t>(reader_.varint());
+      if (format_ >= format_autopilot) member.tilt = static_cast<std::uint32_t>(reader_.varint());
     }
     return {};
   }
@@ -371,9 +380,16 @@ class Decoder {
       bucket.r_sites = static_cast<SiteQuorum>(reader_.u8());
       bucket.w_sites = static_cast<SiteQuorum>(reader_.u8());
     }
+    if (format_ >= format) {
+      bucket.max_bytes = reader_.varint();
+      bucket.eviction = static_cast<Eviction>(reader_.u8());
+      bucket.flushes = reader_.varint();
+      bucket.flush_step = reader_.varint();
+    }
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
     if (layout > std::to_underlying(RedisLayout::atomic) ||
         compression > std::to_underlying(Compression::zstd) ||
+        bucket.eviction > Eviction::expiring ||
         std::max(bucket.r_sites, bucket.w_sites) > SiteQuorum::each) {
       return newer("a bucket's property");
     }
@@ -446,7 +462,7 @@ class Decoder {
   }
 
   Result<void> read_autopilot() {
-    if (format_ < format) return {};
+    if (format_ < format_autopilot) return {};
     autopilot::Policy& policy = out_.autopilot.policy;
     for (bool* flag : {&policy.joins, &policy.balances, &policy.is_dry_run}) {
       *flag = reader_.u8() != 0;

@@ -32,6 +32,9 @@ Result<void> check_constants(const Epoch& base, const Epoch& next) {
   if (base.contents().has_transactions && !next.contents().has_transactions) {
     return refuse_next("transactions cannot be turned off");
   }
+  if (base.contents().has_large_changes && !next.contents().has_large_changes) {
+    return refuse_next("large changes cannot be turned off");
+  }
   return {};
 }
 

@@ -263,6 +263,7 @@ struct ReplicaWrite {
   std::uint8_t owners = 0;
   /// Only for registers and their pages; see RegisterPrepare::uses_reserve.
   bool uses_reserve = false;
+  std::uint64_t flush_step = 0;  ///< see RegisterPrepare::flush_step
 };
 
 struct ReplicaWriteReply {
@@ -278,6 +279,7 @@ struct ReplicaRead {
   bool digest_only = false;
   /// True if the receiver is a fallback, which looks the record up in its hints.
   bool stands_in = false;
+  std::uint64_t flush_step = 0;  ///< see RegisterPrepare::flush_step
 };
 
 struct ReplicaReadReply {
@@ -545,6 +547,7 @@ struct BirthInfoReply {
   bool is_witness = false;
   /// As in NodeFactsReply. Empty from a build that refuses a first epoch with Redis settings.
   BytesView settings = {};
+  std::uint64_t features = 0;  ///< 0 from a build without large_changes_feature
 };
 
 /// Asks a node to store the first epoch durably. The reply is an EpochReply with the same epoch.

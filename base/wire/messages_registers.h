@@ -50,6 +50,8 @@ struct RegisterPrepare {
   Attempt attempt;
   /// True if the attempt adds no data of clients, so that an owner with a full disk takes part.
   bool uses_reserve = false;
+  /// Bucket::flush_step in the sender's epoch. An owner with a higher step refuses to vote.
+  std::uint64_t flush_step = 0;
 };
 
 struct RegisterPrepareReply {

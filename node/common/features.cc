@@ -57,6 +57,8 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::is_merging); }},
     {wire::autopilot_feature, "the autopilot or balanced partitions",
      [](const EpochContents& e) { return e.uses_autopilot(); }},
+    {wire::large_changes_feature, "size limits of buckets, or large changes of Redis keys",
+     [](const EpochContents& e) { return e.has_large_changes; }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},
@@ -78,6 +80,20 @@ bool epoch_uses(const EpochContents& epoch, std::uint64_t feature) {
 bool lacks_transactions(const EpochContents& epoch) {
   const auto is_used = [](const Bucket& one) { return one.is_linearizable() && !one.is_system(); };
   return !epoch.has_transactions && std::ranges::any_of(epoch.buckets, is_used);
+}
+
+bool lacks_large_changes(const EpochContents& epoch) {
+  const auto is_used = [](const Bucket& one) { return one.redis_layout != RedisLayout::none; };
+  return !epoch.has_large_changes && std::ranges::any_of(epoch.buckets, is_used);
+}
+
+bool allow_known_features(EpochContents& epoch, const RingView& view) {
+  const auto knows = [&](std::uint64_t bit) { return all_members_know(epoch.members, view, bit); };
+  const bool transactions = lacks_transactions(epoch) && knows(wire::transactions_feature);
+  const bool large_changes = lacks_large_changes(epoch) && knows(wire::large_changes_feature);
+  epoch.has_transactions |= transactions;
+  epoch.has_large_changes |= large_changes;
+  return transactions || large_changes;
 }
 
 bool all_members_know(std::span<const Member> members, const RingView& view,

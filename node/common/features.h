@@ -17,6 +17,11 @@ namespace coterie {
 
 /// Returns true if the epoch has buckets for transactions, but does not allow them yet.
 [[nodiscard]] bool lacks_transactions(const EpochContents& epoch);
+/// Returns true if the epoch has a linearizable Redis database, but does not allow large changes.
+[[nodiscard]] bool lacks_large_changes(const EpochContents& epoch);
+/// Allows those of these two features that the epoch lacks, if all members know them. Returns false
+/// if nothing has changed.
+bool allow_known_features(EpochContents& epoch, const RingView& view);
 
 /// For a member that is down, the last version in `view` counts. An unknown member knows nothing.
 [[nodiscard]] bool all_members_know(std::span<const Member> members, const RingView& view,

@@ -15,7 +15,8 @@ Applies::Start start_of(const Coordinator::Request& request, BytesView key,
           .partition = request.placement.partition,
           .key = key,
           .apply = apply,
-          .has_transactions = request.has_transactions};
+          .has_transactions = request.has_transactions,
+          .has_large_changes = request.has_large_changes};
 }
 
 }  // namespace

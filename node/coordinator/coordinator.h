@@ -48,7 +48,8 @@ class Coordinator {
     const Placement& placement;
     /// If true, the cursor that a scan returns must not reveal keys of other buckets.
     bool hides_other_buckets = false;
-    bool has_transactions = false;  ///< see EpochContents::has_transactions
+    bool has_transactions = false;   ///< see EpochContents::has_transactions
+    bool has_large_changes = false;  ///< see EpochContents::has_large_changes
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or

@@ -77,6 +77,11 @@ EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
   const auto knows = [features](std::uint64_t feature) { return (features & feature) != 0; };
   contents.autopilot = {};
   for (Member& member : contents.members) member.tilt = 0;
+  contents.has_large_changes = false;
+  for (Bucket& bucket : contents.buckets) {
+    bucket.max_bytes = bucket.flushes = bucket.flush_step = 0;
+    bucket.eviction = Eviction::none;
+  }
   if (!uses_sites(contents) || !knows(wire::sites_feature)) {
     hide_sites(contents);
     if (!has_feeds(contents.buckets) || !knows(wire::feeds_feature)) keep_routing(contents);

@@ -24,6 +24,7 @@ struct Call {
   std::uint64_t answered_through = 0;
   std::uint64_t default_time_to_live_ms = 0;
   std::uint64_t revision_base = 0;  ///< all revisions in the bucket are above this number
+  bool has_large_changes = false;   ///< see EpochContents::has_large_changes
   bool only_reads = false;
   /// True if an earlier attempt of this call may have been executed. The register then stores the
   /// answer even if the call writes nothing. If the earlier attempt turns up later, it gets that

@@ -32,6 +32,7 @@ const Error* known_excess(const Draft& draft, const std::optional<Answer>& earli
 std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, const Queued& each) {
   const Call& call = each.call;
   draft.set_revision_base(call.revision_base);
+  draft.set_large_changes(call.has_large_changes);
   draft.set_contested(each.has_lost_loan);
   const Error* known = each.refusal ? &*each.refusal : known_excess(draft, each.answer);
   auto result =

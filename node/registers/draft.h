@@ -79,6 +79,10 @@ class Draft {
   [[nodiscard]] bool announce(BytesView partition_key);
   /// Returns true if the current change is a transaction that had to begin again because of others.
   [[nodiscard]] bool was_contested() const { return was_contested_; }
+  /// Returns true if all members know the formats of wire::large_changes_feature.
+  [[nodiscard]] bool has_large_changes() const {
+    return (home_ == nullptr ? this : home_)->has_large_changes_;
+  }
   /// Returns the number of record lookups so far, also in other().
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
@@ -130,6 +134,7 @@ class Draft {
   void set_shown_ms(std::uint64_t time_ms) { shown_ms_ = time_ms; }
   /// Adds up to `most` pages that the draft lacks to Pages::missing().
   void want_pages(std::size_t most) { tree_.probe_all(pages_.missing().size() + most); }
+  void set_large_changes(bool has) { has_large_changes_ = has; }
   void set_contested(bool was) { was_contested_ = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
@@ -174,6 +179,7 @@ class Draft {
   std::uint64_t writes_ = 0;
   std::uint32_t expired_ = 0;
   bool was_contested_ = false;
+  bool has_large_changes_ = false;
   bool is_changed_ = false;
   bool has_written_ = false;  // whether the current change has written anything
 };

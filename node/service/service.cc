@@ -266,7 +266,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .deadline = deadline_of(in.call),
       .bucket = *place->bucket,
       .placement = placement,
-      .has_transactions = view_->epoch->contents().has_transactions};
+      .has_transactions = view_->epoch->contents().has_transactions,
+      .has_large_changes = view_->epoch->contents().has_large_changes};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false)) {

@@ -147,11 +147,17 @@ bool read_pages(ByteReader& reader, Register& value) {
          (value.height == 0 ? value.links.empty() : value.entries.empty() && !value.links.empty());
 }
 
-/// A register that no transaction has marked ends before this part, as in releases without them.
+bool has_marks(const Register& value) {
+  return value.marks.bar != 0 || value.marks.are_pending();
+}
+
+bool has_redis_numbers(const Register& value) {
+  return value.flushes != 0 || value.redis_keys;
+}
+
 void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
-  if (marks.bar == 0 && !marks.are_pending()) return;
   writer.varint(marks.bar);
-  writer.u8(marks.lock ? 1 : 0);
+  writer.u8(!marks.lock ? 0 : marks.lock->staged_after ? 2 : 1);
   if (marks.lock) {
     writer.sized(marks.lock->home);
     writer.u64(marks.lock->holder);
@@ -159,6 +165,7 @@ void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
     writer.varint(marks.lock->priority);
     writer.varint(marks.lock->revision);
     writer.varint(marks.lock->since_ms);
+    if (marks.lock->staged_after) writer.varint(*marks.lock->staged_after);
   }
   writer.varint(marks.decisions.size());
   for (const RegisterDecision& decision : marks.decisions) {
@@ -170,26 +177,43 @@ void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
 }
 
 bool read_marks(ByteReader& reader, TransactionMarks& marks) {
-  if (reader.left() == 0) return true;
   marks.bar = reader.varint();
   const std::uint8_t locks = reader.u8();
-  if (locks == 1) {
+  if (locks != 0) {
     marks.lock = {.home = Bytes(reader.sized()),
                   .holder = reader.u64(),
                   .ticket = reader.varint(),
                   .priority = reader.varint(),
                   .revision = reader.varint(),
                   .since_ms = reader.varint()};
+    if (locks == 2) marks.lock->staged_after = reader.varint();
   }
   const std::uint64_t count = reader.varint();
-  if (locks > 1 || count > reader.left() / decision_least) return false;
+  if (locks > 2 || count > reader.left() / decision_least) return false;
   for (std::uint64_t i = 0; i < count; ++i) {
     marks.decisions.push_back({.partition_key = Bytes(reader.sized()),
                                .holder = reader.u64(),
                                .revision = reader.varint(),
                                .writes = Bytes(reader.sized())});
   }
-  return marks.bar != 0 || marks.are_pending();
+  return true;
+}
+
+/// A register ends as early as it can, so that releases without the later parts can read it.
+void write_optional_parts(ByteWriter& writer, const Register& value) {
+  if (has_marks(value) || has_redis_numbers(value)) write_marks(writer, value.marks);
+  if (!has_redis_numbers(value)) return;
+  writer.varint(value.flushes);
+  writer.varint(value.redis_keys ? *value.redis_keys + 1 : 0);
+}
+
+bool read_optional_parts(ByteReader& reader, Register& value) {
+  if (reader.left() == 0) return true;
+  if (!read_marks(reader, value.marks)) return false;
+  if (reader.left() == 0) return has_marks(value);
+  value.flushes = reader.varint();
+  if (const std::uint64_t keys = reader.varint(); keys != 0) value.redis_keys = keys - 1;
+  return has_redis_numbers(value);
 }
 
 }  // namespace
@@ -260,7 +284,7 @@ Bytes encode_register(BytesView key, const Register& value) {
     }
   }
   write_pages(writer, value);
-  write_marks(writer, value.marks);
+  write_optional_parts(writer, value);
   writer.u64(record_checksum(key, out));
   return out;
 }
@@ -278,7 +302,7 @@ Result<Register> decode_register(BytesView key, BytesView bytes) {
   out->revision = reader.varint();
   if (!has_ballots || !reader.ok() || !read_entries(reader, out->entries) ||
       !read_clients(reader, out->clients) || !read_pages(reader, *out) ||
-      !read_marks(reader, out->marks) || !reader.finished()) {
+      !read_optional_parts(reader, *out) || !reader.finished()) {
     return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
   }
   return out;

@@ -117,6 +117,8 @@ struct RegisterLock {
   /// duplicate of the request takes.
   std::uint64_t revision = 0;
   std::uint64_t since_ms = 0;  ///< when the lock was taken, by the coordinator's wall clock
+  /// Only for the lock of a large change: pages with higher numbers belong to that change.
+  std::optional<std::uint64_t> staged_after = {};
 
   bool operator==(const RegisterLock&) const = default;
 };
@@ -170,6 +172,9 @@ struct Register {
   std::vector<HeldPage> held;
   std::vector<DroppedPage> dropped;
   TransactionMarks marks;
+  std::uint64_t flushes = 0;  ///< Bucket::flushes at the register's last change
+  /// The number of Redis keys, if `height` is not 0 and they have been counted.
+  std::optional<std::uint64_t> redis_keys = {};
 
   bool operator==(const Register&) const = default;
 };

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/common/shared_settings.h"
 #include "node/control/orders/settings_survey.h"
@@ -70,7 +71,8 @@ wire::BirthInfoReply Birth::info(bool is_empty) const {
           .weight = options_.config.node.weight,
           .site = options_.config.node.site,
           .is_witness = options_.config.node.is_witness,
-          .settings = own_settings_};
+          .settings = own_settings_,
+          .features = wire::own_features};
 }
 
 void Birth::resume(std::shared_ptr<const Epoch> proposal) {
@@ -120,6 +122,7 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
   } else {
     problems_.erase(from);
     settings_[from] = reply->settings;
+    features_[from] = reply->features;
     infos_[from] = {.id = reply->node,
                     .zone = std::string(reply->zone),
                     .weight = reply->weight,
@@ -167,6 +170,10 @@ Result<Epoch> Birth::with_settings(const Epoch& bare) const {
   while (redis::adopt_choices(first, redis::choose_for_empty(first.buckets, files))) {
     first.has_transactions = true;
   }
+  const auto is_new = [](const auto& member) {
+    return (member.second & wire::large_changes_feature) != 0;
+  };
+  first.has_large_changes = lacks_large_changes(first) && std::ranges::all_of(features_, is_new);
   return Epoch::make(std::move(first));
 }
 

@@ -99,6 +99,7 @@ class Birth {
   Bytes own_settings_;
   std::map<Address, Member> infos_;
   std::map<Address, Bytes> settings_;  // the encoded SharedSettings of each member
+  std::map<Address, std::uint64_t> features_;
   std::map<Address, std::string> problems_;
   std::map<Address, bool> accepted_;
   std::shared_ptr<const Epoch> fresh_;     // a proposed first epoch, not yet durable

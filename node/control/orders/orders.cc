@@ -127,25 +127,22 @@ void Orders::on_epoch() {
 }
 
 void Orders::look_at_versions() {
-  const auto is_due = [this](const EpochContents& epoch) {
-    return lacks_transactions(epoch) &&
-           all_members_know(epoch.members, *view_(), wire::transactions_feature);
-  };
-  if (is_allowing_transactions_ || !is_due(epochs_.newest()->contents())) return;
+  const EpochContents& newest = epochs_.newest()->contents();
+  if (is_allowing_features_ || !(lacks_transactions(newest) || lacks_large_changes(newest))) return;
+  if (EpochContents trial = newest; !allow_known_features(trial, *view_())) return;
   const auto alive = members_.alive();
   const auto is_before = [this](NodeId node) {
     return node < members_.self() && epochs_.newest()->member(node) != nullptr;
   };
   if (std::ranges::any_of(alive, is_before)) return;
-  is_allowing_transactions_ = true;
-  const auto allow = [is_due](EpochContents& next) -> Result<void> {
-    if (!is_due(next)) return fail(ErrorCode::refused, "the epoch has changed");
-    next.has_transactions = true;
-    return {};
+  is_allowing_features_ = true;
+  const auto allow = [this](EpochContents& next) -> Result<void> {
+    if (allow_known_features(next, *view_())) return {};
+    return fail(ErrorCode::refused, "the epoch has changed");
   };
   queue_.propose(allow, [this](const Result<void>& decided) {
-    is_allowing_transactions_ = false;
-    if (decided) log_.info("changes", "all members know transactions, so they are allowed now");
+    is_allowing_features_ = false;
+    if (decided) log_.info("changes", "all members are upgraded, so new features are allowed");
   });
 }
 
@@ -223,6 +220,9 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         auto fine = check_members_know(next.members, asked, wire::linearizable_buckets_feature);
         if (!fine) return fine;
         next.has_transactions |= all_members_know(next.members, asked, wire::transactions_feature);
+        next.has_large_changes |=
+            bucket.redis_layout != RedisLayout::none &&
+            all_members_know(next.members, asked, wire::large_changes_feature);
       }
       const bool has_sites = bucket.has_site_quorums();
       if (auto fine = check_if(has_sites, *view, wire::sites_feature); !fine) return fine;

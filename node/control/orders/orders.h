@@ -106,7 +106,7 @@ class Orders {
   StageOrders stage_orders_;
   ForcedLineage forced_lineage_;
   std::size_t under_way_ = 0;  // the number of orders in progress
-  bool is_allowing_transactions_ = false;
+  bool is_allowing_features_ = false;
 };
 
 }  // namespace coterie

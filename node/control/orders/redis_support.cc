@@ -48,8 +48,11 @@ Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
                          const RingView& view) {
   if (auto fine = check_may_use(view, wire::redis_layout_feature); !fine) return fine;
   next.has_transactions |= all_members_know(next.members, view, wire::transactions_feature);
-  if (redis::adopt_choices(next, order.choices)) return {};
-  return fail(ErrorCode::refused, "the buckets already have their Redis settings");
+  if (!redis::adopt_choices(next, order.choices)) {
+    return fail(ErrorCode::refused, "the buckets already have their Redis settings");
+  }
+  allow_known_features(next, view);
+  return {};
 }
 
 }  // namespace coterie

@@ -59,6 +59,7 @@ registers::Call call_of(const Applies::Start& start, const registers::Function& 
           .answered_through = start.apply.answered_through,
           .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
           .revision_base = start.bucket.revision_base,
+          .has_large_changes = start.has_large_changes,
           .only_reads = only_reads,
           .is_retry = start.apply.age_ms != 0,
           .was_sent_again = start.apply.age_ms != 0,

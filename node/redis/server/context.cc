@@ -20,7 +20,8 @@ Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layou
           .is_atomic = layout == RedisLayout::atomic,
           .is_merging = bucket.is_merging(),
           .may_spread = epoch.contents().has_transactions && bucket.is_linearizable() &&
-                        layout != RedisLayout::atomic};
+                        layout != RedisLayout::atomic,
+          .has_large_changes = epoch.contents().has_large_changes};
 }
 
 /// Returns the bucket that this node's file names for a number that no bucket has in the epoch.

@@ -86,6 +86,7 @@ struct Database {
   std::shared_ptr<const Bytes> permits = {};
   /// True if one request can work on keys with different tags (Request::may_spread).
   bool may_spread = false;
+  bool has_large_changes = false;  ///< see EpochContents::has_large_changes
 
   /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
   /// whole Redis key, and the sort key is empty.

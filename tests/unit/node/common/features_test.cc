@@ -29,6 +29,8 @@ TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
   also_needs(wire::redis_layout_feature);
   next.has_transactions = true;
   also_needs(wire::transactions_feature);
+  next.has_large_changes = true;
+  also_needs(wire::large_changes_feature);
   next.buckets.push_back({.id = BucketId{4},
                           .name = std::string(system_bucket_name),
                           .kind = BucketKind::linearizable});
