@@ -9,17 +9,6 @@
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
-namespace {
-
-std::optional<TimeForm> time_option(const Invocation& call, std::size_t index) {
-  if (call.has_value(index, "ex")) return TimeForm::ex;
-  if (call.has_value(index, "px")) return TimeForm::px;
-  if (call.has_value(index, "exat")) return TimeForm::exat;
-  if (call.has_value(index, "pxat")) return TimeForm::pxat;
-  return std::nullopt;
-}
-
-}  // namespace
 
 Slice slice_of(std::int64_t start, std::int64_t stop, std::size_t size) {
   const auto length = static_cast<std::int64_t>(size);
@@ -50,11 +39,29 @@ std::int64_t read_expiry(Invocation& call, std::size_t index, TimeForm form) {
   return time_ms;
 }
 
+std::optional<TextCondition> read_text_condition(const Invocation& call, std::size_t index) {
+  if (index + 1 >= call.words.size()) return std::nullopt;
+  const BytesView operand = call.words[index + 1];
+  if (call.is(index, "ifeq")) return TextCondition{true, false, operand};
+  if (call.is(index, "ifne")) return TextCondition{false, false, operand};
+  if (call.is(index, "ifdeq")) return TextCondition{true, true, operand};
+  if (call.is(index, "ifdne")) return TextCondition{false, true, operand};
+  return std::nullopt;
+}
+
+std::optional<TimeForm> time_option(const Invocation& call, std::size_t index) {
+  if (call.is(index, "ex")) return TimeForm::ex;
+  if (call.is(index, "px")) return TimeForm::px;
+  if (call.is(index, "exat")) return TimeForm::exat;
+  if (call.is(index, "pxat")) return TimeForm::pxat;
+  return std::nullopt;
+}
+
 SetOptions read_set_options(Invocation& call, std::size_t first) {
   SetOptions options;
   for (std::size_t i = first; i < call.words.size(); ++i) {
     const auto form = time_option(call, i);
-    if (form && options.form.value_or(*form) == *form) {
+    if (form && i + 1 < call.words.size() && options.form.value_or(*form) == *form) {
       options.form = form;
       options.time_index = ++i;
     } else if (call.is(i, "nx") && !options.xx) {
@@ -67,11 +74,16 @@ SetOptions read_set_options(Invocation& call, std::size_t first) {
       options.keepttl = true;
     } else if (call.is(i, "persist")) {
       options.persist = true;
+    } else if (const auto condition = read_text_condition(call, i);
+               condition && !options.condition && call.is(0, "set")) {
+      options.condition = condition;
+      ++i;
     } else {
       call.fail(syntax_error);
     }
   }
   if (options.form && (options.keepttl || options.persist)) call.fail(syntax_error);
+  if (options.condition && (options.nx || options.xx)) call.fail(syntax_error);
   return options;
 }
 

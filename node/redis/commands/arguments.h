@@ -36,6 +36,19 @@ enum class TimeForm : std::uint8_t { ex, px, exat, pxat };
 /// Parses the command's word at `index` as an expiry time. Returns milliseconds since 1970.
 [[nodiscard]] std::int64_t read_expiry(Invocation& call, std::size_t index, TimeForm form);
 
+/// A condition of SET or DELEX on the text of a string: IFEQ, IFNE, IFDEQ or IFDNE.
+struct TextCondition {
+  bool wants_equal = true;
+  bool compares_digest = false;
+  BytesView operand;
+};
+
+/// Parses the word at `index` and the next one. Returns nullopt if they are no such condition.
+[[nodiscard]] std::optional<TextCondition> read_text_condition(const Invocation& call,
+                                                               std::size_t index);
+/// Returns the form of a time option, or nullopt if the word at `index` is none.
+[[nodiscard]] std::optional<TimeForm> time_option(const Invocation& call, std::size_t index);
+
 /// The options of SET and GETEX.
 struct SetOptions {
   bool nx = false;
@@ -45,6 +58,7 @@ struct SetOptions {
   bool persist = false;
   std::optional<TimeForm> form;
   std::size_t time_index = 0;
+  std::optional<TextCondition> condition = {};
 };
 
 /// Parses the words from index `first` on.

@@ -106,12 +106,17 @@ void zmscore(Invocation& call) {
 
 template <End from>
 void zrank(Invocation& call) {
+  if (call.words.size() > 4) return call.fail_by_name("wrong number of arguments for");
+  const bool with_score = call.words.size() == 4;
+  if (with_score && !call.is(3, "withscore")) return call.fail(syntax_error);
   const auto set = SortedSet::open(call, call.words[1]);
   if (!set) return;
   const auto score = set->score(call.words[2]);
-  if (!score) return call.reply.null();
+  if (!score) return with_score ? call.reply.null_array() : call.reply.null();
   const std::size_t rank = set->rank({.score = *score, .name = call.words[2]});
+  if (with_score) call.reply.array(2);
   call.reply.count(from == End::front ? rank : set->size() - 1 - rank);
+  if (with_score) call.reply.number(*score);
 }
 
 /// Removes and returns up to `count` members. Sends the client an error if the key is not a sorted
@@ -187,8 +192,9 @@ constexpr std::array commands = {
              "Counts the members."),
     data_row("zscore", 3, readonly | fast, zscore, "Returns one member's score."),
     data_row("zmscore", -3, readonly | fast, zmscore, "Returns the scores of several members."),
-    data_row("zrank", 3, readonly | fast, zrank<End::front>, "Counts the members before a member."),
-    data_row("zrevrank", 3, readonly | fast, zrank<End::back>,
+    data_row("zrank", -3, readonly | fast, zrank<End::front>,
+             "Counts the members before a member."),
+    data_row("zrevrank", -3, readonly | fast, zrank<End::back>,
              "Counts the members after a member."),
     data_row("zcount", 4, readonly | fast, with<zcount_by, RangeBy::score>,
              "Counts the members between two scores."),

@@ -2,7 +2,9 @@
 #include <array>
 #include <string>
 
+#include "base/hash.h"
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/lcs.h"
@@ -16,12 +18,28 @@ std::optional<BytesView> text_of(const std::optional<Value>& present) {
   return present ? std::optional(present->text) : std::nullopt;
 }
 
+/// Returns the text's XXH3-64 in hexadecimal digits.
+Bytes digest_of(BytesView text) {
+  Bytes hash;
+  ByteWriter(hash).u64_sorted(hash64(text));
+  return hex_of(hash);
+}
+
+bool meets(Invocation& call, const std::optional<Value>& present, const TextCondition& condition) {
+  const auto text = text_of(present);
+  if (!text) return !condition.wants_equal;
+  if (!condition.compares_digest) return (*text == condition.operand) == condition.wants_equal;
+  if (condition.operand.size() != 16) call.fail("ERR must be exactly 16 hexadecimal characters");
+  return is_word(condition.operand, digest_of(*text)) == condition.wants_equal;
+}
+
 void set_with(Invocation& call, BytesView text, const SetOptions& options) {
   const BytesView key = call.words[1];
   auto expires_ms = static_cast<std::uint64_t>(expiry_of(call, options));
-  const auto present = options.get ? call.string(key) : call.data.find(key);
+  const auto present = options.get || options.condition ? call.string(key) : call.data.find(key);
+  const bool is_refused = options.condition ? !meets(call, present, *options.condition)
+                                            : (present ? options.nx : options.xx);
   if (call.has_failed) return;
-  const bool is_refused = present ? options.nx : options.xx;
   if (options.get) {
     call.reply.bulk_or_null(text_of(present));
   } else {
@@ -64,6 +82,35 @@ void getdel(Invocation& call) {
   get(call);
   if (call.has_failed || !call.data.remove(call.words[1])) return;
   call.notify(EventClass::generic, "del", call.words[1]);
+}
+
+void delete_if(Invocation& call, bool is_wanted) {
+  if (call.has_failed) return;
+  const bool is_removed = is_wanted && call.data.remove(call.words[1]);
+  if (is_removed) call.notify(EventClass::generic, "del", call.words[1]);
+  call.reply.integer(is_removed ? 1 : 0);
+}
+
+void delifeq(Invocation& call) {
+  delete_if(call, meets(call, call.string(call.words[1]), {.operand = call.words[2]}));
+}
+
+void delex(Invocation& call) {
+  if (call.words.size() == 2) return delete_if(call, true);
+  if (call.words.size() != 4) return call.fail_by_name("wrong number of arguments for");
+  const auto present = call.data.find(call.words[1]);
+  if (!present) return call.reply.integer(0);
+  if (present->type != Type::string) {
+    return call.fail("ERR Key should be of string type if conditions are specified");
+  }
+  const auto condition = read_text_condition(call, 2);
+  if (!condition) return call.fail("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  delete_if(call, meets(call, present, *condition));
+}
+
+void digest(Invocation& call) {
+  const auto text = text_of(call.string(call.words[1]));
+  if (!call.has_failed) text ? call.reply.bulk(digest_of(*text)) : call.reply.null();
 }
 
 void getex(Invocation& call) {
@@ -190,6 +237,10 @@ constexpr std::array commands = {
     data_row("psetex", 4, write, setex<TimeForm::px>, "Sets a string for some milliseconds."),
     data_row("getset", 3, write | fast, getset, "Sets a string and returns its old value."),
     data_row("getdel", 2, write | fast, getdel, "Returns a string and deletes it."),
+    data_row("delifeq", 3, write | fast, delifeq, "Deletes a string if it has the given value."),
+    data_row("delex", -2, write | fast, delex,
+             "Deletes a key, or a string that meets a condition."),
+    data_row("digest", 2, readonly | fast, digest, "Returns a hash value of a string, for IFDEQ."),
     data_row("getex", -2, write | fast, getex, "Returns a string and changes its expiry."),
     data_row("mget", -2, readonly | fast, mget, "Returns several strings.", only_keys,
              Split::values),

@@ -67,9 +67,10 @@ struct ReadOptions {
     if (i >= call.words.size()) return call.fail(syntax_error);
     const Words rest = call.words.subspan(i + 1);
     if (rest.size() % 2 != 0) {
-      return call.fail(
-          "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be "
-          "specified.");
+      return call.fail(needs_group ? "ERR Unbalanced 'xreadgroup' list of streams: for each stream "
+                                     "key an ID or '>' must be specified."
+                                   : "ERR Unbalanced 'xread' list of streams: for each stream key "
+                                     "an ID, '+', or '$' must be specified.");
     }
     if (needs_group && !has_group) call.fail("ERR Missing GROUP option for XREADGROUP");
     keys = rest.first(rest.size() / 2);
@@ -95,17 +96,21 @@ std::optional<StreamId> start_of(Invocation& call, const ReadOptions& options, s
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> "
           "<consumer> option.");
     }
-    return word == "$" ? stream->state().last : id_argument(call, word);
+    if (word == "+") {
+      const auto newest = stream->read({}, 1, End::back);
+      if (!newest.empty()) return newest.front().id.previous();
+    }
+    return word == "$" || word == "+" ? stream->state().last : id_argument(call, word);
   }
   if (call.has_waited && !stream->group(options.group)) {
     call.fail("NOGROUP the consumer group this client was blocked on no longer exists");
   }
   (void)open_group(call, key, options.group, " in XREADGROUP with GROUP option");
-  if (word == "$") {
-    call.fail(
-        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of "
-        "this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID "
-        "would just return an empty result set.");
+  if (word == "$" || word == "+") {
+    call.fail("ERR The " + Bytes(word) +
+              " ID is meaningless in the context of XREADGROUP: you want to read the history of "
+              "this consumer by specifying a proper ID, or use the > ID to get new messages. The " +
+              Bytes(word) + " ID would just return an empty result set.");
   }
   return word == ">" ? std::nullopt : std::optional(id_argument(call, word));
 }
@@ -173,11 +178,11 @@ std::optional<std::vector<Stream::Entry>> read_stream(Invocation& call, const Re
   return entries;
 }
 
-/// Replaces each "$" with the stream's current last id, for the later tries of a waiting XREAD.
+/// Replaces each "$" and "+" with the stream's last id, for the later tries of a waiting XREAD.
 /// Otherwise each try would skip the entries that were added since the try before it.
 void fix_last_ids(Invocation& call, const ReadOptions& options,
                   std::span<const std::optional<StreamId>> starts) {
-  if (std::ranges::count(options.ids, "$") == 0) return;
+  if (std::ranges::count(options.ids, "$") + std::ranges::count(options.ids, "+") == 0) return;
   std::vector<Bytes> ids;
   for (const auto& start : starts) ids.push_back(to_text(start.value_or(StreamId{})));
   const Words before = call.words.first(call.words.size() - ids.size());
