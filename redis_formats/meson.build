@@ -1,4 +1,4 @@
-redis_formats_lib = static_library('coterie_redis_formats', 'databases.cc', 'partition_key.cc', 'records.cc',
+redis_formats_lib = static_library('coterie_redis_formats', 'databases.cc', 'partition_key.cc', 'records.cc', 'hash_records.cc',
   'catalog_records.cc', 'stream_records.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: ring)

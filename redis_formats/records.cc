@@ -60,6 +60,20 @@ Bytes collection_head(Type type, std::uint64_t object) {
   return out;
 }
 
+Bytes hash_head(std::uint64_t object, const ExpiringFields& fields) {
+  Bytes out = collection_head(Type::hash, object);
+  ByteWriter writer(out);
+  writer.varint(fields.key_ms);
+  writer.u64(fields.first_ms);  // reads change this time, and must not make the head grow
+  writer.varint(fields.last_ms);
+  return out;
+}
+
+std::optional<ExpiringFields> read_expiring_fields(ByteReader& reader) {
+  if (reader.left() == 0) return std::nullopt;
+  return ExpiringFields{reader.varint(), reader.u64(), reader.varint()};
+}
+
 std::optional<Head> head_in(BytesView sort_key, BytesView value) {
   if (sort_key.size() < head_prefix_bytes || sort_key[0] != key_mark || value.empty()) {
     return std::nullopt;
@@ -68,7 +82,10 @@ std::optional<Head> head_in(BytesView sort_key, BytesView value) {
   if (!sort_key.starts_with(head_prefix(hash64(key)))) return std::nullopt;
   const auto type = static_cast<Type>(value[0]);
   if (type == Type::string) return Head{.key = key, .type = type, .text = value.substr(1)};
-  return Head{.key = key, .type = type, .text = {}, .object = ByteReader(value.substr(1)).varint()};
+  ByteReader reader(value.substr(1));
+  Head head{.key = key, .type = type, .text = {}, .object = reader.varint()};
+  if (type == Type::hash) head.fields = read_expiring_fields(reader);
+  return head;
 }
 
 std::optional<ElementKey> element_in(BytesView sort_key) {

@@ -42,11 +42,38 @@ inline constexpr std::size_t head_prefix_bytes = 9;
 /// Returns the value of a collection's head.
 [[nodiscard]] Bytes collection_head(Type type, std::uint64_t object);
 
+/// Returns the earlier of two expiry times, where 0 means never.
+[[nodiscard]] constexpr std::uint64_t earlier_expiry(std::uint64_t one_ms, std::uint64_t other_ms) {
+  return one_ms == 0 || (other_ms != 0 && other_ms < one_ms) ? other_ms : one_ms;
+}
+
+/// What the head of a hash says about its expiring fields (hash_records.h). Times are in
+/// milliseconds since 1970.
+struct ExpiringFields {
+  std::uint64_t key_ms = 0;    ///< when the key itself expires; 0 means never
+  std::uint64_t first_ms = 0;  ///< no field expires before this time; 0 if none expires
+  std::uint64_t last_ms = 0;   ///< when the last field expires; 0 if some field never does
+
+  /// Returns the expiry of the head's record. A hash ends with its key, or with its last field.
+  [[nodiscard]] std::uint64_t end_ms() const { return earlier_expiry(key_ms, last_ms); }
+  bool operator==(const ExpiringFields&) const = default;
+};
+/// Returns the value of the head of a hash with expiring fields.
+[[nodiscard]] Bytes hash_head(std::uint64_t object, const ExpiringFields& fields);
+/// Reads what follows the id in the value of a hash's head. Returns nullopt if nothing follows.
+[[nodiscard]] std::optional<ExpiringFields> read_expiring_fields(ByteReader& reader);
+
 struct Head {
   BytesView key;
   Type type{};
   BytesView text;            ///< the value of a string
   std::uint64_t object = 0;  ///< the id of a collection
+  std::optional<ExpiringFields> fields = {};
+
+  /// Returns the expiry that TTL shows, given that of the head's record.
+  [[nodiscard]] std::uint64_t key_expires_ms(std::uint64_t record_expires_ms) const {
+    return fields ? fields->key_ms : record_expires_ms;
+  }
 };
 /// Decodes a head. Returns nullopt for any other record. A head contains the hash of its key, so
 /// records of the native protocol are not mistaken for heads.

@@ -24,6 +24,9 @@ enum class Form : std::uint8_t {
   stream_7_0 = 19,
   set_listpack = 20,
   stream_7_2 = 21,
+  expiring_hash_of_valkey = 22,  ///< no release of Redis uses this number
+  expiring_hash = 24,
+  expiring_hash_listpack = 25,
   stream_8_6 = 26,
   stream_8_8 = 27,
 };
@@ -33,11 +36,16 @@ enum class Form : std::uint8_t {
 /// kind.
 enum class Listpacks : std::uint8_t { classic, since_redis_8_8 };
 
+/// Redis and Valkey have different forms for a hash whose fields expire, and neither reads the
+/// other's.
+enum class Dialect : std::uint8_t { redis, valkey };
+
 /// In a dump of functions, this byte stands before the code of each library.
 inline constexpr std::uint8_t library_mark = 245;
 
 inline constexpr std::uint16_t version_5_0 = 9;
 inline constexpr std::uint16_t version_7_0 = 10;
+inline constexpr std::uint16_t version_7_4 = 12;
 
 // The first byte of a length says how the rest is written. Below 0x40 it is the length. Below
 // 0x80, one more byte follows.

@@ -17,8 +17,7 @@ namespace coterie::redis::dump {
 inline constexpr BytesView malformed = "ERR Bad data format";
 inline constexpr BytesView too_large = "ERR the value is too large to be restored in one command";
 inline constexpr BytesView unknown_form =
-    "ERR Bad data format: Coterie cannot store this kind of value, such as a hash whose fields "
-    "expire, or the data of a module";
+    "ERR Bad data format: Coterie cannot store this kind of value, such as the data of a module";
 
 /// Reads the parts of a dump, and counts the memory that they take. It keeps the first
 /// error. After an error, texts are empty and repeat() stops.
@@ -99,11 +98,11 @@ class Source {
 
 [[nodiscard]] Dumped read_value(Source& source, Form form);
 
-[[nodiscard]] Form form_of(Type type);
+[[nodiscard]] Form form_of(const Dumped& value, Dialect dialect);
 void write_length(ByteWriter& writer, std::uint64_t length);
 void write_text(ByteWriter& writer, BytesView text);
-/// Writes the value in the form that form_of() returns for its type.
-void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks);
+/// Writes the value in the form that form_of() returns.
+void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks, Dialect dialect);
 
 /// Returns the checksum that Redis uses (CRC-64/Jones). To continue a checksum over further bytes,
 /// pass the previous result as `sum`.

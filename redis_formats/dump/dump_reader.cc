@@ -160,6 +160,46 @@ Dumped read_sorted_set(Source& source, Form form) {
   return out;
 }
 
+/// Valkey allows later times than Redis and Coterie. Such a time is lowered to the year 4199.
+std::uint64_t bounded_expiry(std::uint64_t time_ms) {
+  return std::min(time_ms, hashes::latest_expiry_ms);
+}
+
+/// Reads triples of a name, a value and an expiry, which is 0 for a field that stays.
+void read_packed_fields(Source& source, Dumped& hash) {
+  std::vector<Bytes> items;
+  source.items(read_listpack, items);
+  source.require(items.size() % 3 == 0);
+  for (std::size_t i = 0; i + 2 < items.size() && source.ok(); i += 3) {
+    const auto time_ms = source.number<std::uint64_t>(items[i + 2]);
+    hash.add_field({items[i], items[i + 1], bounded_expiry(time_ms)});
+  }
+}
+
+Dumped read_expiring_hash(Source& source, Form form) {
+  Dumped hash{.type = Type::hash};
+  const bool is_valkey = form == Form::expiring_hash_of_valkey;
+  const std::uint64_t first_ms = is_valkey ? 0 : bounded_expiry(source.bytes.u64());
+  if (form == Form::expiring_hash_listpack) {
+    read_packed_fields(source, hash);
+    return hash;
+  }
+  source.repeat([&] {
+    // Redis writes the distance from the first expiry plus one, or 0. Valkey writes the time, or
+    // -1.
+    const std::uint64_t distance = is_valkey ? 0 : bounded_expiry(source.length());
+    const Bytes name = source.text();
+    const Bytes value = source.text();
+    const auto time_ms =
+        static_cast<std::int64_t>(is_valkey ? source.bytes.u64() : first_ms + distance - 1);
+    const bool expires = is_valkey ? time_ms != -1 : distance != 0;
+    // A time before 1970 has passed, but 0 would mean never.
+    const auto expires_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 1));
+    hash.add_field({name, value, expires ? bounded_expiry(expires_ms) : 0});
+  });
+  return hash;
+}
+
 /// Reads one part of a long list. It is a listpack, or a single large element.
 void read_list_part(Source& source, std::vector<Bytes>& items) {
   const std::uint64_t kind = source.length();
@@ -217,6 +257,10 @@ Dumped read_value(Source& source, Form form) {
       source.items(form == Form::hash_ziplist ? read_ziplist : read_listpack, items);
       source.require(items.size() % 2 == 0);
       return {.type = Type::hash, .items = std::move(items)};
+    case Form::expiring_hash:
+    case Form::expiring_hash_listpack:
+    case Form::expiring_hash_of_valkey:
+      return read_expiring_hash(source, form);
     case Form::sorted_set:
     case Form::sorted_set_with_texts:
     case Form::sorted_set_ziplist:

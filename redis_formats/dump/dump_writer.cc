@@ -82,6 +82,22 @@ void write_stream(ByteWriter& writer, const DumpedStream& stream, Listpacks list
   for (const auto& group : stream.groups) write_group(writer, group);
 }
 
+void write_expiring_hash(ByteWriter& writer, const Dumped& hash, Dialect dialect) {
+  std::uint64_t first_ms = UINT64_MAX;
+  for (const std::uint64_t time_ms : hash.field_expiries_ms) {
+    if (time_ms != 0) first_ms = std::min(first_ms, time_ms);
+  }
+  if (dialect == Dialect::redis) writer.u64(first_ms);
+  write_length(writer, hash.field_expiries_ms.size());
+  for (std::size_t i = 0; i < hash.field_expiries_ms.size(); ++i) {
+    const auto [name, value, time_ms] = hash.field(i);
+    if (dialect == Dialect::redis) write_length(writer, time_ms == 0 ? 0 : time_ms - first_ms + 1);
+    write_text(writer, name);
+    write_text(writer, value);
+    if (dialect == Dialect::valkey) writer.u64(time_ms == 0 ? UINT64_MAX : time_ms);
+  }
+}
+
 }  // namespace
 
 std::uint64_t checksum_of(BytesView bytes, std::uint64_t sum) {
@@ -113,7 +129,11 @@ void write_text(ByteWriter& writer, BytesView text) {
   writer.raw(text);
 }
 
-Form form_of(Type type) {
+Form form_of(const Dumped& value, Dialect dialect) {
+  if (!value.field_expiries_ms.empty()) {
+    return dialect == Dialect::redis ? Form::expiring_hash : Form::expiring_hash_of_valkey;
+  }
+  const Type type = value.type;
   if (type == Type::string) return Form::string;
   if (type == Type::list) return Form::list;
   if (type == Type::set) return Form::set;
@@ -121,7 +141,8 @@ Form form_of(Type type) {
   return type == Type::sorted_set ? Form::sorted_set : Form::stream_7_0;
 }
 
-void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks) {
+void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks, Dialect dialect) {
+  if (!value.field_expiries_ms.empty()) return write_expiring_hash(writer, value, dialect);
   if (value.type == Type::stream) {
     write_stream(writer, value.stream, listpacks);
   } else if (value.type != Type::string) {
@@ -138,9 +159,10 @@ void write_value(ByteWriter& writer, const Dumped& value, Listpacks listpacks) {
 Bytes write_dump(const Dumped& value) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(std::to_underlying(dump::form_of(value.type)));
-  dump::write_value(writer, value, dump::Listpacks::classic);
-  seal_dump(out, value.type == Type::stream ? dump::version_7_0 : dump::version_5_0);
+  writer.u8(std::to_underlying(dump::form_of(value, dump::Dialect::redis)));
+  dump::write_value(writer, value, dump::Listpacks::classic, dump::Dialect::redis);
+  const auto version = value.type == Type::stream ? dump::version_7_0 : dump::version_5_0;
+  seal_dump(out, value.field_expiries_ms.empty() ? version : dump::version_7_4);
   return out;
 }
 

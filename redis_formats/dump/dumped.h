@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "redis_formats/hash_records.h"
 #include "redis_formats/records.h"
 
 namespace coterie::redis {
@@ -57,6 +58,15 @@ struct Dumped {
   std::vector<Bytes> items = {};
   std::vector<double> scores = {};  ///< of a sorted set: one for each item
   DumpedStream stream = {};
+  /// Empty, unless some field of a hash expires. Then it has the expiry of each field, in
+  /// milliseconds since 1970; 0 means never.
+  std::vector<std::uint64_t> field_expiries_ms = {};
+
+  /// Appends a field to a hash.
+  void add_field(const hashes::Field& field);
+  [[nodiscard]] hashes::Field field(std::size_t index) const;
+  /// Removes the fields of a hash that have expired. Returns true if it had only such fields.
+  bool drop_expired_fields(std::uint64_t now_ms);
 
   bool operator==(const Dumped&) const = default;
 };
@@ -64,7 +74,8 @@ struct Dumped {
 /// Reads the answer of a DUMP of Redis or Valkey. The value may take about `most_bytes` of
 /// memory. The error is the text for a Redis client.
 [[nodiscard]] std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes);
-/// Returns a dump that Redis 5 and later can restore. A stream needs Redis 7.
+/// Returns a dump that Redis 5 and later can restore. A stream needs Redis 7, and a hash whose
+/// fields expire needs Redis 7.4.
 [[nodiscard]] Bytes write_dump(const Dumped& value);
 /// Reads the answer of FUNCTION DUMP, and returns the code of each library.
 [[nodiscard]] std::expected<std::vector<Bytes>, BytesView> read_function_dump(

@@ -15,9 +15,6 @@ namespace rdb {
 // form of a value, which a key and the value follow.
 enum Code : std::uint8_t {
   module_value = 7,
-  valkey_expiring_hash = 22,
-  expiring_hash = 24,
-  expiring_hash_listpack = 25,
   slot_sizes = 244,
   library = 245,
   module_state = 247,
@@ -46,20 +43,6 @@ void skip_module(dump::Source& source) {
     if (kind == 3 || kind == 4) source.bytes.raw(kind == 3 ? 4 : 8);
     if (kind == 5) source.text();
   }
-}
-
-void skip_expiring_hash(dump::Source& source, std::uint8_t code) {
-  if (code != valkey_expiring_hash) source.bytes.u64();  // the earliest expiry
-  if (code == expiring_hash_listpack) {
-    source.text();
-    return;
-  }
-  source.repeat([&] {
-    if (code == expiring_hash) source.length();
-    source.text();
-    source.text();
-    if (code == valkey_expiring_hash) source.bytes.u64();
-  });
 }
 
 void skip_lengths(dump::Source& source, int count) {
@@ -128,7 +111,6 @@ void RdbReader::consume(std::size_t size) {
 Result<void> RdbReader::read_header() {
   if (auto good = fill(rdb::header_bytes); !good) return good;
   if (!begins_rdb(unread())) return refuse("is not an RDB file, or its beginning is damaged");
-  is_valkey_ = unread().starts_with("VALKEY");
   std::from_chars(unread().data() + 6, unread().data() + rdb::header_bytes, version_);
   consume(rdb::header_bytes);
   return {};
@@ -198,10 +180,6 @@ bool RdbReader::read_key(dump::Source& source, std::uint8_t code, Saved& out) co
   if (code == rdb::module_value) {
     rdb::skip_module(source);
     out.problem = "Coterie cannot store the value of a module";
-  } else if (is_valkey_ ? code == rdb::valkey_expiring_hash
-                        : code == rdb::expiring_hash || code == rdb::expiring_hash_listpack) {
-    rdb::skip_expiring_hash(source, code);
-    out.problem = "Coterie cannot store a hash whose fields expire";
   } else {
     out.value = dump::read_value(source, dump::Form{code});
     // Old servers have saved empty collections. Redis skips them, too.
@@ -246,9 +224,9 @@ Bytes RdbWriter::add(const Saved& saved) {
       writer.u8(rdb::expiry_in_ms);
       writer.u64(saved.expires_ms);
     }
-    writer.u8(std::to_underlying(dump::form_of(saved.value.type)));
+    writer.u8(std::to_underlying(dump::form_of(saved.value, dialect_)));
     dump::write_text(writer, saved.key);
-    dump::write_value(writer, saved.value, listpacks_);
+    dump::write_value(writer, saved.value, listpacks_, dialect_);
   }
   checksum_ = dump::checksum_of(out, checksum_);
   return out;

@@ -68,16 +68,19 @@ class RdbReader {
   std::uint64_t offset_ = 0;  // the bytes of the file that have been consumed
   std::uint64_t checksum_ = 0;
   bool has_all_ = false;  // true if buffer_ reaches the end of the file
-  bool is_valkey_ = false;
   unsigned version_ = 0;
   std::uint32_t database_ = 0;
 };
 
-/// Makes the bytes of an RDB file. Redis 5 and later load it; streams and libraries need Redis 7.
+/// Makes the bytes of an RDB file. Redis 5 and later load it; streams and libraries need Redis 7,
+/// and expiring fields Redis 7.4. Only Valkey 9 and later load a file in the dialect of Valkey.
 class RdbWriter {
  public:
-  explicit RdbWriter(dump::Listpacks listpacks = dump::Listpacks::classic)
-      : listpacks_(listpacks) {}
+  explicit RdbWriter(dump::Listpacks listpacks = dump::Listpacks::classic,
+                     dump::Dialect dialect = dump::Dialect::redis)
+      : listpacks_(listpacks),
+        dialect_(dialect),
+        header_(dialect == dump::Dialect::redis ? "REDIS0009" : "VALKEY080") {}
 
   /// Returns the next bytes of the file. No key may come twice.
   [[nodiscard]] Bytes add(const Saved& saved);
@@ -86,7 +89,8 @@ class RdbWriter {
 
  private:
   dump::Listpacks listpacks_;
-  Bytes header_ = "REDIS0009";  // empty once it has been returned
+  dump::Dialect dialect_;
+  Bytes header_;  // empty once it has been returned
   std::optional<std::uint32_t> database_;
   std::uint64_t checksum_ = 0;
 };

@@ -55,11 +55,14 @@ bool add_stored_element(Dumped& collection, BytesView key, BytesView value) {
     collection.items.emplace_back(value);
     return true;
   }
+  if (collection.type == Type::hash) {
+    if (const auto field = hashes::field_in(key, value)) collection.add_field(*field);
+    return true;
+  }
   // In a sorted set, each rank_key() comes after every member_key().
   ByteReader member(key);
   if (member.u64_sorted() >> member_cursor_bits != 0) return false;
   collection.items.emplace_back(member.raw(member.left()));
-  if (collection.type == Type::hash) collection.items.emplace_back(value);
   if (collection.type == Type::sorted_set) collection.scores.push_back(decode_score(value));
   return true;
 }

@@ -62,16 +62,25 @@ TEST_CASE("a text that begins like an RDB file is still a text") {
 }
 
 TEST_CASE("the keys behind a value that cannot be stored are still read") {
-  const Bytes time(8, 1);
   const Bytes module = "\x09\2\7\3abcd\4abcdefgh\5\1x\0"s;
-  for (const Bytes& file :
-       {"REDIS0009\7\1k" + module, "REDIS0012\x18\1k" + time + "\1\5\1f\1v",
-        "REDIS0012\x19\1k" + time + "\3any", "VALKEY080\x16\1k\1\1f\1v" + time}) {
-    const auto keys = keys_in(file + "\0\1n\1v"s);
+  const auto keys = keys_in("REDIS0009\7\1k" + module + "\0\1n\1v"s);
+  REQUIRE(keys);
+  REQUIRE(keys->size() == 2);
+  CHECK(keys->front().problem.starts_with("Coterie cannot store"));
+  CHECK(keys->back() == redis::Saved{.key = "n", .value = {.items = {"v"}}});
+}
+
+TEST_CASE("the expiry of fields is read in both forms of Redis, and in that of Valkey") {
+  const Bytes time = "\x64\0\0\0\0\0\0\0"s;
+  const Bytes listpack = "\x17\0\0\0\6\0\x81"s + "f\2\x81v\2\x64\1\x81g\2\x81w\2\0\1\xff"s;
+  const redis::Dumped hash{
+      .type = redis::Type::hash, .items = {"f", "v", "g", "w"}, .field_expiries_ms = {100, 0}};
+  for (const Bytes& file : {"REDIS0012\x18\1k" + time + "\2\1\1f\1v\0\1g\1w"s,
+                            "REDIS0012\x19\1k" + time + '\x17' + listpack,
+                            "VALKEY080\x16\1k\2\1f\1v" + time + "\1g\1w" + Bytes(8, '\xff')}) {
+    const auto keys = keys_in(file);
     REQUIRE(keys);
-    REQUIRE(keys->size() == 2);
-    CHECK(keys->front().problem.starts_with("Coterie cannot store"));
-    CHECK(keys->back() == redis::Saved{.key = "n", .value = {.items = {"v"}}});
+    CHECK(*keys == std::vector<redis::Saved>{{.key = "k", .value = hash}});
   }
 }
 
