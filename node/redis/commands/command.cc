@@ -96,10 +96,11 @@ void Invocation::notify_result(EventClass event_class, BytesView event, BytesVie
 
 std::span<const Group> all_groups() {
   static const std::array groups = {
-      key_commands(),         string_commands(),     bit_commands(),        hash_commands(),
-      list_commands(),        set_commands(),        sorted_set_commands(), stream_commands(),
-      counter_commands(),     geo_commands(),        dump_commands(),       script_commands(),
-      transaction_commands(), connection_commands(), pubsub_commands(),     server_commands(),
+      key_commands(),          string_commands(),      bit_commands(),        hash_commands(),
+      field_expiry_commands(), list_commands(),        set_commands(),        sorted_set_commands(),
+      stream_commands(),       counter_commands(),     geo_commands(),        dump_commands(),
+      script_commands(),       transaction_commands(), connection_commands(), pubsub_commands(),
+      server_commands(),
   };
   return groups;
 }

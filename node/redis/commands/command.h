@@ -227,6 +227,7 @@ struct Group {
 [[nodiscard]] Group string_commands();
 [[nodiscard]] Group bit_commands();
 [[nodiscard]] Group hash_commands();
+[[nodiscard]] Group field_expiry_commands();
 [[nodiscard]] Group list_commands();
 [[nodiscard]] Group set_commands();
 [[nodiscard]] Group sorted_set_commands();

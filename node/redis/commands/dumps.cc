@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/redis_limits.h"
+#include "node/redis/commands/hash.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
@@ -17,6 +18,10 @@ Dumped copy_of(Keyspace& data, BytesView key, const Value& value) {
   if (value.type == Type::string) return {.items = {Bytes(value.text)}};
   Dumped out{.type = value.type};
   const Elements elements = data.open(key, value.type);
+  if (value.type == Type::hash) {
+    for (const Hash::Field& field : Hash(elements).all()) out.add_field(field);
+    return out;
+  }
   for (std::size_t i = 0; i < elements.size(); ++i) {
     const Elements::Element element = elements.at(i);
     if (!add_stored_element(out, element.key, element.value)) break;
@@ -52,12 +57,15 @@ void fill(Keyspace& data, BytesView key, const Dumped& value) {
   } else if (value.type == Type::sorted_set) {
     SortedSet set(elements);
     for (std::size_t i = 0; i < items.size(); ++i) set.put({value.scores[i], items[i]});
+  } else if (value.type == Type::hash) {
+    Hash hash(elements);
+    for (std::size_t i = 0; i < items.size() / 2; ++i) {
+      const Hash::Field field = value.field(i);
+      if (field.expires_ms == 0 || !hash.has_passed(field.expires_ms)) hash.put(field);
+    }
   } else {
     Members members(elements, value.type);
-    const bool is_hash = value.type == Type::hash;
-    for (std::size_t i = 0; i < items.size(); i += is_hash ? 2 : 1) {
-      members.put(items[i], is_hash ? BytesView(items[i + 1]) : BytesView());
-    }
+    for (const Bytes& item : items) members.put(item);
   }
 }
 
@@ -94,6 +102,8 @@ void restore(Invocation& call) {
   if (call.has_failed) return;
   const auto value = read_dump(call.words[3], limits::redis_restored_bytes);
   if (!value) return call.fail(value.error());
+  if (!value->field_expiries_ms.empty()) require_field_expiry(call);
+  if (call.has_failed) return;
   const bool existed = call.data.remove(key);
   fill(call.data, key, *value);
   if (time != 0) expire_at(call.data, key, expires_ms);

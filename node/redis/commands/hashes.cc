@@ -4,6 +4,7 @@
 
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/commands/hash.h"
 #include "node/redis/commands/members.h"
 #include "node/redis/formats/numbers.h"
 
@@ -11,8 +12,8 @@ namespace coterie::redis {
 namespace {
 namespace on_hashes {
 
-std::optional<Members> open(Invocation& call) {
-  return Members::open(call, call.words[1], Type::hash);
+std::optional<Hash> open(Invocation& call) {
+  return Hash::open(call, call.words[1]);
 }
 
 void hset(Invocation& call) {
@@ -22,7 +23,7 @@ void hset(Invocation& call) {
   std::size_t added = 0;
   for (std::size_t i = 2; i < call.words.size(); i += 2) {
     if (!hash->find(call.words[i])) ++added;
-    hash->put(call.words[i], call.words[i + 1]);
+    hash->put({call.words[i], call.words[i + 1]});
   }
   call.notify(EventClass::hash, "hset", call.words[1]);
   call.is(0, "hmset") ? call.reply.ok() : call.reply.count(added);
@@ -32,24 +33,25 @@ void hsetnx(Invocation& call) {
   auto hash = open(call);
   if (!hash) return;
   if (hash->find(call.words[2])) return call.reply.integer(0);
-  hash->put(call.words[2], call.words[3]);
+  hash->put({call.words[2], call.words[3]});
   call.notify(EventClass::hash, "hset", call.words[1]);
   call.reply.integer(1);
 }
 
 void hget(Invocation& call) {
-  if (const auto hash = open(call)) call.reply.bulk_or_null(hash->find(call.words[2]));
+  if (const auto hash = open(call)) call.reply.bulk_or_null(hash->value_of(call.words[2]));
 }
 
 void hstrlen(Invocation& call) {
-  if (const auto hash = open(call)) call.reply.count(hash->find(call.words[2]).value_or("").size());
+  if (const auto hash = open(call))
+    call.reply.count(hash->value_of(call.words[2]).value_or("").size());
 }
 
 void hmget(Invocation& call) {
   const auto hash = open(call);
   if (!hash) return;
   std::vector<std::optional<BytesView>> values;
-  for (const BytesView field : call.words.subspan(2)) values.push_back(hash->find(field));
+  for (const BytesView field : call.words.subspan(2)) values.push_back(hash->value_of(field));
   answer_values(call, values);
 }
 
@@ -58,10 +60,9 @@ enum class Shown : std::uint8_t { names, values, both };
 void show(Invocation& call, Shown shown) {
   const auto hash = open(call);
   if (!hash) return;
-  const std::size_t size = hash->size();
-  shown == Shown::both ? call.reply.map(size) : call.reply.array(size);
-  for (std::size_t i = 0; i < size; ++i) {
-    const Members::Entry field = hash->at(i);
+  const std::vector<Hash::Field> fields = hash->all();
+  shown == Shown::both ? call.reply.map(fields.size()) : call.reply.array(fields.size());
+  for (const Hash::Field& field : fields) {
     if (shown != Shown::values) call.reply.bulk(field.name);
     if (shown != Shown::names) call.reply.bulk(field.value);
   }
@@ -71,11 +72,12 @@ void hincrby(Invocation& call) {
   const std::int64_t step = call.integer(3);
   auto hash = open(call);
   if (!hash) return;
-  const auto old = read_integer(hash->find(call.words[2]).value_or("0"));
+  const Hash::Field field = hash->find(call.words[2]).value_or(Hash::Field{.value = "0"});
+  const auto old = read_integer(field.value);
   if (!old) return call.fail(field_not_an_integer);
   const std::int64_t sum = add_integers(call, *old, step);
   if (call.has_failed) return;
-  hash->put(call.words[2], std::to_string(sum));
+  hash->put({call.words[2], std::to_string(sum), field.expires_ms});
   call.notify(EventClass::hash, "hincrby", call.words[1]);
   call.reply.integer(sum);
 }
@@ -86,11 +88,12 @@ void hincrbyfloat(Invocation& call) {
   if (std::isinf(*step)) return call.fail("ERR value is NaN or Infinity");
   auto hash = open(call);
   if (!hash) return;
-  const auto old = read_long_number(hash->find(call.words[2]).value_or("0"));
+  const Hash::Field field = hash->find(call.words[2]).value_or(Hash::Field{.value = "0"});
+  const auto old = read_long_number(field.value);
   if (!old) return call.fail("ERR hash value is not a float");
   const Bytes sum = add_numbers(call, *old, *step);
   if (call.has_failed) return;
-  hash->put(call.words[2], sum);
+  hash->put({call.words[2], sum, field.expires_ms});
   call.notify(EventClass::hash, "hincrbyfloat", call.words[1]);
   call.reply.bulk(sum);
 }

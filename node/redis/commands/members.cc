@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/redis_limits.h"
 #include "node/redis/commands/arguments.h"
+#include "node/redis/commands/hash.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/glob.h"
 #include "node/redis/formats/numbers.h"
@@ -49,19 +50,75 @@ std::int64_t read_random_count(Invocation& call, Type type) {
   return count;
 }
 
-/// Chooses members at random. A member may be chosen several times.
-std::vector<Members::Entry> draw_members(Invocation& call, const Members& members,
-                                         std::size_t count) {
-  const std::size_t size = members.size();
+/// Chooses `count` different indexes below `size`, or all of them.
+std::set<std::size_t> sample_indexes(std::size_t size, std::size_t count, Random& random) {
+  // Floyd's sampling algorithm picks distinct indexes with only one random number per index.
+  std::set<std::size_t> indexes;
+  for (std::size_t last = size - std::min(count, size); last < size; ++last) {
+    if (!indexes.insert(random.below(last + 1)).second) indexes.insert(last);
+  }
+  return indexes;
+}
+
+/// Chooses indexes below `size` at random. If `count` is negative, they may repeat.
+std::vector<std::size_t> draw_indexes(Invocation& call, std::size_t size, std::int64_t count) {
   if (size == 0) return {};
-  if (count > limits::redis_random_elements) {
+  if (count >= 0) {
+    const auto indexes = sample_indexes(size, magnitude(count), call.random);
+    return {indexes.begin(), indexes.end()};
+  }
+  if (magnitude(count) > limits::redis_random_elements) {
     call.fail("ERR value is out of range, the count must not be below -" +
               std::to_string(limits::redis_random_elements));
     return {};
   }
-  std::vector<Members::Entry> chosen(count);
-  for (auto& member : chosen) member = members.at(call.random.below(size));
-  return chosen;
+  std::vector<std::size_t> indexes(magnitude(count));
+  for (std::size_t& index : indexes) index = call.random.below(size);
+  return indexes;
+}
+
+void add_member_at(const Members& members, std::size_t index, std::vector<Members::Entry>& out) {
+  out.push_back(members.at(index));
+}
+
+void add_member_at(const Hash& hash, std::size_t index, std::vector<Members::Entry>& out) {
+  if (const auto field = hash.at(index))
+    out.push_back({.name = field->name, .value = field->value});
+}
+
+/// Calls `use` with the Hash or the Members at the command's key, unless the command fails.
+void use_members(Invocation& call, Type type, const auto& use) {
+  if (type == Type::hash) {
+    if (auto hash = Hash::open(call, call.words[1])) use(*hash);
+  } else if (auto members = Members::open(call, call.words[1], type)) {
+    use(*members);
+  }
+}
+
+struct MemberSearch {
+  std::size_t count = 10;
+  BytesView pattern = "*";
+  bool wants_values = true;
+};
+
+MemberSearch read_member_search(Invocation& call, Type type) {
+  MemberSearch search;
+  for (std::size_t i = 3; i < call.words.size(); ++i) {
+    if (call.has_value(i, "match")) {
+      search.pattern = call.words[++i];
+    } else if (call.has_value(i, "count") && call.integer(i + 1) > 0) {
+      search.count = std::min(magnitude(call.integer(++i)), limits::redis_scan_elements);
+    } else if (call.is(i, "novalues")) {
+      if (type != Type::hash) call.fail("ERR NOVALUES option can only be used in HSCAN");
+      search.wants_values = false;
+    } else if (call.is(i, "noscores")) {
+      if (type != Type::sorted_set) call.fail("ERR NOSCORES option can only be used in ZSCAN");
+      search.wants_values = false;
+    } else {
+      call.fail(syntax_error);
+    }
+  }
+  return search;
 }
 
 }  // namespace
@@ -78,39 +135,58 @@ Members::Entry Members::at(std::size_t index) const {
   return {.cursor = key.u64_sorted(), .name = key.raw(key.left()), .value = element.value};
 }
 
-std::size_t Members::position(std::uint64_t cursor) const {
-  Bytes key;
-  ByteWriter(key).u64_sorted(std::min<std::uint64_t>(cursor, 1ULL << member_cursor_bits));
-  return elements_.position(key);
+Members::Page Members::scan(std::uint64_t cursor, std::size_t count) const {
+  return scan_elements(elements_, {}, cursor, count);
 }
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
-  const std::size_t all = size();
-  // Floyd's sampling algorithm picks distinct indexes with only one random number per index.
-  std::set<std::size_t> indexes;
-  for (std::size_t last = all - std::min(count, all); last < all; ++last) {
-    if (!indexes.insert(random.below(last + 1)).second) indexes.insert(last);
-  }
   std::vector<Entry> chosen;
-  for (const std::size_t index : indexes) chosen.push_back(at(index));
+  for (const std::size_t index : sample_indexes(size(), count, random)) chosen.push_back(at(index));
   return chosen;
 }
 
+Members::Page scan_elements(const Elements& elements, BytesView mark, std::uint64_t cursor,
+                            std::size_t count) {
+  constexpr std::uint64_t cursor_end = 1ULL << member_cursor_bits;
+  const auto position = [&](std::uint64_t from) {
+    Bytes key(mark);
+    ByteWriter(key).u64_sorted(std::min(from, cursor_end));
+    return elements.position(key);
+  };
+  Members::Page page;
+  for (std::size_t i = position(cursor), end = position(cursor_end); i < end; ++i) {
+    const Elements::Element element = elements.at(i);
+    ByteReader key(element.key);
+    key.raw(mark.size());
+    const Members::Entry entry{key.u64_sorted(), key.raw(key.left()), element.value};
+    if (!key.ok()) break;  // a page is missing
+    // A cursor is a hash of a member's name, so a scan cannot resume between members with equal
+    // hashes. Return all such members in the same reply.
+    if (page.entries.size() >= count && entry.cursor != page.entries.back().cursor) {
+      page.next = entry.cursor;
+      break;
+    }
+    page.entries.push_back(entry);
+  }
+  return page;
+}
+
 void count_members(Invocation& call, Type type) {
-  const auto members = Members::open(call, call.words[1], type);
-  if (members) call.reply.count(members->size());
+  use_members(call, type, [&](const auto& members) { call.reply.count(members.size()); });
 }
 
 void has_member(Invocation& call, Type type) {
-  const auto members = Members::open(call, call.words[1], type);
-  if (members) call.reply.integer(members->find(call.words[2]) ? 1 : 0);
+  use_members(call, type, [&](const auto& members) {
+    call.reply.integer(members.find(call.words[2]) ? 1 : 0);
+  });
 }
 
 void remove_members(Invocation& call, Type type) {
-  auto members = Members::open(call, call.words[1], type);
-  if (!members) return;
   std::int64_t removed = 0;
-  for (const BytesView name : call.words.subspan(2)) removed += members->remove(name) ? 1 : 0;
+  use_members(call, type, [&](auto& members) {
+    for (const BytesView name : call.words.subspan(2)) removed += members.remove(name) ? 1 : 0;
+  });
+  if (call.has_failed) return;
   if (removed > 0 && type == Type::hash)
     call.notify_removal(EventClass::hash, "hdel", call.words[1]);
   if (removed > 0 && type == Type::set) call.notify_removal(EventClass::set, "srem", call.words[1]);
@@ -119,38 +195,26 @@ void remove_members(Invocation& call, Type type) {
 
 void scan_members(Invocation& call, Type type) {
   const std::uint64_t cursor = read_member_cursor(call);
-  const auto members = Members::open(call, call.words[1], type);
-  if (!members) return;
-  const std::size_t size = members->size();
-  std::size_t count = 10;
-  BytesView pattern = "*";
-  // Parse the MATCH and COUNT options. Like Redis, ignore them if the key does not exist.
-  for (std::size_t i = 3; i < call.words.size() && size != 0; i += 2) {
-    if (call.has_value(i, "match")) {
-      pattern = call.words[i + 1];
-    } else if (call.has_value(i, "count") && call.integer(i + 1) > 0) {
-      count = std::min(magnitude(call.integer(i + 1)), limits::redis_scan_elements);
-    } else {
-      return call.fail(syntax_error);
-    }
-  }
-  const std::size_t first = members->position(cursor);
-  // A cursor is a hash of a member's name, so a scan cannot resume between members with equal
-  // hashes. Return all such members in the same reply.
-  const std::size_t end =
-      first + count >= size ? size : members->position(members->at(first + count - 1).cursor + 1);
-  std::vector<Members::Entry> found;
-  for (std::size_t i = first; i < std::min(end, size); ++i) {
-    const Members::Entry member = members->at(i);
-    if (matches(pattern, member.name)) found.push_back(member);
-  }
+  MemberSearch search;
+  Members::Page page;
+  use_members(call, type, [&](const auto& members) {
+    // Like Redis, ignore the options if the key does not exist.
+    if (members.size() == 0) return;
+    search = read_member_search(call, type);
+    page = members.scan(cursor, search.count);
+  });
+  if (call.has_failed) return;
+  std::erase_if(page.entries,
+                [&](const auto& each) { return !matches(search.pattern, each.name); });
+  const bool with_values = search.wants_values && type != Type::set;
   call.reply.array(2);
-  call.reply.bulk(std::to_string(end < size ? members->at(end).cursor : 0));
-  call.reply.array(found.size() * (type == Type::set ? 1 : 2));
-  for (const auto& member : found) {
+  call.reply.bulk(std::to_string(page.next));
+  call.reply.array(page.entries.size() * (with_values ? 2 : 1));
+  for (const auto& member : page.entries) {
     call.reply.bulk(member.name);
-    if (type == Type::hash) call.reply.bulk(member.value);
-    if (type == Type::sorted_set) call.reply.bulk(print_number(decode_score(member.value)));
+    if (!with_values) continue;
+    type == Type::hash ? call.reply.bulk(member.value)
+                       : call.reply.bulk(print_number(decode_score(member.value)));
   }
 }
 
@@ -158,10 +222,13 @@ void random_members(Invocation& call, Type type) {
   const bool has_count = call.words.size() > 2;
   const bool with_values = call.words.size() > 3;
   const std::int64_t count = has_count ? read_random_count(call, type) : 1;
-  const auto members = Members::open(call, call.words[1], type);
-  if (!members) return;
-  const auto chosen = count < 0 ? draw_members(call, *members, magnitude(count))
-                                : members->sample(magnitude(count), call.random);
+  std::vector<Members::Entry> chosen;
+  use_members(call, type, [&](const auto& members) {
+    for (const std::size_t index : draw_indexes(call, members.size(), count)) {
+      add_member_at(members, index, chosen);
+    }
+  });
+  if (call.has_failed) return;
   if (!has_count) return chosen.empty() ? call.reply.null() : call.reply.bulk(chosen[0].name);
   std::size_t bytes = 0;
   for (const auto& each : chosen) bytes += each.name.size() + (with_values ? each.value.size() : 0);

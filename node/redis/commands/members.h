@@ -10,8 +10,9 @@
 
 namespace coterie::redis {
 
-/// The fields of a Redis hash, or the members of a set or sorted set, ordered by the hash values of
-/// their names. Modify a sorted set only through SortedSet.
+/// The members of a set or sorted set, ordered by the hash values of their names. Modify a sorted
+/// set only through SortedSet. The fields of a hash are stored alike, unless they expire (see
+/// Hash).
 class Members {
  public:
   struct Entry {
@@ -20,6 +21,11 @@ class Members {
     /// The value of a hash field, or the encoded score in a sorted set (see decode_score()). Empty
     /// in a plain set.
     BytesView value;
+  };
+  /// One answer of a scan.
+  struct Page {
+    std::vector<Entry> entries;
+    std::uint64_t next = 0;  ///< the cursor of the next page; 0 after the last one
   };
 
   Members(Elements elements, Type type) : elements_(std::move(elements)), type_(type) {}
@@ -31,8 +37,8 @@ class Members {
     return elements_.size() / (type_ == Type::sorted_set ? 2 : 1);
   }
   [[nodiscard]] Entry at(std::size_t index) const;
-  /// Returns the index of the first member whose scan cursor is not less than `cursor`.
-  [[nodiscard]] std::size_t position(std::uint64_t cursor) const;
+  /// Returns about `count` members, from `cursor` on.
+  [[nodiscard]] Page scan(std::uint64_t cursor, std::size_t count) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
   }
@@ -47,6 +53,10 @@ class Members {
   Elements elements_;
   Type type_;
 };
+
+/// Scans the elements whose keys consist of `mark` and a member_key().
+[[nodiscard]] Members::Page scan_elements(const Elements& elements, BytesView mark,
+                                          std::uint64_t cursor, std::size_t count);
 
 // Commands that share one implementation across several Redis types.
 void count_members(Invocation& call, Type type);   ///< runs HLEN, SCARD or ZCARD

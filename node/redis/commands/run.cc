@@ -4,16 +4,12 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/commands/hash.h"
 #include "node/redis/formats/request.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
 namespace {
-
-bool is_unchanged(const Keyspace& data, const Request::Watched& watched) {
-  const auto present = data.find(watched.key);
-  return (present ? present->revision : 0) == watched.revision;
-}
 
 std::vector<std::vector<BytesView>> take_listings(Request& request) {
   std::vector<std::vector<BytesView>> out;
@@ -61,8 +57,9 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   Random random(request->seed);
   Answer answer;
   answer.was_contested = draft.was_contested();
-  answer.is_aborted = !std::ranges::all_of(
-      request->watched, [&data](const Request::Watched& each) { return is_unchanged(data, each); });
+  answer.is_aborted = !std::ranges::all_of(request->watched, [&data](const Request::Watched& each) {
+    return revision_of(data, each.key) == each.revision;
+  });
   if (answer.is_aborted) {
     reply.null_array();
     answer.reply = reply.bytes();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/redis_limits.h"
+#include "node/redis/commands/hash.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/permits.h"
@@ -64,7 +65,7 @@ std::optional<BytesView> look_up(Invocation& call, BytesView pattern, BytesView 
   const bool is_field = arrow < pattern.size();
   if (!present || present->type != (is_field ? Type::hash : Type::string)) return std::nullopt;
   if (!is_field) return present->text;
-  return Members(call.data.open(key, Type::hash), Type::hash).find(pattern.substr(arrow + 2));
+  return Hash(call.data.open(key, Type::hash)).value_of(pattern.substr(arrow + 2));
 }
 
 void weigh(Invocation& call, const SortOptions& options, Weighed& each) {

@@ -1,6 +1,7 @@
 #include <array>
 
 #include "node/redis/commands/command.h"
+#include "node/redis/commands/hash.h"
 
 namespace coterie::redis {
 namespace {
@@ -10,8 +11,7 @@ namespace {
 void watch(Invocation& call) {
   call.reply.array(call.words.size() - 1);
   for (const BytesView key : call.words.subspan(1)) {
-    const auto present = call.data.find(key);
-    call.reply.integer(present ? static_cast<std::int64_t>(present->revision) : 0);
+    call.reply.integer(static_cast<std::int64_t>(revision_of(call.data, key)));
   }
 }
 

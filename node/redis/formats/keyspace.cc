@@ -28,12 +28,16 @@ std::uint64_t next_object(registers::Draft& draft) {
 
 Elements::Elements(registers::Draft& draft, BytesView key, Type type,
                    const std::optional<Value>& present)
-    : draft_(draft), head_key_(head_key(key)) {
-  const std::uint64_t object = present ? present->object : next_object(draft);
-  if (present) expires_ms_ = present->expires_ms;
-  head_ = collection_head(type, object);
-  prefix_ = element_prefix(object);
-  prefix_end_ = element_prefix(object + 1);
+    : draft_(draft),
+      head_key_(head_key(key)),
+      object_(present ? present->object : next_object(draft)) {
+  if (present) {
+    expires_ms_ = present->expires_ms;
+    fields_ = present->fields;
+  }
+  head_ = fields_ ? hash_head(object_, *fields_) : collection_head(type, object_);
+  prefix_ = element_prefix(object_);
+  prefix_end_ = element_prefix(object_ + 1);
 }
 
 /// Finds the range of the register's records that holds this collection's elements. The result is
@@ -66,9 +70,17 @@ std::optional<BytesView> Elements::find(BytesView element_key) const {
   return entry ? std::optional(entry->value) : std::nullopt;
 }
 
-void Elements::put(BytesView element_key, BytesView value) {
+void Elements::put(BytesView element_key, BytesView value, std::uint64_t expires_ms) {
   touch();
-  draft_.put(full(element_key), value, 0);
+  draft_.put(full(element_key), value, expires_ms);
+}
+
+void Elements::copy_from(const Elements& source) {
+  for (std::size_t i = 0; i < source.size(); ++i) {
+    const RegisterEntry entry = source.draft_.at(source.begin_ + i);
+    put(without_prefix(entry.sort_key, source.prefix_.size()), entry.value, entry.expires_ms);
+  }
+  if (source.fields_) set_expiring_fields(source.fields_);
 }
 
 bool Elements::remove(BytesView element_key) {
@@ -85,10 +97,19 @@ void Elements::remove_at(std::size_t first, std::size_t count) {
   after_removal();
 }
 
+void Elements::set_expiring_fields(std::optional<ExpiringFields> fields) {
+  if (fields) fields->key_ms = expires_ms_;
+  if (fields == fields_) return;
+  fields_ = fields;
+  head_ = fields ? hash_head(object_, *fields) : collection_head(Type::hash, object_);
+  put_head();
+}
+
 void Elements::after_removal() {
   if (!empty()) return touch();
   draft_.remove(head_key_);
   expires_ms_ = 0;
+  if (std::exchange(fields_, std::nullopt)) head_ = collection_head(Type::hash, object_);
 }
 
 Bytes Elements::full(BytesView element_key) const {
@@ -99,7 +120,11 @@ Bytes Elements::full(BytesView element_key) const {
 void Elements::touch() {
   const auto entry = draft_.get(head_key_);
   if (entry && entry->revision == draft_.next_revision()) return;
-  draft_.put(head_key_, head_, expires_ms_, prefix_);
+  put_head();
+}
+
+void Elements::put_head() {
+  draft_.put(head_key_, head_, fields_ ? fields_->end_ms() : expires_ms_, prefix_);
 }
 
 registers::Draft& Keyspace::draft_of(BytesView key) const {
@@ -117,6 +142,12 @@ std::optional<Value> Keyspace::find(BytesView key) const {
     value.text = reader.raw(reader.left());
   } else {
     value.object = reader.varint();
+  }
+  if (value.type == Type::hash) value.fields = read_expiring_fields(reader);
+  if (value.fields) {
+    // The record of an imported head may expire a moment after the time that the head states.
+    const std::uint64_t key_ms = value.fields->key_ms;
+    value.expires_ms = key_ms == 0 ? 0 : std::max(key_ms, entry->expires_ms);
   }
   return value;
 }
@@ -171,6 +202,12 @@ void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
   if (!entry) return;
   // An imported head does not own its elements yet. It must, or they would outlive it.
   const auto head = head_in(entry->sort_key, entry->value);
+  if (head && head->fields) {
+    ExpiringFields fields = *head->fields;
+    fields.key_ms = expires_ms;
+    return draft.put(entry->sort_key, hash_head(head->object, fields), fields.end_ms(),
+                     element_prefix(head->object));
+  }
   const bool is_collection = head && head->type != Type::string;
   draft.put(entry->sort_key, entry->value, expires_ms,
             is_collection ? element_prefix(head->object) : Bytes());
@@ -195,12 +232,7 @@ void Keyspace::copy(BytesView from, BytesView to) {
   if (!source) return;
   remove(to);
   if (source->type == Type::string) return put_string(to, source->text, source->expires_ms);
-  const Elements elements = open(from, source->type);
-  Elements copied = open(to, source->type);
-  for (std::size_t i = 0; i < elements.size(); ++i) {
-    const Elements::Element element = elements.at(i);
-    copied.put(element.key, element.value);
-  }
+  open(to, source->type).copy_from(open(from, source->type));
   if (source->expires_ms != 0) set_expiry(to, source->expires_ms);
 }
 

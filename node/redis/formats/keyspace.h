@@ -22,6 +22,7 @@ struct Value {
   std::uint64_t expires_ms = 0;
   BytesView text;            ///< the key's value, if its type is string
   std::uint64_t object = 0;  ///< the collection's id, part of its elements' sort keys
+  std::optional<ExpiringFields> fields = {};  ///< only for a hash with expiring fields
 };
 
 /// The elements of one list, set, hash, sorted set or stream. An element is a key and a value,
@@ -46,22 +47,34 @@ class Elements {
   [[nodiscard]] std::size_t position(BytesView element_key) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView element_key) const;
 
-  void put(BytesView element_key, BytesView value);
+  /// The register removes the element by itself at `expires_ms`, unless that is 0.
+  void put(BytesView element_key, BytesView value, std::uint64_t expires_ms = 0);
+  /// Fills an empty collection with the elements of another one.
+  void copy_from(const Elements& source);
   /// Removes an element from the collection. Returns false if there was no such element.
   bool remove(BytesView element_key);
   /// Removes `count` elements starting at index `first`, in logarithmic time.
   void remove_at(std::size_t first, std::size_t count);
+
+  [[nodiscard]] const std::optional<ExpiringFields>& expiring_fields() const { return fields_; }
+  /// Changes the head of a hash that is not empty. The key's own expiry stays as it is.
+  void set_expiring_fields(std::optional<ExpiringFields> fields);
+  /// Returns the time by which records expire, in milliseconds since 1970.
+  [[nodiscard]] std::uint64_t now_ms() const { return draft_.now_ms(); }
 
  private:
   void locate() const;
   void after_removal();
   [[nodiscard]] Bytes full(BytesView element_key) const;
   void touch();
+  void put_head();
 
   registers::Draft& draft_;
   Bytes head_key_;
   Bytes head_;  // the value of the head record, which describes the whole collection
+  std::uint64_t object_;
   std::uint64_t expires_ms_ = 0;
+  std::optional<ExpiringFields> fields_;
   Bytes prefix_;      // the common prefix of all elements' sort keys
   Bytes prefix_end_;  // the exclusive upper bound of the elements' sort keys
   // The cached index range of the collection's elements among the register's records. Any write to
@@ -81,6 +94,7 @@ class Keyspace {
       : draft_(draft), may_spread_(may_spread) {}
 
   [[nodiscard]] bool may_spread() const { return may_spread_; }
+  [[nodiscard]] bool has_large_changes() const { return draft_.has_large_changes(); }
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
   [[nodiscard]] bool holds(BytesView key, Type type) const {

@@ -14,6 +14,7 @@ constexpr BytesView takes_old_value = "two clients could both take the same valu
 constexpr BytesView rewrites_string = "of two concurrent changes to a string, one would be lost";
 constexpr BytesView spans_keys = "each key changes on its own";
 constexpr BytesView is_script = "another client could change what the script has read";
+constexpr BytesView lacks_field_expiry = "a key has one expiry for all its fields";
 constexpr BytesView lacks_type = "the only types are strings, counters, sets and hashes";
 
 struct Objection {
@@ -26,11 +27,15 @@ constexpr auto objections = std::to_array<Objection>({
     {"setnx", has_condition, "SET"},
     {"msetnx", has_condition, "MSET"},
     {"hsetnx", has_condition, "HSET"},
+    {"delifeq", has_condition, "DEL"},
+    {"delex", has_condition, "DEL"},
+    {"digest", has_condition, "GET"},
     {"watch", has_condition, "INCRBY, SADD or HINCRBY, which lose no concurrent change"},
     {"restore", has_condition, "SET, SADD or HSET"},
     {"restore-asking", has_condition, "SET, SADD or HSET"},
     {"getset", takes_old_value, "GET and SET"},
     {"getdel", takes_old_value, "GET and DEL"},
+    {"hgetdel", takes_old_value, "HMGET and HDEL"},
     {"spop", takes_old_value, "SRANDMEMBER and SREM"},
     {"append", rewrites_string, "SADD or HSET"},
     {"setrange", rewrites_string, "HSET"},
@@ -42,6 +47,7 @@ constexpr auto objections = std::to_array<Objection>({
     {"sunionstore", spans_keys, "SUNION and SADD"},
     {"sinterstore", spans_keys, "SINTER and SADD"},
     {"sdiffstore", spans_keys, "SDIFF and SADD"},
+    {"hash", lacks_field_expiry, "EXPIRE on the whole hash"},
     {"scripting", is_script, "MULTI on one key"},
     {"list", lacks_type},
     {"sorted-set", lacks_type},
@@ -71,6 +77,9 @@ std::optional<Bytes> refusal_of_set_options(Words options) {
   for (const BytesView word : options) {
     if (is_word(word, "nx") || is_word(word, "xx")) {
       return text_of({"set with NX or XX", has_condition, "SET without them"});
+    }
+    if (is_word(word.substr(0, 2), "if")) {
+      return text_of({"set with a condition", has_condition, "SET without it"});
     }
     if (is_word(word, "get")) return text_of({"set with GET", takes_old_value, "GET and SET"});
   }

@@ -45,12 +45,18 @@ constexpr BytesView cheap =
     "geoadd z 1 1 a,geopos z 5,geohash z 5,geodist z 5 6,georadius z 1 1 1 m,georadius_ro z 1 1 1 "
     "m,"
     "geosearch z frommember 5 byradius 9 m count 2 any,georadiusbymember z 5 9 m count 2 any,"
-    "georadiusbymember_ro z 5 9 m count 2 any,geosearchstore l z fromlonlat 1 1 bybox 1 1 m";
+    "georadiusbymember_ro z 5 9 m count 2 any,geosearchstore l z fromlonlat 1 1 bybox 1 1 m,"
+    "set t 1 ifeq 12,delifeq t 12,delex t ifne 1,digest t,zrank z 5 withscore,xread streams x +,"
+    "hexpire h 9 fields 1 5,hpexpire e 9 lt fields 1 5,hexpireat e 0 fields 1 5,hlen e,hget e 5,"
+    "hpexpireat e 9 fields 1 5,httl e fields 1 5,hpttl e fields 1 5,hexpiretime e fields 1 5,"
+    "hpexpiretime e fields 1 5,hpersist e fields 1 5,hgetex e ex 9 fields 1 5,hgetdel e fields 1 5,"
+    "hsetex new ex 9 fields 1 a 1,hset e 5 1,hdel e 5,hrandfield e -2,hscan e 0 count 1 novalues,"
+    "rename e new,expire e 9";
 // These commands read a whole collection.
 constexpr BytesView costly =
     "copy z new,sort l store l,sort_ro z,hgetall h,hkeys h,hvals h,smembers s,sunion s few,"
     "sunionstore s s few,zunion 2 z s,zunionstore z 2 z s,dump l,dump z,dump x,xrange x - +,"
-    "xgroup delconsumer x g c,xinfo stream x full count 0";
+    "xgroup delconsumer x g c,xinfo stream x full count 0,copy e new,hgetall e,dump e";
 
 std::vector<Bytes> parts_of(BytesView text, char separator) {
   std::istringstream stream{Bytes(text)};
@@ -61,6 +67,7 @@ std::vector<Bytes> parts_of(BytesView text, char separator) {
 
 Bytes answer_to(registers::Draft& draft, BytesView line) {
   const auto words = parts_of(line, ' ');
+  draft.set_large_changes(true);
   Request request;
   request.commands.emplace_back(words.begin(), words.end());
   const auto result = run(draft, encode(request));
@@ -80,6 +87,7 @@ std::vector<Bytes> filling(int elements) {
       "rpush l" + singles, "sadd s" + singles, "hset h" + pairs,
       "zadd z" + pairs,    "zadd n" + ties,    "set t 12",
       "sadd few 5 a",      "pfadd p b",        "xgroup create x g 0 mkstream"};
+  lines.push_back("hsetex e ex 60 fields " + std::to_string(elements) + pairs);
   for (int i = 0; i < elements; ++i) lines.push_back("xadd x " + std::to_string(i + 1) + " a 1");
   lines.push_back("xreadgroup group g c count " + std::to_string(elements - 3) + " streams x >");
   return lines;
@@ -87,9 +95,12 @@ std::vector<Bytes> filling(int elements) {
 
 /// Runs commands as one transaction. With `may_spread`, no key is in the home.
 Bytes transact(registers::TestBucket& bucket, const std::vector<Bytes>& lines, bool may_spread) {
-  static constexpr registers::Function function{
-      "redis", [](registers::Draft& draft, BytesView words) { return run(draft, words); },
-      only_reads};
+  static constexpr registers::Function function{"redis",
+                                                [](registers::Draft& draft, BytesView words) {
+                                                  draft.set_large_changes(true);
+                                                  return run(draft, words);
+                                                },
+                                                only_reads};
   Bytes arguments = encode(
       Request{.is_transaction = true, .is_whole_database = !may_spread, .may_spread = may_spread});
   for (const Bytes& line : lines) {
@@ -145,7 +156,7 @@ TEST_CASE("every command does the same to borrowed registers as to its own") {
   for (const bool may_spread : {false, true})
     transact(filled[may_spread ? 1 : 0], filling(20), may_spread);
   std::vector<Bytes> dumps;
-  for (const Bytes& key : parts_of("l s h z n t few p x new", ' ')) {
+  for (const Bytes& key : parts_of("l s h e z n t few p x new", ' ')) {
     dumps.insert(dumps.end(), {"dump " + key, "pttl " + key});
   }
   for (const Bytes& line :
@@ -156,6 +167,20 @@ TEST_CASE("every command does the same to borrowed registers as to its own") {
     CHECK(transact(borrowed, {line}, true) == transact(own, {line}, false));
     CHECK(transact(borrowed, dumps, true) == transact(own, dumps, false));
   }
+}
+
+TEST_CASE("a borrowed hash loses thousands of expired fields with a few pages") {
+  registers::TestBucket bucket;
+  const Bytes fields = filling(3000)[2].substr(std::size("hset h") - 1);
+  transact(bucket,
+           {"hsetex some px 50 fields 3000" + fields, "hset some stays 1",
+            "hsetex all px 50 fields 3000" + fields},
+           true);
+  bucket.now += std::chrono::milliseconds(50);
+  bucket.errands.clear();
+  CHECK(transact(bucket, {"hlen some", "hgetall some", "hget some 5", "exists all"}, true) ==
+        "*4\r\n:1\r\n*2\r\n$5\r\nstays\r\n$1\r\n1\r\n$-1\r\n:0\r\n");
+  CHECK(bucket.errands[registers::Errand::Kind::pages] < 25);
 }
 
 TEST_CASE("a transaction fetches many pages in few round trips") {
@@ -191,9 +216,10 @@ TEST_CASE("every command on data ends, whichever page is missing") {
     CHECK(pages > 0);
     tried.insert(parts_of(line, ' ')[0]);
   }
-  for (const Group& group : {key_commands(), string_commands(), bit_commands(), hash_commands(),
-                             list_commands(), set_commands(), sorted_set_commands(),
-                             stream_commands(), counter_commands(), geo_commands()}) {
+  for (const Group& group :
+       {key_commands(), string_commands(), bit_commands(), hash_commands(), field_expiry_commands(),
+        list_commands(), set_commands(), sorted_set_commands(), stream_commands(),
+        counter_commands(), geo_commands()}) {
     for (const Command& each : group.commands)
       CHECK_MESSAGE(tried.contains(Bytes(each.name)), Bytes(each.name));
   }

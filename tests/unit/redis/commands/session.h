@@ -33,6 +33,7 @@ class Session {
   Bytes run(const Request& request) {
     auto contents = stored_.empty() ? Register{} : *decode_register("key", stored_);
     registers::Draft draft(std::move(contents), {.now = now_, .key = "key"});
+    draft.set_large_changes(has_large_changes);
     const Bytes arguments = encode(request);
     const auto result = redis::run(draft, arguments, nullptr, &compiled_);
     if (!result) return result.error().message;
@@ -46,6 +47,7 @@ class Session {
   }
   void pass(std::chrono::milliseconds time) { now_ += time; }
 
+  bool has_large_changes = true;
   bool must_wait = false;   // whether the last command would wait for data
   std::size_t records = 0;  // the register's records after the last command
 
