@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/text/text.h"
+#include "redis_formats/hash_records.h"
 
 namespace coterie::client::feed {
 namespace {
@@ -39,7 +40,8 @@ std::optional<BytesView> redis_key_in(BytesView sort_key) {
 std::optional<Collection> collection_in(BytesView sort_key, const wire::StepResult& head) {
   const auto found = head.is_present ? redis::head_in(sort_key, head.value) : std::nullopt;
   if (!found || found->type == redis::Type::string) return std::nullopt;
-  return Collection{Bytes(found->key), found->type, found->object, head.expires_ms};
+  return Collection{Bytes(found->key), found->type, found->object,
+                    found->key_expires_ms(head.expires_ms)};
 }
 
 FeedEvent plain_event(BytesView key, BytesView sort_key, const wire::StepResult& record) {
@@ -77,6 +79,14 @@ std::optional<FeedEvent> element_event(const Collection& collection, BytesView e
     if (reader.u8() != redis::stream_entry_mark) return std::nullopt;
     out.sort_key = to_text(redis::read_id(reader));
     if (record.is_present) out.fields = fields_of_entry(std::exchange(out.values[0].value, {}));
+  } else if (collection.type == Type::hash) {
+    const auto field = redis::hashes::field_in(element_key, record.value);
+    if (!field) return std::nullopt;
+    out.sort_key = field->name;
+    if (record.is_present && field->expires_ms != 0) {
+      out.values[0].value = field->value;
+      out.values[0].expires_ms = redis::earlier_expiry(collection.expires_ms, field->expires_ms);
+    }
   } else {
     if (element_key.size() < member_cursor_bytes || element_key[0] != 0) return std::nullopt;
     out.sort_key = element_key.substr(member_cursor_bytes);

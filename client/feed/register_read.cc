@@ -3,10 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
 #include "ring/feeds.h"
 
 namespace coterie::client::feed {
+namespace {
+
+/// A field of a hash has one sort key while it expires, and another one while it does not. Returns
+/// the other one, or nullopt if this element cannot be a field.
+std::optional<Bytes> twin_of(const redis::ElementKey& element) {
+  const auto field = redis::hashes::field_in(element.key, {});
+  if (!field) return std::nullopt;
+  const Bytes lasting = redis::member_key(field->name);
+  const Bytes expiring = redis::hashes::body_key(field->name);
+  if (element.key != lasting && element.key != expiring) return std::nullopt;
+  return redis::element_prefix(element.object) + (element.key == lasting ? expiring : lasting);
+}
+
+}  // namespace
 
 RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
     : work_(work),
@@ -165,7 +180,8 @@ void RegisterRead::read_elements() {
   Names batch;
   std::optional<std::uint64_t> object;
   for (auto name = elements_.begin(); name != elements_.end() && has_room(batch);) {
-    const std::uint64_t own = redis::element_in(name->first)->object;
+    const redis::ElementKey element = *redis::element_in(name->first);
+    const std::uint64_t own = element.object;
     const auto key = known_.keys.find(own);
     if (key == known_.keys.end() && !known_.is_complete) {
       spans_.push_back({.purpose = Span::For::heads,
@@ -179,20 +195,35 @@ void RegisterRead::read_elements() {
     }
     if (std::exchange(object, own) != own) batch.add(redis::head_key(key->second));
     batch.add((name++)->first);
+    if (auto twin = twin_of(element)) batch.add(*std::move(twin));
   }
   if (batch.names.empty()) return step();
-  read_names(std::move(batch.names),
-             [this](const auto& read, const Records& records, auto /*revision*/) {
-               std::optional<Collection> collection;
-               for (std::size_t i = 0; i < read.size(); ++i) {
-                 const auto element = redis::element_in(read[i]);
-                 if (!element) collection = collection_in(read[i], records[i]);
-                 if (element && collection && collection->object == element->object) {
-                   deliver(element_event(*collection, element->key, records[i]));
-                 }
-                 elements_.erase(read[i]);
-               }
-             });
+  read_names(std::move(batch.names), [this](const auto& read, const Records& records,
+                                            auto /*revision*/) { take_elements(read, records); });
+}
+
+/// Each head is followed by its elements, and an element by its twin, if it can have one.
+void RegisterRead::take_elements(const std::vector<Bytes>& read, const Records& records) {
+  std::optional<Collection> collection;
+  for (std::size_t i = 0; i < read.size(); ++i) {
+    const auto element = redis::element_in(read[i]);
+    if (!element) {
+      collection = collection_in(read[i], records[i]);
+      continue;
+    }
+    std::size_t shown = i;
+    const bool is_noted = elements_.erase(read[i]) != 0;
+    if (twin_of(*element)) {
+      ++i;
+      if (collection && collection->type == redis::Type::hash) {
+        elements_.erase(read[i]);
+        if (records[i].is_present) shown = i;
+      }
+    }
+    if (is_noted && collection && collection->object == element->object) {
+      deliver(element_event(*collection, redis::element_in(read[shown])->key, records[shown]));
+    }
+  }
 }
 
 void RegisterRead::deliver(std::optional<FeedEvent> event, bool may_repeat) {

@@ -76,6 +76,7 @@ class RegisterRead {
   void read_span();
   void read_heads();
   void read_elements();
+  void take_elements(const std::vector<Bytes>& read, const Records& records);
   void take_head(const Bytes& sort_key, const wire::StepResult& record, std::uint64_t revision);
   void deliver(std::optional<FeedEvent> event, bool may_repeat = false);
 

@@ -27,6 +27,14 @@ std::optional<std::uint64_t> collection_in(const RegisterEntry* entry) {
   return head->object;
 }
 
+/// Returns the value and the expiry of a record. For the head of a hash, it leaves out when the
+/// fields expire, because each field has notes of its own.
+std::pair<Bytes, std::uint64_t> without_field_expiry(const RegisterEntry& entry) {
+  const auto head = redis::head_in(entry.sort_key, entry.value);
+  if (!head || !head->fields) return {Bytes(entry.value), entry.expires_ms};
+  return {redis::collection_head(head->type, head->object), head->fields->key_ms};
+}
+
 /// Collects the records of the pages that a write changes, before and after it.
 class Comparison {
  public:
@@ -90,9 +98,16 @@ class Comparison {
     const auto element = is_deleted ? redis::element_in(old->sort_key) : std::nullopt;
     if (element && voided_.contains(element->object)) return;
 
-    const bool is_other = old == nullptr || now == nullptr || old->value != now->value;
     const auto old_collection = collection_in(old);
     const bool is_collection = collection_in(now).has_value();
+    bool is_other = true;
+    bool has_other_expiry = false;
+    if (old_collection && is_collection) {
+      const auto [before, after] =
+          std::pair(without_field_expiry(*old), without_field_expiry(*now));
+      is_other = before.first != after.first;
+      has_other_expiry = before.second != after.second;
+    }
     std::uint8_t flags = 0;
     if (is_other && old != nullptr && (old_collection || is_collection)) {
       flags |= wire::Note::voids_key;
@@ -102,7 +117,7 @@ class Comparison {
     if (old != nullptr && !old_collection && redis::head_in(old->sort_key, old->value)) {
       flags |= wire::Note::held_string;
     }
-    if (is_collection && (is_other || old->expires_ms != now->expires_ms)) {
+    if (is_collection && (is_other || has_other_expiry)) {
       flags |= wire::Note::renews_key;
     }
     out_.push_back({.sort_key = Bytes((now != nullptr ? now : old)->sort_key), .flags = flags});

@@ -65,7 +65,7 @@ RedisCopy find_at_owner(BytesView sort_key, BytesView key, const Inspection& own
           .has_records = true,
           .type = head->type,
           .revision = entry->revision,
-          .expires_ms = entry->expires_ms,
+          .expires_ms = head->key_expires_ms(entry->expires_ms),
           .text_bytes = head->text.size()};
 }
 
