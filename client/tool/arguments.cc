@@ -117,6 +117,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (out.is_for_new_redis && !out.is_rdb) {
     return fail(ErrorCode::invalid_argument, "--for-new-redis needs --format rdb");
   }
+  if (out.is_for_valkey && !out.is_rdb) {
+    return fail(ErrorCode::invalid_argument, "--for-valkey needs --format rdb");
+  }
   if ((out.max_pause_ms != 0 || out.skips_snapshot) && !out.is_rdb) {
     return fail(ErrorCode::invalid_argument, "--max-pause and --no-snapshot need --format rdb");
   }
@@ -417,6 +420,8 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
       "number that the database of --bucket gets in the RDB file");
   command->add_flag("--for-new-redis", out.is_for_new_redis,
                     "write the streams in an RDB file for Redis 8.8, Valkey 9.1 and later");
+  command->add_flag("--for-valkey", out.is_for_valkey,
+                    "write an RDB file for Valkey 9 and later; needed if fields of hashes expire");
   command->add_flag("--no-snapshot", out.skips_snapshot,
                     "read the keys for an RDB file one after another, not at one moment");
   take_time(*command->add_option("--max-pause", out.max_pause_ms,

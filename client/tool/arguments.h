@@ -82,6 +82,7 @@ struct Arguments {
   std::optional<std::uint32_t> database;  // the only Redis database that `import` reads
   bool is_raw = false;            // the command works on stored records, and not on Redis keys
   bool is_for_new_redis = false;  // the RDB file has the listpacks of Redis 8.8
+  bool is_for_valkey = false;     // the RDB file is in the dialect of Valkey 9
   bool skips_snapshot = false;
   std::int64_t max_pause_ms = 0;  // for the snapshot of an RDB file; 0 means the default
   std::size_t in_flight = 128;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/text/base64.h"
+#include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
@@ -53,8 +54,10 @@ bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers
              .stored = to_text(place)},
             head->type);
     } else {
-      collections[head->object] = {
-          .key = Bytes(head->key), .place = place, .expires_ms = stored.expires_ms};
+      collections[head->object] = {.key = Bytes(head->key),
+                                   .place = place,
+                                   .expires_ms = stored.expires_ms,
+                                   .fields = head->fields};
     }
     return true;
   }
@@ -69,7 +72,30 @@ bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers
   return true;
 }
 
+/// A client may have changed the hash since its head was read. All lines of a hash must agree with
+/// that head, so a field then gets the nearest expiry that does.
+void RedisDecoder::take_field(const Collection& hash, BytesView element_key, BytesView value) {
+  const auto field = redis::hashes::field_in(element_key, value);
+  if (!field) return;
+  FileRecord out{.key = hash.key,
+                 .sort_key = Bytes(field->name),
+                 .value = Bytes(field->value),
+                 .expires_ms = hash.expires_ms};
+  RedisPlace place = hash.place;
+  if (const auto& head = hash.fields) {
+    // The body of an expired field stays for a while.
+    if (field->expires_ms != 0 && (head->first_ms == 0 || field->expires_ms < head->first_ms))
+      return;
+    place.fields = head;
+    place.field_expires_ms = redis::earlier_expiry(field->expires_ms, head->last_ms);
+    out.expires_ms = redis::earlier_expiry(place.field_expires_ms, head->key_ms);
+  }
+  out.stored = to_text(place);
+  take_(out, redis::Type::hash);
+}
+
 void RedisDecoder::take_element(Collection& collection, BytesView element_key, const Bytes& value) {
+  if (collection.place.type == redis::Type::hash) return take_field(collection, element_key, value);
   FileRecord out{
       .key = collection.key, .sort_key = {}, .value = value, .expires_ms = collection.expires_ms};
   const redis::Type type = collection.place.type;

@@ -42,6 +42,7 @@ class RedisDecoder {
     RedisPlace place;
     std::uint64_t expires_ms = 0;
     std::uint64_t next_index = 0;
+    std::optional<redis::ExpiringFields> fields = {};
   };
   /// The collections of one register, by their ids.
   using Collections = std::map<std::uint64_t, Collection>;
@@ -51,6 +52,7 @@ class RedisDecoder {
   /// Returns false if the record is no Redis data.
   bool decode(const client::ScanRecord& record, Registers& registers);
   void take_element(Collection& collection, BytesView element_key, const Bytes& value);
+  void take_field(const Collection& hash, BytesView element_key, BytesView value);
 
   Take take_;
   std::optional<Bytes> only_;

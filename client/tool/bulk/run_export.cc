@@ -54,7 +54,9 @@ class Printer {
 
  private:
   void print_line(const FileRecord& record, std::string_view redis_type) {
-    if (format_ == Format::tsv && record.expires_ms != 0) ++expiries_lost_;
+    if (format_ == Format::tsv && record.expires_ms != 0 && !has_expiry(record.stored)) {
+      ++expiries_lost_;
+    }
     std::string line = format_ == Format::tsv ? to_tsv(record) : to_json_line(record, redis_type);
     line.push_back('\n');
     // If the first key looks like a byte-order mark or the header of a compressed file, print an

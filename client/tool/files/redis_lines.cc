@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/text/base64.h"
 #include "client/tool/files/excerpt.h"
+#include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
@@ -34,6 +35,14 @@ bool has_position(redis::Type type) {
   return type == redis::Type::list || type == redis::Type::stream;
 }
 
+/// Returns true if a hash with this head can have a field with this expiry.
+bool fits_head(std::uint64_t field_ms, const redis::ExpiringFields& head) {
+  if (field_ms == 0) return head.last_ms == 0;
+  const std::uint64_t last_ms =
+      redis::earlier_expiry(head.last_ms, redis::hashes::latest_expiry_ms);
+  return head.first_ms != 0 && head.first_ms <= field_ms && field_ms <= last_ms;
+}
+
 std::optional<RedisPlace> place_of(std::string_view text) {
   using enum redis::Type;
   RedisPlace place{.is_atomic = text.starts_with(atomic_place), .type = string};
@@ -44,6 +53,13 @@ std::optional<RedisPlace> place_of(std::string_view text) {
     if (redis::name_of(type) == name) place.type = type;
   }
   if (place.type != string && !read_whole(next_part(rest), place.object)) return std::nullopt;
+  if (place.type == hash && !rest.empty()) {
+    auto& [key_ms, first_ms, last_ms] = place.fields.emplace();
+    for (std::uint64_t* time_ms : {&place.field_expires_ms, &key_ms, &first_ms, &last_ms}) {
+      if (!read_whole(next_part(rest), *time_ms)) return std::nullopt;
+    }
+    if (!fits_head(place.field_expires_ms, *place.fields)) return std::nullopt;
+  }
   if (has_position(place.type)) {
     auto position = from_base64(rest);
     if (!position || position->empty()) return std::nullopt;
@@ -53,8 +69,40 @@ std::optional<RedisPlace> place_of(std::string_view text) {
   return to_text(place) == text ? std::optional(std::move(place)) : std::nullopt;
 }
 
+Bytes identity_of(const redis::Head& head) {
+  return static_cast<char>(head.type) + Bytes(head.key);
+}
+
 std::uint64_t hash_of(const FileRecord& record) {
   return hash64(record.value, hash64(record.sort_key, hash64(record.key)));
+}
+
+/// Returns the records for a line of a hash with expiring fields.
+std::vector<FileRecord> records_of_field(const FileRecord& line, const Bytes& partition_key,
+                                         std::uint64_t object, const redis::ExpiringFields& head,
+                                         std::uint64_t field_ms) {
+  namespace hashes = redis::hashes;
+  std::vector<FileRecord> out = {{.key = partition_key,
+                                  .sort_key = redis::head_key(line.key),
+                                  .value = redis::hash_head(object, head),
+                                  .expires_ms = head.end_ms()}};
+  const auto add = [&](const Bytes& element_key, Bytes value, std::uint64_t last_use_ms) {
+    out.push_back({.key = partition_key,
+                   .sort_key = redis::element_prefix(object) + element_key,
+                   .value = std::move(value),
+                   .expires_ms = last_use_ms == 0 ? 0 : last_use_ms + hashes::body_grace_ms,
+                   .owner_expires_ms = last_use_ms == 0 ? head.end_ms() : 0});
+  };
+  if (field_ms == 0) {
+    add(redis::member_key(line.sort_key), line.value, 0);
+    return out;
+  }
+  add(hashes::body_key(line.sort_key),
+      hashes::body_value({.value = line.value, .expires_ms = field_ms}), field_ms);
+  // An imported head does not own its elements, so the timers of a hash that ends go by themselves.
+  add(hashes::timer_key(field_ms, line.sort_key), {},
+      std::min(head.last_ms, hashes::latest_expiry_ms));
+  return out;
 }
 
 }  // namespace
@@ -63,6 +111,12 @@ std::string to_text(const RedisPlace& place) {
   std::string out(place.is_atomic ? atomic_place : tags_place);
   out += redis::name_of(place.type);
   if (place.type != redis::Type::string) out += ':' + std::to_string(place.object);
+  if (const auto& head = place.fields) {
+    for (const std::uint64_t time_ms :
+         {place.field_expires_ms, head->key_ms, head->first_ms, head->last_ms}) {
+      out += ':' + std::to_string(time_ms);
+    }
+  }
   if (has_position(place.type)) out += ':' + to_base64(place.position);
   return out;
 }
@@ -71,16 +125,26 @@ bool is_redis_place(std::string_view text) {
   return text.starts_with(tags_place) || text.starts_with(atomic_place);
 }
 
+bool has_expiry(std::string_view text) {
+  const auto place = place_of(text);
+  return place && place->fields;
+}
+
 Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
   const auto place = place_of(line.stored);
   if (!place) {
     return fail(ErrorCode::invalid_argument,
                 excerpt(line.stored) + " does not say how Redis data is stored");
   }
+  const Bytes partition_key =
+      place->is_atomic ? Bytes(redis::atomic_partition_key) : redis::partition_key_of(line.key);
+  if (place->fields) {
+    return records_of_field(line, partition_key, place->object, *place->fields,
+                            place->field_expires_ms);
+  }
   std::vector<FileRecord> out;
   const auto add = [&](Bytes sort_key, Bytes value) {
-    out.push_back({.key = place->is_atomic ? Bytes(redis::atomic_partition_key)
-                                           : redis::partition_key_of(line.key),
+    out.push_back({.key = partition_key,
                    .sort_key = std::move(sort_key),
                    .value = std::move(value),
                    // Only the head expires, so that PERSIST and EXPIRE need change no element.
@@ -117,7 +181,7 @@ bool CollectionIds::add(const std::vector<FileRecord>& records) {
   const FileRecord& head = records.front();
   const auto decoded = redis::head_in(head.sort_key, head.value);
   if (!decoded || decoded->type == redis::Type::string) return true;
-  heads_.try_emplace({head.key, decoded->object}, head.sort_key + head.value);
+  heads_.try_emplace({head.key, decoded->object}, identity_of(*decoded));
   if (clashes(head)) return false;
   for (std::size_t i = 1; i < records.size(); ++i) element_hashes_.insert(hash_of(records[i]));
   return true;
@@ -131,7 +195,7 @@ bool CollectionIds::clashes(const FileRecord& record) const {
   const auto head = redis::head_in(record.sort_key, record.value);
   if (!head || head->type == redis::Type::string) return false;
   const auto found = heads_.find({record.key, head->object});
-  return found != heads_.end() && found->second != record.sort_key + record.value;
+  return found != heads_.end() && found->second != identity_of(*head);
 }
 
 }  // namespace coterie::tool

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_set>
@@ -20,12 +21,18 @@ struct RedisPlace {
   redis::Type type{};
   std::uint64_t object = 0;  ///< the id of a collection
   Bytes position{};          ///< the key of an element of a list or stream
+  /// Only for a hash with expiring fields: its head, and the expiry of the line's field.
+  std::optional<redis::ExpiringFields> fields{};
+  std::uint64_t field_expires_ms = 0;
 };
 
 /// Returns a text such as "redis:string", "redis-atomic:hash:3" or "redis:list:0:gAAAAAAAAAA=".
+/// In a hash with expiring fields, four times follow the id.
 [[nodiscard]] std::string to_text(const RedisPlace& place);
 /// Returns true if `text` begins like a result of to_text().
 [[nodiscard]] bool is_redis_place(std::string_view text);
+/// Returns true if `text` is a result of to_text() that includes the expiry of its line.
+[[nodiscard]] bool has_expiry(std::string_view text);
 
 /// Returns the records that hold the data of `line`, whose field `stored` is a result of to_text().
 /// The first of them is the head of the Redis key. Error: `invalid_argument`.
@@ -43,7 +50,7 @@ class CollectionIds {
   [[nodiscard]] bool empty() const { return heads_.empty(); }
 
  private:
-  // Maps a partition key and an id to the sort key and the value of the head.
+  // Maps a partition key and an id to the type and the name of the Redis key.
   std::map<std::pair<Bytes, std::uint64_t>, Bytes> heads_;
   std::unordered_set<std::uint64_t> element_hashes_;
 };

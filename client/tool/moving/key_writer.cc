@@ -36,8 +36,9 @@ std::size_t weight_of(std::span<const Bytes> items) {
 }
 
 std::size_t weight_of(const Dumped& value) {
-  // A sorted set stores each member twice, and so does a group with each pending entry.
-  std::size_t sum = weight_of(value.items) * (value.type == Type::sorted_set ? 2 : 1);
+  // A member of a sorted set, an expiring field and a pending entry have two records each.
+  const bool is_doubled = value.type == Type::sorted_set || !value.field_expiries_ms.empty();
+  std::size_t sum = weight_of(value.items) * (is_doubled ? 2 : 1);
   for (const auto& entry : value.stream.entries) sum += weight_of(entry.fields);
   for (const auto& group : value.stream.groups) {
     for (const auto& each : group.consumers) {
@@ -73,9 +74,22 @@ Words expiry_command(const Bytes& key, std::uint64_t expires_ms) {
                          : Words{"PEXPIREAT", key, std::to_string(expires_ms)};
 }
 
+/// Returns true if the key has expired, or all its fields have.
+bool has_expired(const Saved& saved) {
+  const auto has_passed = [now_ms = wall_ms()](std::uint64_t ms) {
+    return ms != 0 && ms <= now_ms;
+  };
+  const std::vector<std::uint64_t>& fields = saved.value.field_expiries_ms;
+  return has_passed(saved.expires_ms) ||
+         (!fields.empty() && std::ranges::all_of(fields, has_passed));
+}
+
 /// Compares two values. Servers dump the members of hashes and sets in different orders.
 bool have_same_elements(Dumped one, Dumped other) {
+  const std::uint64_t now_ms = wall_ms();
   for (Dumped* value : {&one, &other}) {
+    value->drop_expired_fields(now_ms);
+    std::ranges::sort(value->field_expiries_ms);
     if (value->type != Type::list) std::ranges::sort(value->items);
     std::ranges::sort(value->scores);
     value->stream = {.entries = std::move(value->stream.entries)};
@@ -99,6 +113,14 @@ class PartWriter {
       return fail(ErrorCode::refused, "it has " + std::to_string(size) + " elements, but " +
                                           std::to_string(found) + " were stored");
     }
+    // The expiries come last, because a field that expired meanwhile would spoil that count.
+    for (std::size_t i = 0; i < value.field_expiries_ms.size() && outcome_; ++i) {
+      const redis::hashes::Field field = value.field(i);
+      if (field.expires_ms == 0) continue;
+      send(
+          {"HPEXPIREAT", key_, std::to_string(field.expires_ms), "FIELDS", "1", Bytes(field.name)});
+    }
+    flush();
     return outcome_;
   }
 
@@ -219,7 +241,7 @@ void KeyTally::complain(const Saved& about, const std::string& why) {
 }
 
 bool KeyTally::leaves_out(const Saved& saved) {
-  if (saved.expires_ms != 0 && saved.expires_ms <= wall_ms()) {
+  if (has_expired(saved)) {
     ++expired;
   } else if (!saved.problem.empty()) {
     complain(saved, saved.problem);

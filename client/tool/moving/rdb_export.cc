@@ -47,8 +47,10 @@ class RdbOutput {
   explicit RdbOutput(const Arguments& arguments)
       : arguments_(arguments),
         progress_(arguments.progress, "exported", begun_),
-        file_(arguments.is_for_new_redis ? redis::dump::Listpacks::since_redis_8_8
-                                         : redis::dump::Listpacks::classic) {}
+        file_(
+            arguments.is_for_new_redis ? redis::dump::Listpacks::since_redis_8_8
+                                       : redis::dump::Listpacks::classic,
+            arguments.is_for_valkey ? redis::dump::Dialect::valkey : redis::dump::Dialect::redis) {}
 
   Result<void> add(redis::Saved saved) {
     if (!saved.problem.empty()) {
@@ -59,6 +61,7 @@ class RdbOutput {
       saved.database = arguments_.database.value_or(saved.database);
       highest_ = std::max(highest_, saved.database);
       warn_of_listpacks(saved, arguments_.is_for_new_redis);
+      has_expiring_fields_ = has_expiring_fields_ || !saved.value.field_expiries_ms.empty();
     }
     ++(saved.is_library ? tally.libraries : tally.moved);
     if (!print(file_.add(saved))) return fail(ErrorCode::io, "cannot write the file");
@@ -94,6 +97,11 @@ class RdbOutput {
            std::to_string(std::uint64_t{highest_} + 1) +
            "\" in its configuration. --bucket NAME --database NUMBER writes another number");
     }
+    if (has_expiring_fields_ && !arguments_.is_for_valkey) {
+      tell(
+          "the file has hashes whose fields expire, so it needs Redis 7.4 or later. For Valkey 9 "
+          "and later, export with --for-valkey");
+    }
     tell(sum_up(tally, "exported", clock_.now() - begun_, false));
     return exit_after(tally);
   }
@@ -111,6 +119,7 @@ class RdbOutput {
   Progress progress_;
   redis::RdbWriter file_;
   std::uint32_t highest_ = 0;  // the highest number of a database in the file
+  bool has_expiring_fields_ = false;
 };
 
 Result<void> read_snapshot(const Arguments& arguments, client::Client& client,

@@ -84,7 +84,7 @@ Result<void> SnapshotKeys::add_head(const redis::Head& head, std::uint64_t expir
   ByteWriter writer(text);
   writer.u64_sorted(head.object);
   writer.sized(head.key);
-  writer.varint(expires_ms);
+  writer.varint(head.key_expires_ms(expires_ms));
   writer.u8(std::to_underlying(head.type));
   return heads_.add(std::move(text));
 }
@@ -92,10 +92,11 @@ Result<void> SnapshotKeys::add_head(const redis::Head& head, std::uint64_t expir
 Result<void> SnapshotKeys::next_collection() {
   if (collection_) {
     redis::Saved& saved = collection_->saved;
+    const bool is_gone = saved.value.drop_expired_fields(options_.cluster.now_ms);
     if (saved.problem.empty() && !redis::is_loadable(saved.value)) {
       saved.problem = "its stored records are incomplete or malformed";
     }
-    if (auto good = sink_(std::move(saved)); !good) return good;
+    if (auto good = is_gone ? Result<void>() : sink_(std::move(saved)); !good) return good;
     collection_.reset();
   }
   const auto text = heads_.take();

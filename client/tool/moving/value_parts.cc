@@ -1,5 +1,6 @@
 #include "client/tool/moving/value_parts.h"
 
+#include <algorithm>
 #include <charconv>
 #include <map>
 #include <string>
@@ -89,13 +90,31 @@ class PartReader {
         const Bytes& item = page[1][i].text;
         if (type == redis::Type::sorted_set && i % 2 == 1) {
           std::from_chars(item.data(), item.data() + item.size(), out.scores.emplace_back());
-        } else {
+        } else if (type != redis::Type::hash) {
           out.items.push_back(item);
         }
       }
+      if (type == redis::Type::hash) add_fields(page[1], out);
       cursor = page[0].text;
     } while (cursor != "0" && !error_);
     return out;
+  }
+
+  /// Takes the names and values of a page of HSCAN, and asks when these fields expire.
+  void add_fields(const Answer& pairs, redis::Dumped& hash) {
+    const std::size_t count = pairs.items.size() / 2;
+    if (count == 0 || error_) return;
+    Words command = {"HPEXPIRETIME", key_, "FIELDS", std::to_string(count)};
+    for (std::size_t i = 0; i < count; ++i) command.push_back(pairs[2 * i].text);
+    const Answer times = ask(command);
+    // A node of an earlier release has no fields that expire.
+    if (error_ && error_->message.starts_with("ERR unknown command")) error_.reset();
+    for (std::size_t i = 0; i < count; ++i) {
+      constexpr std::int64_t is_gone = -2;
+      if (times[i].number == is_gone) continue;
+      const auto time_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(times[i].number, 0));
+      hash.add_field({pairs[2 * i].text, pairs[2 * i + 1].text, time_ms});
+    }
   }
 
   DumpedStream stream() {
