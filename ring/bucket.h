@@ -5,9 +5,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/policy.h"
+#include "ring/flush/state.h"
 
 namespace coterie {
 
@@ -112,6 +114,9 @@ struct Bucket {
   std::uint64_t flushes = 0;
   /// Grows by one when a flush is prepared, and again when it is committed or given up.
   std::uint64_t flush_step = 0;
+  NodeId flusher = {};  ///< the node that has prepared the flush; zero while none is prepared
+  /// One entry for each node that has missed a flush, the oldest first.
+  std::vector<MissedFlush> missed_flushes = {};
 
   /// Returns true while a flush is prepared. Requests wait meanwhile.
   [[nodiscard]] bool is_flushing() const { return flush_step % 2 == 1; }

@@ -140,6 +140,16 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.u8(std::to_underlying(bucket.eviction));
   writer.varint(bucket.flushes);
   writer.varint(bucket.flush_step);
+  if (bucket.is_flushing()) {
+    writer.u64(bucket.flusher.high);
+    writer.u64(bucket.flusher.low);
+  }
+  writer.varint(bucket.missed_flushes.size());
+  for (const MissedFlush& missed : bucket.missed_flushes) {
+    writer.u64(missed.node.high);
+    writer.u64(missed.node.low);
+    writer.varint(missed.flush);
+  }
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -385,6 +395,10 @@ class Decoder {
       bucket.eviction = static_cast<Eviction>(reader_.u8());
       bucket.flushes = reader_.varint();
       bucket.flush_step = reader_.varint();
+      if (bucket.is_flushing()) bucket.flusher = read_id<NodeId>();
+      for (std::uint64_t left = reader_.varint(); left > 0 && reader_.ok(); --left) {
+        bucket.missed_flushes.push_back({.node = read_id<NodeId>(), .flush = reader_.varint()});
+      }
     }
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
     if (layout > std::to_underlying(RedisLayout::atomic) ||

@@ -11,7 +11,8 @@ namespace {
 Feed feed_after(const EpochContents& base, const EpochContents& next, const Bucket& bucket) {
   if (!bucket.has_feed()) return {};
   const auto before = std::ranges::find(base.buckets, bucket.id, &Bucket::id);
-  if (before == base.buckets.end() || !before->has_feed()) {
+  // A flush writes no notes, so readers must begin anew.
+  if (before == base.buckets.end() || !before->has_feed() || before->flushes != bucket.flushes) {
     return {.keep = bucket.feed.keep, .since = next.number.number};
   }
   Feed out = before->feed;
@@ -31,7 +32,11 @@ std::string cause_of_other_feed(const wire::FeedCursor& cursor, const Epoch& epo
   if (cursor.cluster != epoch.cluster()) return "the cursor belongs to another cluster";
   if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
   if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
-  if (cursor.since != bucket.feed.since) return "the feed was turned off for a time";
+  if (cursor.since != bucket.feed.since) {
+    return holds_redis_keys(bucket)
+               ? "the database was flushed, or the feed was turned off for a time"
+               : "the feed was turned off for a time";
+  }
   if (cursor.has_redis_keys == holds_redis_keys(bucket)) return {};
   return "the bucket has become a Redis database";
 }

@@ -84,6 +84,10 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
     if (bucket.redis_layout != RedisLayout::none && now->redis_layout != bucket.redis_layout) {
       return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");
     }
+    const std::uint64_t steps = now->flush_step - bucket.flush_step;
+    if (steps > 1 || now->flushes - bucket.flushes > (bucket.is_flushing() ? steps : 0)) {
+      return refuse_next("bucket " + bucket.name + ": a flush is prepared first, then committed");
+    }
   }
   const auto highest = base.buckets().empty() ? BucketId{} : base.buckets().back().id;
   for (const Bucket& bucket : next.buckets()) {

@@ -74,6 +74,9 @@ enum class Kind : std::uint16_t {
   purge_apply = 64,
   purge_apply_reply = 65,
 
+  epoch_push = 66,
+  epoch_push_reply = 67,
+
   stream_open = 70,
   stream_open_reply = 71,
   stream_batch = 72,

@@ -302,6 +302,7 @@ struct ReplicaScan {
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
   std::uint64_t known_hash = 0;     // omit the records if the page has this hash; 0: never omit
+  std::uint64_t flush_step = 0;     // see RegisterPrepare::flush_step
 };
 
 struct ReplicaScanEntry {
@@ -561,6 +562,15 @@ struct EpochFetch {
 
 struct EpochReply {
   BytesView epoch;  ///< the encoded epoch; empty unless it is newer than the requester's
+};
+
+/// Hands a node a decided epoch. The reply leaves when its shards have had time to take it.
+struct EpochPush {
+  BytesView epoch;
+};
+
+struct EpochPushReply {
+  EpochNumber in_use;  ///< the node has stored this epoch, and none of its shards uses an older one
 };
 
 }  // namespace coterie::wire

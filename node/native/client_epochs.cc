@@ -81,6 +81,8 @@ EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
   for (Bucket& bucket : contents.buckets) {
     bucket.max_bytes = bucket.flushes = bucket.flush_step = 0;
     bucket.eviction = Eviction::none;
+    bucket.flusher = {};
+    bucket.missed_flushes.clear();
   }
   if (!uses_sites(contents) || !knows(wire::sites_feature)) {
     hide_sites(contents);

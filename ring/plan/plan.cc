@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "ring/flush/steps.h"
 #include "ring/plan/members.h"
 #include "ring/plan/under_way.h"
 #include "ring/sites.h"
@@ -132,11 +133,24 @@ Result<Epoch> next_epoch(const Epoch& base, const Plan& plan) {
   return made;
 }
 
+/// Returns a hash of the epoch that no flush changes, so that an operator can commit a plan while
+/// clients flush. A change that the epoch opens has the epoch's number as its id.
+std::uint64_t hash_beside_flushes(const Epoch& epoch, bool is_next) {
+  if (!epoch.contents().has_large_changes) return epoch.hash();
+  EpochContents contents = without_flushes(epoch.contents());
+  contents.number.number = UINT64_MAX;
+  for (Change& change : contents.changes) {
+    if (is_next && change.id == epoch.number().number) change.id = UINT64_MAX;
+  }
+  const auto plain = Epoch::make(std::move(contents));
+  return plain ? plain->hash() : epoch.hash();
+}
+
 std::uint64_t hash_of(const Epoch& base, const Plan& plan) {
   Bytes bytes;
   ByteWriter writer(bytes);
-  writer.u64(base.hash());
-  writer.u64(plan.next.hash());
+  writer.u64(hash_beside_flushes(base, false));
+  writer.u64(hash_beside_flushes(plan.next, true));
   writer.varint(plan.staged.size());
   for (const StagedChange& change : plan.staged) writer.sized(words(change));
   for (const auto* nodes : {&plan.owners, &plan.leaving, &plan.removed}) {

@@ -30,10 +30,11 @@ ARROWS = {
     "base/env/tls": (*SEAMS, "base/env/posix"),
     "base/env/uv": (*SEAMS, "base/env/posix", "base/env/tls"),
 
-    "ring": (*BASE, "ring/transition"),
+    "ring": (*BASE, "ring/flush", "ring/transition"),
     "ring/autopilot": (*BASE, "ring", "ring/plan", "ring/transition"),
+    "ring/flush": (*BASE, "ring", "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
-    "ring/plan": (*BASE, "ring", "ring/transition"),
+    "ring/plan": (*BASE, "ring", "ring/flush", "ring/transition"),
     "ring/transition": (*BASE, "ring"),
 
     "redis_formats": (*BASE, "ring"),
@@ -101,7 +102,7 @@ ARROWS = {
                        "node/redis/formats"),
     "node/redis/merging": (*RING, "node/redis/commands", "node/redis/formats", "node/registers"),
     "node/redis/server": REDIS,
-    "node/registers": (*RING, "storage/records", "node/registers/transactions"),
+    "node/registers": (*RING, "redis_formats", "storage/records", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records", "storage/merging"),
     "node/rest": (*REST, "base/env/posix", "node/shard"),

@@ -480,6 +480,9 @@ void add_gossip(std::vector<SampleFrame>& out) {
                                                            .weight = 100},
                                             envelope)});
   out.push_back({"birth_accept", encode(BirthAccept{.epoch = "the epoch"}, envelope)});
+  out.push_back({"epoch_push", encode(EpochPush{.epoch = "an epoch"}, envelope)});
+  out.push_back({"epoch_push_reply",
+                 encode(EpochPushReply{.in_use = {.lineage = 1, .number = 9}}, envelope)});
   out.push_back({"epoch_fetch", encode(EpochFetch{.have = {.lineage = 1, .number = 1}}, envelope)});
   out.push_back({"epoch_reply", encode(EpochReply{.epoch = "the epoch"}, envelope)});
 }
