@@ -69,6 +69,8 @@ struct Queued {
   bool is_alone = false;        ///< true if the call must not share a loan
   /// If set, the call ends with this error, unless an earlier attempt was executed.
   std::optional<Error> refusal = {};
+  /// Bucket::flushes in the first round that has seen the call at this coordinator.
+  std::optional<std::uint64_t> came_under = {};
 };
 
 }  // namespace coterie::registers

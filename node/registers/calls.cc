@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "node/registers/flush.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {
@@ -190,6 +191,7 @@ Calls::Next Calls::run(Draft& draft) {
   is_cut_ = false;
   borrower_.begin_run();
   run_passing(run);
+  catch_up_with_flushes(draft, calls_);
   if (!run_members(run)) return Next::again;
   run_plain(run);
   run_settling(run);
@@ -360,6 +362,7 @@ void Calls::describe(ByteWriter& writer) const {
     writer.u8(std::to_underlying(each.state));
     writer.varint(each.failed_looks);
     writer.varint(each.stalled_ms.value_or(0));
+    writer.varint(each.came_under.value_or(0));
   }
   writer.u8(has_work() ? 1 : 0);
   writer.u8(doubts_lock_ ? 1 : 0);

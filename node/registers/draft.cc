@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/planted.h"
+#include "node/registers/flush.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {
@@ -38,6 +40,7 @@ Draft::Draft(Register base, const Options& options)
       no_room_(options.no_room),
       home_(options.home),
       probes_(options.probes || home_ != nullptr),
+      flush_(options.flush),
       register_(std::move(base)),
       pages_(register_, {.key = options.key,
                          .floor = options.floor,
@@ -164,6 +167,20 @@ void Draft::replay(BytesView journal, std::uint64_t revision) {
     is_stuck() ? tree_.undo() : pages_.finish();
     is_changed_ = true;
   }
+}
+
+void Draft::apply_flush() {
+  if (register_.flushes >= flushes() || is_stuck()) return;
+  if (marks().lock && !is_planted("flush passes locks")) return;
+  remove_redis_keys(*this);
+  if (pages_.error()) {
+    // All owners have lost a page. A flush is the way out of that, so it must not fail.
+    undo();
+    if (register_.redis_keys != 0U) clear();
+  }
+  if (is_stuck()) return undo();
+  finish();
+  register_.flushes = flushes();
 }
 
 TransactionMarks& Draft::change_marks() {

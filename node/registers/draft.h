@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "node/registers/outcomes.h"
 #include "node/registers/page_tree.h"
+#include "ring/flush/state.h"
 #include "storage/records/register.h"
 
 namespace coterie::registers {
@@ -41,6 +42,7 @@ class Draft {
     /// If true, lookups go on after a page was missed, so that one run finds many missing pages. A
     /// borrowed draft always does that.
     bool probes = false;
+    FlushState flush = {};  ///< as the coordinator knew it when the round began
   };
 
   /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
@@ -83,6 +85,8 @@ class Draft {
   [[nodiscard]] bool has_large_changes() const {
     return (home_ == nullptr ? this : home_)->has_large_changes_;
   }
+  /// Returns Bucket::flushes for the running round.
+  [[nodiscard]] std::uint64_t flushes() const { return flush_state().flushes; }
   /// Returns the number of record lookups so far, also in other().
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
@@ -145,6 +149,14 @@ class Draft {
   [[nodiscard]] const TransactionMarks& marks() const { return register_.marks; }
   /// Returns the marks, so that the caller can change them. This cannot be undone.
   [[nodiscard]] TransactionMarks& change_marks();
+  [[nodiscard]] const FlushState& flush_state() const {
+    return (home_ == nullptr ? this : home_)->flush_;
+  }
+  /// Returns the last flush that the records have undergone (Register::flushes).
+  [[nodiscard]] std::uint64_t flush_stamp() const { return register_.flushes; }
+  /// Removes the Redis keys as one change if the bucket was flushed since flush_stamp(), and raises
+  /// that. Does nothing while the register is locked, because the lock's writes come first.
+  void apply_flush();
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   [[nodiscard]] const Error* no_room() const { return no_room_; }
 
@@ -168,6 +180,7 @@ class Draft {
   const Error* no_room_;
   Draft* home_;
   bool probes_;
+  FlushState flush_;
   OtherDrafts* others_ = nullptr;
   Bytes journal_;
   std::size_t finished_journal_ = 0;  // the size of journal_ before the current change

@@ -116,6 +116,18 @@ bool Outcomes::has_room(RequestId id) const {
                           : known->outcomes.size() < limits::register_outcomes;
 }
 
+void Outcomes::doubt_all_but(std::span<const RequestId> kept) {
+  Bytes& doubt = replies_.emplace_front(1, static_cast<char>(ErrorCode::unknown_outcome));
+  doubt += "a flush has come in between";
+  for (RegisterClient& client : clients_) {
+    for (RegisterOutcome& outcome : client.outcomes) {
+      const RequestId id{.high = client.id, .low = outcome.number};
+      if (id.low != pin_number && std::ranges::count(kept, id) == 0) outcome.reply = doubt;
+    }
+  }
+  count_bytes();
+}
+
 void Outcomes::remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result) {
   // A stored reply is either a 0 byte followed by the result, or an error code followed by the
   // error message.

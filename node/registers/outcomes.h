@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <forward_list>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
@@ -47,6 +48,8 @@ class Outcomes {
   /// of answers per client and the total size are all limited.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
+  /// Replaces the stored answers by the error unknown_outcome, except those to the changes `kept`.
+  void doubt_all_but(std::span<const RequestId> kept);
   /// Returns true if a new answer or the end of a client has been stored through this object.
   [[nodiscard]] bool has_news() const { return has_news_; }
 

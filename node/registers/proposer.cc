@@ -140,7 +140,8 @@ Orders Proposer::decide(Basis basis, Register base) {
                                 .key = key_,
                                 .stored_through = stored_through_,
                                 .source = [this](const PageName& name) { return page(name); },
-                                .no_room = situation_.no_room ? &*situation_.no_room : nullptr});
+                                .no_room = situation_.no_room ? &*situation_.no_room : nullptr,
+                                .flush = situation_.flush});
   const Calls::Next next = calls_.run(draft);
   if (next == Calls::Next::again) return decide(basis);
   // Rivals wait until a ballot with a lead is accepted, so even a read uses it.
@@ -267,6 +268,7 @@ Bytes Proposer::fingerprint() const {
   writer.varint(situation_.name.value);
   writer.varint(situation_.configuration.value);
   writer.varint(situation_.floor);
+  writer.varint(situation_.flush.step);
   writer.varint(answered_);
   writer.varint(refused_);
   if (storing_) storing_->describe(writer);

@@ -40,6 +40,7 @@ struct Situation {
   std::uint64_t lead = 0;
   /// If set, the owners' disks are full. Calls that would add data then fail with this error.
   std::optional<Error> no_room{};
+  FlushState flush = {};  ///< its step must be even
 };
 
 /// What the caller must do after an event.

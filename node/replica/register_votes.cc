@@ -101,6 +101,11 @@ Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key, Byt
   return digest_of_encoded(local);
 }
 
+Result<void> check_flush_step(std::uint64_t own, std::uint64_t of_round) {
+  if (of_round >= own || is_planted("unfenced flush")) return {};
+  return fail(ErrorCode::stale_configuration, "the database is being flushed, or has been");
+}
+
 bool may_erase(const Register& value, Generation generation, WallTime now,
                std::uint64_t revision_base) {
   const std::uint64_t floor = register_floor(generation);

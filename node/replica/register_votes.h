@@ -44,6 +44,11 @@ struct Promise {
 [[nodiscard]] Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key,
                                                  BytesView local);
 
+/// Refuses a vote for a round that began before a flush was prepared. The arguments are
+/// Bucket::flush_step as this owner knows it, and as the coordinator knew it. Errors:
+/// stale_configuration.
+[[nodiscard]] Result<void> check_flush_step(std::uint64_t own, std::uint64_t of_round);
+
 /// Returns true if a purge with this `generation` may erase the register. The register must hold no
 /// records, and no saved results that a retrying client may still need. Its ballot counters and
 /// revisions must all be below register_floor(generation), the value at which a re-created register

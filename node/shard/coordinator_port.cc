@@ -7,6 +7,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
 #include "base/wire/site_limits.h"
+#include "ring/flush/steps.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -237,6 +238,11 @@ transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
   if (known == nullptr) return {};
   return transition::quorums_of(*known);
+}
+
+FlushState CoordinatorPort::flush_state(BucketId bucket) const {
+  const Bucket* known = view_->epoch->bucket(bucket);
+  return known == nullptr ? FlushState{} : flush_state_of(*known, parts_.relays.self());
 }
 
 coordinator::Now CoordinatorPort::now() const {

@@ -81,6 +81,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   bool pass_on(coordinator::ClientHandle client, PartitionId partition, const wire::Apply& apply,
                Instant deadline) override;
   transition::Quorums quorums(BucketId bucket) const override;
+  [[nodiscard]] FlushState flush_state(BucketId bucket) const override;
 
  private:
   struct Unsent {

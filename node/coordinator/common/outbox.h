@@ -11,6 +11,7 @@
 #include "node/coordinator/common/local_replica.h"
 #include "node/coordinator/common/placement.h"
 #include "node/registers/transactions/errands.h"
+#include "ring/flush/state.h"
 #include "ring/transition/resize.h"
 
 namespace coterie::coordinator {
@@ -90,6 +91,8 @@ class Outbox {
   }
   /// Returns the bucket's R and W as this node knows them now. Both are 1 for an unknown bucket.
   [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;
+  /// Returns what this node knows now about the flushes of a bucket.
+  [[nodiscard]] virtual FlushState flush_state(BucketId /*bucket*/) const { return {}; }
 
   /// Stores a hint: `target` may lack the current record of this key. The record is sent once the
   /// target can be reached. `written` is the time of the write.

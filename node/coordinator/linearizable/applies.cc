@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/wire/stretched.h"
 #include "node/coordinator/linearizable/apply_calls.h"
+#include "storage/records/key.h"
 
 namespace coterie::coordinator {
 namespace {
@@ -81,7 +82,10 @@ void Applies::add(ByKey& index, BytesView key, Caller caller, registers::Call ca
     known->second = *id;
     Slot& slot = *slots_.find(*id);
     slot.index = &index;
-    Round::Subject subject{.driver = *id, .partition = caller.partition, .key = Bytes(key)};
+    Round::Subject subject{.driver = *id,
+                           .partition = caller.partition,
+                           .key = Bytes(key),
+                           .bucket = decode_key(key).value_or(KeyParts{}).bucket};
     if (&index == &guests_) {
       slot.driver = &slot.storage.emplace<GuestDriver>(parts_, shared_, std::move(subject));
     } else {

@@ -68,7 +68,8 @@ registers::Situation Driver::situation_of(Bytes own_copy, const Now& now) {
           .name = shared_.names.of(subject_.key),
           .may_skip_promises = false,
           .is_clock_steady = shared_.clock_jumps.is_steady(now),
-          .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); }};
+          .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
+          .flush = round_.flush()};
 }
 
 bool Driver::deliver(Orders& orders, const Now& now) {
@@ -87,7 +88,10 @@ void Driver::on_silent(NodeId peer, const Now& now) {
 
 void Driver::on_ring(const Now& now) {
   const auto placement = parts_.outbox.placement(subject_.partition, false, true);
-  if (placement.configuration != round_.scope().configuration) follow(proposer_.give_up(), now);
+  if (placement.configuration != round_.scope().configuration ||
+      parts_.outbox.flush_state(subject_.bucket).step != round_.flush().step) {
+    follow(proposer_.give_up(), now);
+  }
 }
 
 void Driver::on_deadline(const Now& now) {
@@ -97,6 +101,7 @@ void Driver::on_deadline(const Now& now) {
   std::string why = round_.asked() == Ask::nothing
                         ? "another partition key of a transaction has not answered in time"
                         : "too few owners have answered in time";
+  if (round_.flush().is_prepared()) why = "a flush of the database has not ended in time";
   if (!round_.last_error().empty()) why += "; the last error was: " + round_.last_error();
   const Error error{
       .code = ErrorCode::unavailable, .message = why, .retry_after_ms = unavailable_retry_ms};

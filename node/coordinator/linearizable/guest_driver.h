@@ -16,6 +16,7 @@ class GuestDriver final : public Driver {
   void begin(const Now& now) override {
     round_end_ = shared_.next_request;
     if (!find_owners(0)) return;
+    if (round_.flush().is_prepared()) return dismiss_all();
     shed_reads();
     if (callers().empty()) return close();
     auto own_copy = read_own_copy();

@@ -31,6 +31,7 @@ std::uint64_t lead_after(unsigned rounds_lost) {
 
 void PaxosDriver::begin(const Now& now) {
   if (!find_owners(rounds_lost_)) return;
+  if (round_.flush().is_prepared()) return;  // on_ring() goes on when the flush has ended
   if (rounds_lost_ > 0 || yields_since_) {
     pass_on_all(now);
     // A quicker owner settles the locks that a slow one leaves, as if it had died.

@@ -11,20 +11,23 @@ namespace coterie::coordinator {
 namespace {
 
 wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
-                                 const registers::Orders& orders, const FullOwners& full) {
+                                 const registers::Orders& orders, const FullOwners& full,
+                                 const FlushState& flush) {
   return {.scope = scope,
           .key = key,
           .attempt = {orders.ballot.counter, orders.ballot.coordinator},
-          .uses_reserve = full.uses_reserve()};
+          .uses_reserve = full.uses_reserve(),
+          .flush_step = flush.step};
 }
 
 wire::ReplicaWrite write_of(const wire::ReplicaScope& scope, BytesView key,
                             const registers::Orders& orders, std::size_t page,
-                            const FullOwners& full) {
+                            const FullOwners& full, const FlushState& flush) {
   return {.scope = scope,
           .key = key,
           .record = orders.pages.empty() ? orders.record : orders.pages[page].record,
-          .uses_reserve = full.uses_reserve()};
+          .uses_reserve = full.uses_reserve(),
+          .flush_step = flush.step};
 }
 
 }  // namespace
@@ -34,6 +37,7 @@ void Round::find_owners(unsigned rounds_lost) {
   owners_ = owners_of(placement, parts_.self);
   scope_.partition = subject_.partition;
   scope_.configuration = placement.configuration;
+  flush_ = parts_.outbox.flush_state(subject_.bucket);
   silent_ = unlikely_ = slow_ = 0;
   for (std::size_t place = 0; place < placement.owners.size(); ++place) {
     if (placement.owners[place].reach >= Reach::silent) silent_ |= 1U << place;
@@ -124,14 +128,17 @@ Round::Places Round::send(const Orders& orders, std::size_t page, Places owners)
   const BytesView key = orders.pages.empty() ? subject_.key : orders.pages[page].key;
   std::uint32_t not_sent = 0;
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
-    const wire::ReplicaRead read{
-        .scope = scope_, .key = key, .digest_only = orders.ask == Ask::read};
+    const wire::ReplicaRead read{.scope = scope_,
+                                 .key = key,
+                                 .digest_only = orders.ask == Ask::read,
+                                 .flush_step = flush_.step};
     not_sent = parts_.outbox.send(targets, read, late_at_);
   } else if (orders.ask == Ask::prepare) {
-    not_sent = parts_.outbox.send(targets, prepare_of(scope_, key, orders, full_), late_at_);
-  } else {
     not_sent =
-        parts_.outbox.send_change(targets, write_of(scope_, key, orders, page, full_), late_at_);
+        parts_.outbox.send(targets, prepare_of(scope_, key, orders, full_, flush_), late_at_);
+  } else {
+    not_sent = parts_.outbox.send_change(
+        targets, write_of(scope_, key, orders, page, full_, flush_), late_at_);
   }
   Places out = 0;
   for (std::size_t i = 0; i < size; ++i) out |= (not_sent >> i & 1) << split(all[i].tag).owner;
@@ -159,7 +166,7 @@ Round::Orders Round::ask_self(const Orders& orders, std::size_t page) {
     return read->is_durable ? proposer_.on_read(self, read->digest) : await_disk();
   }
   if (orders.ask == Ask::prepare) {
-    auto promised = parts_.local.promise(prepare_of(scope_, key, orders, full_), tag);
+    auto promised = parts_.local.promise(prepare_of(scope_, key, orders, full_, flush_), tag);
     if (!promised) note_refusal(self, promised.error());
     if (!promised || !promised->is_granted) {
       return proposer_.on_refused(self, {.counter = promised ? promised->promised : 0});
@@ -167,7 +174,8 @@ Round::Orders Round::ask_self(const Orders& orders, std::size_t page) {
     own_record_ = std::move(promised->record);
     return promised->is_durable ? proposer_.on_promise(self, own_record_) : await_disk();
   }
-  const auto accepted = parts_.local.accept(write_of(scope_, key, orders, page, full_), tag);
+  const auto accepted =
+      parts_.local.accept(write_of(scope_, key, orders, page, full_, flush_), tag);
   if (!accepted) {
     note_error(accepted.error());
     note_refusal(self, accepted.error());

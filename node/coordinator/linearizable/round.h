@@ -36,6 +36,7 @@ class Round {
     std::uint64_t driver = 0;  ///< the id of the Driver that gets the replies and the timers
     PartitionId partition;
     Bytes key;
+    BucketId bucket = {};
   };
   /// The reply of this node's log: the data behind its own answer is durable.
   struct Durable {};
@@ -72,6 +73,8 @@ class Round {
   [[nodiscard]] Ask asked() const { return asked_; }
   [[nodiscard]] const Owners& owners() const { return owners_; }
   [[nodiscard]] const wire::ReplicaScope& scope() const { return scope_; }
+  /// Returns the flushes of the bucket as find_owners() has found them.
+  [[nodiscard]] const FlushState& flush() const { return flush_; }
   [[nodiscard]] bool has_own_copy() const { return copy_ != Copy::unreadable; }
   [[nodiscard]] bool is_refused() const { return is_refused_; }
   [[nodiscard]] bool awaits(std::size_t place) const { return (awaited_ >> place & 1) != 0; }
@@ -105,6 +108,7 @@ class Round {
 
   Owners owners_;
   wire::ReplicaScope scope_;
+  FlushState flush_;
   Generation heard_;             // the highest purge generation reported in an owner's refusal
   Places silent_ = 0;            // the owners that have stopped answering this node
   Places unlikely_ = 0;          // the owners whose Reach is not good

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "node/coordinator/common/visible.h"
 #include "node/registers/backup.h"
+#include "node/registers/flush.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 
@@ -33,12 +34,16 @@ ItemValue siblings_item(BytesView key, std::span<const BytesView> records, Resol
 }
 
 /// `owners` says how many copies must agree.
-ItemValue register_item(BytesView key, std::span<const BytesView> records, std::size_t owners) {
-  const auto newest = newest_register(key, records);
+ItemValue register_item(BytesView key, std::span<const BytesView> records, std::size_t owners,
+                        std::uint64_t flushes) {
+  auto newest = newest_register(key, records);
   if (!newest) return std::unexpected(newest.error());
-  const Register* contents = &newest->contents;
+  Register* contents = &newest->contents;
   // A register in a transaction needs a read of its own, because writes may be on their way.
+  // So does a large one that has yet to lose its flushed keys.
   if (newest->copies < owners || contents->marks.are_pending()) return Bytes();
+  if (contents->height > 0 && contents->flushes < flushes) return Bytes();
+  registers::hide_flushed_keys(*contents, flushes);
   if (records_in(*contents) == 0) return std::nullopt;
   if (contents->height > 0) {
     return wire::encode(wire::RegisterHead{.revision = contents->revision,
@@ -51,7 +56,7 @@ ItemValue register_item(BytesView key, std::span<const BytesView> records, std::
 }
 
 ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const BytesView> records,
-                  std::size_t owners, WallTime now) {
+                  std::size_t owners, WallTime now, const FlushesOf& flushes_of) {
   const auto parts = decode_key(key);
   if (!parts) return std::unexpected(parts.error());
   const auto bucket =
@@ -63,7 +68,7 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
   // Skip the B-tree pages of large registers, which are not backup items. Unlike the register
   // itself, they are stored under a non-empty sort key.
   if (!parts->sort_key.empty()) return std::nullopt;
-  return register_item(key, records, owners);
+  return register_item(key, records, owners, flushes_of ? flushes_of(parts->bucket) : 0);
 }
 
 /// Finds the lowest key in the scan pages that the owners returned, moves that key's records to
@@ -105,7 +110,7 @@ Result<NewestRegister> newest_register(BytesView key, std::span<const BytesView>
 }
 
 Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages, WallTime now,
-                          Copies copies) {
+                          Copies copies, const FlushesOf& flushes_of) {
   std::map<std::uint64_t, std::size_t> known;
   for (std::size_t i = 0; i < scan.known.size(); ++i) known.emplace(scan.known[i], i);
   const auto has_unsent_keys = [](const OwnerPage& page) {
@@ -121,7 +126,7 @@ Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> p
     if (key.empty()) break;
     bytes_read += key.size() + records.front().size();
     const ItemValue value =
-        item_of(scan, key, records, copies == Copies::live ? pages.size() : 1, now);
+        item_of(scan, key, records, copies == Copies::live ? pages.size() : 1, now, flushes_of);
     if (!value) return std::unexpected(value.error());
     const auto same = *value ? known.find(wire::item_hash(key, **value)) : known.end();
     if (same != known.end()) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -34,9 +35,13 @@ struct NewestRegister {
 /// If live copies of a register differ, a round must decide. In a snapshot, the newest one counts.
 enum class Copies : std::uint8_t { live, of_a_snapshot };
 
+/// Returns Bucket::flushes.
+using FlushesOf = std::function<std::uint64_t(BucketId)>;
+
 /// Merges the pages of a read quorum into an encoded wire::BackupPage. Errors: corrupt,
 /// unsupported_version, too_large (the owners' records of one key cannot be merged).
 [[nodiscard]] Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages,
-                                        WallTime now, Copies copies = Copies::live);
+                                        WallTime now, Copies copies = Copies::live,
+                                        const FlushesOf& flushes_of = {});
 
 }  // namespace coterie::coordinator

@@ -13,6 +13,7 @@
 #include "node/coordinator/common/visible.h"
 #include "node/coordinator/reads/backup_page.h"
 #include "node/coordinator/reads/scan_range.h"
+#include "node/registers/flush.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"
 #include "storage/records/versions.h"
@@ -40,6 +41,10 @@ void hide_foreign_key(Bytes& key, BucketId own) {
   if (reader.u32_sorted() == own.value || !reader.ok()) return;
   key.resize(key.size() - reader.left());
   key += '\xff';
+}
+
+Error being_flushed() {
+  return {.code = ErrorCode::unavailable, .message = "the database is being flushed"};
 }
 
 /// About how many bytes an entry or a sibling takes in a frame, apart from its keys, context and
@@ -112,6 +117,7 @@ void Scans::start(const Start& start, const Now& now) {
                                  ? wire::Quorum{wire::Quorum::quorum}
                                  : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
+  if (start.bucket.is_flushing() && start.scan.backup.empty()) return refuse(being_flushed());
   const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
   if (!from) return refuse(from.error());
   if (start.deadline <= now.time) {
@@ -154,6 +160,7 @@ void Scans::start(const Start& start, const Now& now) {
   operation.is_sloppy = start.placement.is_sloppy;
   operation.resolver = start.bucket.resolver;
   operation.hides_other_buckets = start.hides_other_buckets;
+  operation.flush = parts_.outbox.flush_state(start.bucket.id);
   operation.is_linearizable = start.bucket.is_linearizable();
   if (operation.is_weak) ++parts_.counters.weak;
   advance(*id, operation, now);
@@ -259,7 +266,8 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .limit_records = operation.limit_records,
           .stands_in = operation.owners.is_fallback(owner),
           .bucket = operation.backup.empty() ? operation.bucket : BucketId{},
-          .known_hash = operation.pages[owner].known_hash};
+          .known_hash = operation.pages[owner].known_hash,
+          .flush_step = operation.flush.step};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
@@ -435,8 +443,11 @@ void Scans::answer_backup(std::uint64_t id, Operation& operation, const Now& now
                      .generation = page.generation});
   }
   const auto scan = wire::decode_backup_scan(operation.backup);
-  const auto page =
-      scan ? backup_page(*scan, std::move(pages), now.wall) : std::unexpected(scan.error());
+  const auto flushes_of = [this](BucketId bucket) {
+    return parts_.outbox.flush_state(bucket).flushes;
+  };
+  const auto page = scan ? backup_page(*scan, std::move(pages), now.wall, Copies::live, flushes_of)
+                         : std::unexpected(scan.error());
   if (!page) return fail(id, operation, page.error().code, page.error().message);
   parts_.outbox.reply(operation.client, wire::ScanReply{.backup = *page});
   release(id, operation);
@@ -594,6 +605,7 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
     shown = *std::move(theirs);
   }
   if (!has_records) return true;
+  registers::hide_flushed_keys(*shown, operation.flush.flushes);
   const auto now_ms = static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
   const auto fits = [&](const RegisterEntry& entry) {
     return parts.partition_key.size() + entry.sort_key.size() <= limits::key_bytes &&

@@ -77,6 +77,7 @@ class Scans {
     KeyRange range;
     Bytes from;
     std::uint32_t limit_records = 0;
+    FlushState flush;
     bool is_linearizable = false;
     bool hides_other_buckets = false;
     Bytes backup;  // an encoded wire::BackupScan, or empty if the scan is not for a backup

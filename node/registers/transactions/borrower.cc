@@ -56,7 +56,8 @@ bool Borrower::commit(Draft& draft, const OtherDrafts& others, std::span<Queued>
   // A call that only reads has found expired records. It must not show them as absent unless they
   // are removed, because the next reader's clock may be behind.
   const bool lacks_locks = !loan_->takes_locks() && !decisions.empty();
-  if (is_guess || lacks_locks) {
+  const bool is_outdated = others.spans_flush() && !is_planted("loan outlasts a flush");
+  if (is_guess || lacks_locks || is_outdated) {
     for (Queued& each : calls) {
       if (!is_member(each)) continue;
       each.answer.reset();
@@ -64,7 +65,7 @@ bool Borrower::commit(Draft& draft, const OtherDrafts& others, std::span<Queued>
     }
     ++loan_->fruitless_runs;
     loan_->shown_ms = shown_ms(draft);
-    is_guess ? loan_->want(others.needs()) : loan_->fail();
+    is_guess && !is_outdated ? loan_->want(others.needs()) : loan_->fail();
     is_lending_ = false;
     return false;
   }

@@ -26,6 +26,7 @@ Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records) {
   if (!has_records) return out;
   Register shown = draft.pages().snapshot();
   shown.revision = draft.revision();
+  shown.flushes = std::min(draft.flush_stamp(), draft.flushes());
   writer.raw(encode_register(key, shown));
   return out;
 }

@@ -55,6 +55,7 @@ std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
   };
   auto root = decode_register(sight.key, sight.record);
   if (!root) home_.pages().refuse(root.error());
+  if (root && root->flushes != home_.flushes()) spans_flush_ = true;
   auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
   draft->set_revision_base(sight.next_revision - 1);
   return draft;

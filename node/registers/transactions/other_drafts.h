@@ -34,6 +34,8 @@ class OtherDrafts {
   [[nodiscard]] const Needs& needs() const { return needs_; }
   /// Returns true if the current change, or an earlier one, has missed a register or a page.
   [[nodiscard]] bool is_guessing() const;
+  /// Returns true if a flush lies between the home's round and a register that was opened.
+  [[nodiscard]] bool spans_flush() const { return spans_flush_; }
   /// Returns the size of the writes and the changed pages of the finished changes.
   [[nodiscard]] std::size_t finished_bytes() const { return finished_bytes_; }
   /// Returns the writes of the finished changes.
@@ -59,6 +61,7 @@ class OtherDrafts {
   Needs needs_;
   std::size_t guesses_ = 0;
   std::size_t finished_bytes_ = 0;
+  bool spans_flush_ = false;
 };
 
 }  // namespace coterie::registers

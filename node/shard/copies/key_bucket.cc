@@ -1,5 +1,6 @@
 #include "node/shard/copies/key_bucket.h"
 
+#include "node/replica/register_votes.h"
 #include "storage/records/key.h"
 
 namespace coterie {
@@ -32,6 +33,12 @@ bool is_of_deleted_bucket(const Epoch& epoch, BytesView key) {
 
 std::unexpected<Error> bucket_is_deleted() {
   return fail(ErrorCode::unknown_bucket, "the bucket has been deleted");
+}
+
+Result<void> check_flush_fence(const Epoch& epoch, BytesView key, std::uint64_t flush_step) {
+  const auto parts = decode_key(key);
+  const Bucket* bucket = parts && parts->sort_key.empty() ? epoch.bucket(parts->bucket) : nullptr;
+  return replica::check_flush_step(bucket == nullptr ? 0 : bucket->flush_step, flush_step);
 }
 
 std::uint64_t revision_base_of(const Epoch& epoch, BytesView key) {

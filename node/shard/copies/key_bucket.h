@@ -11,6 +11,9 @@ namespace coterie {
 [[nodiscard]] bool is_of_deleted_bucket(const Epoch& epoch, BytesView key);
 /// Returns the error for a request to a deleted bucket.
 [[nodiscard]] std::unexpected<Error> bucket_is_deleted();
+/// Refuses a vote on a register if its round began before a flush. Pages need no votes, and pass.
+[[nodiscard]] Result<void> check_flush_fence(const Epoch& epoch, BytesView key,
+                                             std::uint64_t flush_step);
 /// Returns Bucket::revision_base for the key's bucket, or 0 if the epoch has no such bucket. The
 /// bucket's revisions start above this value.
 [[nodiscard]] std::uint64_t revision_base_of(const Epoch& epoch, BytesView key);

@@ -186,6 +186,11 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
   if (bucket == nullptr && is_of_deleted_bucket(held_.epoch(), message.key)) {
     return bucket_is_deleted();
   }
+  // Only a digest is a vote. Coordinators read whole records to fetch pages and their own copies.
+  if (bucket != nullptr && message.digest_only) {
+    auto passed = replica::check_flush_step(bucket->flush_step, message.flush_step);
+    if (!passed) return std::unexpected(passed.error());
+  }
   const Durability durability = bucket == nullptr ? Durability::commit : bucket->durability;
   // In a linearizable bucket, only a copy that may vote can answer a read. The answer works like a
   // vote: if enough copies return the same contents, the coordinator takes them as decided.
@@ -214,6 +219,12 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
 Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
   if (message.bucket.value != 0 && held_.epoch().was_deleted(message.bucket)) {
     return bucket_is_deleted();
+  }
+  const Bucket* bucket = held_.epoch().bucket(message.bucket);
+  if (bucket != nullptr) {
+    // A scan cannot go on after a flush, so its client must repeat it.
+    auto passed = replica::check_flush_step(bucket->flush_step, message.flush_step);
+    if (!passed) return fail(ErrorCode::unavailable, passed.error().message);
   }
   // Scans for a backup and scans from older versions name no bucket (id 0). Treat them like scans
   // of a bucket with `interval` durability.

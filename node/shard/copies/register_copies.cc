@@ -9,6 +9,9 @@ namespace coterie {
 
 Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPrepare& message) {
   if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
+  if (auto passed = check_flush_fence(held_.epoch(), message.key, message.flush_step); !passed) {
+    return std::unexpected(passed.error());
+  }
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
   // A copy that is still being filled may vote, because the old owners must vote as well, and they
   // hold all records.
@@ -48,6 +51,9 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
 
 Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
+  if (auto passed = check_flush_fence(held_.epoch(), message.key, message.flush_step); !passed) {
+    return std::unexpected(passed.error());
+  }
   const auto ready = check_backlog(store_);
   const auto found = held_.find_voter(message.scope, replica::Use::write);
   if (!found) return std::unexpected(found.error());

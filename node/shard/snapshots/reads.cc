@@ -187,9 +187,12 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
       const CopyPage& page = answers_.at(node);
       pages.push_back({page.entries, page.is_truncated, page.rests.generation});
     }
-    const auto page =
-        coordinator::backup_page(*wire::decode_backup_scan(arguments_), std::move(pages),
-                                 kept_->moment().time, coordinator::Copies::of_a_snapshot);
+    const auto flushes_of = [this](BucketId id) {
+      return kept_->moment().epoch->bucket(id)->flushes;
+    };
+    const auto page = coordinator::backup_page(*wire::decode_backup_scan(arguments_),
+                                               std::move(pages), kept_->moment().time,
+                                               coordinator::Copies::of_a_snapshot, flushes_of);
     if (!page) return done_(std::unexpected(page.error()));
     done_(wire::encode(wire::SnapshotReadReply{.result = *page}, {}));
   }

@@ -87,9 +87,16 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
 
   // Give the draft the time 0, so that it removes no expired records. Otherwise a page would get
   // other contents than those that its version stands for.
-  registers::Draft draft(newest->contents, {.now = {}, .key = request.key, .source = read.pages});
+  const Bucket* bucket = read.epoch.bucket(key.bucket);
+  registers::Draft draft(newest->contents,
+                         {.now = {},
+                          .key = request.key,
+                          .source = read.pages,
+                          .flush = {.flushes = bucket == nullptr ? 0 : bucket->flushes}});
   if (lock && !is_planted("snapshot without decisions"))
     draft.replay(request.writes, lock->revision);
+  if (lock && draft.flush_stamp() < draft.flushes()) draft.change_marks().lock.reset();
+  draft.apply_flush();
   auto changes = registers::run_backup(draft, request.arguments);
   if (!changes) return std::unexpected(changes.error());
   if (draft.pages().error()) return std::unexpected(*draft.pages().error());

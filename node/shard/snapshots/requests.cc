@@ -121,6 +121,8 @@ Result<void> Requests::begin_pause(const wire::SnapshotStep& step) {
     if (bucket == nullptr || bucket->is_system()) {
       return fail(ErrorCode::unknown_bucket, "a bucket has been deleted");
     }
+    // Other nodes may have committed the flush already, and sent this shard later writes.
+    if (bucket->is_flushing()) return fail(ErrorCode::unavailable, "a database is being flushed");
     moment.buckets.push_back(id);
   }
   std::ranges::sort(moment.buckets);
