@@ -45,9 +45,15 @@ inline constexpr auto redis_silence_time = std::chrono::seconds(30);
 
 // Limits for commands that read or write data.
 
-/// The maximum length of a string that APPEND, SETRANGE, SETBIT or BITFIELD may produce.
-/// Such a string and its key together fit within register_bytes.
+/// The maximum length of a string that APPEND, SETRANGE, SETBIT or BITFIELD may produce while some
+/// node cannot store chunks. Such a string and its key together fit within register_bytes.
 inline constexpr std::size_t redis_string_bytes = 4'000'000;
+/// Those commands store a string in chunks if it is longer than this.
+inline constexpr std::size_t redis_edited_in_head_bytes = 32U << 10;
+/// The same for commands that write a whole string. One record is cheaper to read and to replace.
+inline constexpr std::size_t redis_set_in_head_bytes = 1U << 20;
+/// The maximum number of bytes that one command may copy out of strings in chunks.
+inline constexpr std::size_t redis_assembled_bytes = 256U << 20;
 /// The maximum number of elements that SRANDMEMBER, HRANDFIELD and ZRANDMEMBER return for a
 /// negative count.
 inline constexpr std::size_t redis_random_elements = 100'000;

@@ -19,7 +19,7 @@ struct FeedEvent {
     /// The record now has `values`. If there are none, it is deleted.
     record,
     /// All records with this `key` are deleted. Those that exist again follow. Only Redis
-    /// collections cause this event.
+    /// collections and strings of more than 4 MiB cause this event.
     key_deleted,
     /// Changes may have been missed. All present records follow, and then `complete`.
     gap,
@@ -33,7 +33,7 @@ struct FeedEvent {
   /// The partition key, or the name of a Redis key.
   Bytes key{};
   /// In a Redis collection: the field, the member, the id of a stream's entry, or digits that sort
-  /// like the elements of the list.
+  /// like the elements of the list. In a string of more than 4 MiB: the offset of this part.
   Bytes sort_key{};
   /// The values with their expiry. No event may follow when a value expires.
   std::vector<Sibling> values{};

@@ -1,5 +1,6 @@
 #include "redis_formats/records.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <utility>
@@ -80,11 +81,23 @@ std::optional<Head> head_in(BytesView sort_key, BytesView value) {
   }
   const BytesView key = sort_key.substr(head_prefix_bytes);
   if (!sort_key.starts_with(head_prefix(hash64(key)))) return std::nullopt;
-  const auto type = static_cast<Type>(value[0]);
-  if (type == Type::string) return Head{.key = key, .type = type, .text = value.substr(1)};
-  ByteReader reader(value.substr(1));
-  Head head{.key = key, .type = type, .text = {}, .object = reader.varint()};
-  if (type == Type::hash) head.fields = read_expiring_fields(reader);
+  return decode_head(key, value);
+}
+
+Head decode_head(BytesView key, BytesView value) {
+  ByteReader reader(value);
+  Head head{.key = key, .type = static_cast<Type>(reader.u8())};
+  if (head.type == Type::string) {
+    head.length = reader.left();
+    head.text = reader.raw(head.length);
+    return head;
+  }
+  head.object = reader.varint();
+  if (head.type == Type::hash) head.fields = read_expiring_fields(reader);
+  if (value.starts_with(chunked_string_mark)) {
+    head.type = Type::string;
+    head.length = std::min<std::uint64_t>(reader.varint(), longest_string_bytes);
+  }
   return head;
 }
 

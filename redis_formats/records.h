@@ -11,7 +11,8 @@
 #include "base/codec.h"
 
 /// The records that hold Redis keys in a register (docs/reference/storage-formats.md, Redis data).
-/// Each key has a *head*. A collection has further records for its elements, after all heads.
+/// Each key has a *head*. A collection or a long string has further records for its elements, after
+/// all heads.
 namespace coterie::redis {
 
 enum class Type : std::uint8_t {
@@ -31,6 +32,10 @@ inline constexpr char key_mark = 'k';
 /// The first byte of an element's sort key. The collection's id and the element's key follow.
 inline constexpr char element_mark = 'o';
 inline constexpr std::size_t head_prefix_bytes = 9;
+/// The head of a string in chunks (string_records.h) begins with this byte, in place of a Type.
+inline constexpr char chunked_string_mark = 7;
+/// The maximum length of a string, as in Redis.
+inline constexpr std::size_t longest_string_bytes = 512U << 20;
 
 /// Returns the beginning of the sort keys of all heads whose keys have this hash.
 [[nodiscard]] Bytes head_prefix(std::uint64_t hash);
@@ -66,8 +71,9 @@ struct ExpiringFields {
 struct Head {
   BytesView key;
   Type type{};
-  BytesView text;            ///< the value of a string
-  std::uint64_t object = 0;  ///< the id of a collection
+  std::optional<BytesView> text = {};  ///< the value of a string, unless it lies in chunks
+  std::size_t length = 0;              ///< the length of any string
+  std::uint64_t object = 0;            ///< the id of the elements, if there is no `text`
   std::optional<ExpiringFields> fields = {};
 
   /// Returns the expiry that TTL shows, given that of the head's record.
@@ -78,6 +84,8 @@ struct Head {
 /// Decodes a head. Returns nullopt for any other record. A head contains the hash of its key, so
 /// records of the native protocol are not mistaken for heads.
 [[nodiscard]] std::optional<Head> head_in(BytesView sort_key, BytesView value);
+/// Decodes the value of a record that is known to be the head of `key`.
+[[nodiscard]] Head decode_head(BytesView key, BytesView value);
 
 struct ElementKey {
   std::uint64_t object = 0;

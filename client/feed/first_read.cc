@@ -49,6 +49,7 @@ void FirstRead::take(PartitionId partition, Scan& scan, const wire::ScanReply& r
   KnownCollections unused;
   std::optional<RegisterRead> records;
   BytesView partition_key;
+  bool is_read_again = false;  // true if the register needs a read of its own
   for (const wire::ScanEntry& entry : reply.entries) {
     if (entry.siblings.empty()) {
       reads_.add_unsettled(scan.page, entry);
@@ -56,6 +57,7 @@ void FirstRead::take(PartitionId partition, Scan& scan, const wire::ScanReply& r
       work_.deliver(event_of(partition, entry));
     } else {
       if (std::exchange(partition_key, entry.partition_key) != entry.partition_key) {
+        is_read_again = false;
         records.emplace(work_, unused,
                         RegisterRead::Task{.partition_key = Bytes(partition_key),
                                            .route = {.partition = partition, .deadline = {}}});
@@ -64,6 +66,9 @@ void FirstRead::take(PartitionId partition, Scan& scan, const wire::ScanReply& r
                                               .revision = ByteReader(entry.context).u64(),
                                               .expires_ms = entry.siblings[0].expires_ms,
                                               .value = entry.siblings[0].value});
+      if (records->has_strings_left() && !std::exchange(is_read_again, true)) {
+        reads_.add_unsettled(scan.page, {.partition_key = partition_key});
+      }
     }
   }
 }

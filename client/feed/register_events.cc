@@ -2,16 +2,22 @@
 
 #include <array>
 #include <charconv>
+#include <string>
 
 #include "base/codec.h"
 #include "base/text/text.h"
 #include "redis_formats/hash_records.h"
+#include "redis_formats/string_records.h"
 
 namespace coterie::client::feed {
 namespace {
 
 /// The name of a member or field follows a cursor of this length, whose first byte is 0.
 constexpr std::size_t member_cursor_bytes = 8;
+
+/// The offsets of a string's parts have this many digits, so that they sort like numbers.
+constexpr std::size_t offset_digits = 9;
+static_assert(redis::longest_string_bytes < 1'000'000'000);
 
 Bytes score_text(BytesView stored) {
   std::array<char, 32> text{};
@@ -39,9 +45,14 @@ std::optional<BytesView> redis_key_in(BytesView sort_key) {
 
 std::optional<Collection> collection_in(BytesView sort_key, const wire::StepResult& head) {
   const auto found = head.is_present ? redis::head_in(sort_key, head.value) : std::nullopt;
-  if (!found || found->type == redis::Type::string) return std::nullopt;
+  if (!found || !redis::is_fed_in_elements(*found)) return std::nullopt;
   return Collection{Bytes(found->key), found->type, found->object,
                     found->key_expires_ms(head.expires_ms)};
+}
+
+std::optional<redis::Head> chunked_string_in(BytesView sort_key, const wire::StepResult& head) {
+  const auto found = head.is_present ? redis::head_in(sort_key, head.value) : std::nullopt;
+  return found && !found->text && !redis::is_fed_in_elements(*found) ? found : std::nullopt;
 }
 
 FeedEvent plain_event(BytesView key, BytesView sort_key, const wire::StepResult& record) {
@@ -57,9 +68,9 @@ FeedEvent plain_event(BytesView key, BytesView sort_key, const wire::StepResult&
   return out;
 }
 
-FeedEvent string_event(BytesView key, const wire::StepResult& head) {
+FeedEvent string_event(BytesView key, const wire::StepResult& head, BytesView text) {
   wire::StepResult shown = head;
-  shown.value.remove_prefix(shown.value.empty() ? 0 : 1);
+  shown.value = text;
   FeedEvent out = plain_event(key, {}, shown);
   if (head.is_present) out.redis_type = redis::name_of(redis::Type::string);
   return out;
@@ -72,7 +83,12 @@ std::optional<FeedEvent> element_event(const Collection& collection, BytesView e
   shown.expires_ms = collection.expires_ms;
   FeedEvent out = plain_event(collection.key, {}, shown);
   out.redis_type = redis::name_of(collection.type);
-  if (collection.type == Type::list) {
+  if (collection.type == Type::string) {
+    const auto offset = redis::chunk_offset(element_key);
+    if (!offset) return std::nullopt;
+    out.sort_key = std::to_string(*offset);
+    out.sort_key.insert(0, offset_digits - out.sort_key.size(), '0');
+  } else if (collection.type == Type::list) {
     out.sort_key = hex_of(element_key);
   } else if (collection.type == Type::stream) {
     ByteReader reader(element_key);

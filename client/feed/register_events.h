@@ -10,7 +10,7 @@
 /// These functions turn the records of registers into events. They do not set the partition.
 namespace coterie::client::feed {
 
-/// The head of a Redis collection.
+/// The head of a Redis collection, or of a string that is delivered in parts.
 struct Collection {
   Bytes key;
   redis::Type type{};
@@ -23,10 +23,14 @@ struct Collection {
 [[nodiscard]] std::optional<Collection> collection_in(BytesView sort_key,
                                                       const wire::StepResult& head);
 
+/// Returns the head of a string that lies in chunks, but is delivered as one value.
+[[nodiscard]] std::optional<redis::Head> chunked_string_in(BytesView sort_key,
+                                                           const wire::StepResult& head);
+
 [[nodiscard]] FeedEvent plain_event(BytesView key, BytesView sort_key,
                                     const wire::StepResult& record);
-/// Returns the event for a Redis key that is absent or a string.
-[[nodiscard]] FeedEvent string_event(BytesView key, const wire::StepResult& head);
+/// Returns the event for a Redis key that is absent, or a string with this text.
+[[nodiscard]] FeedEvent string_event(BytesView key, const wire::StepResult& head, BytesView text);
 /// Returns nullopt for the records that clients do not see as elements, such as a stream's groups.
 [[nodiscard]] std::optional<FeedEvent> element_event(const Collection& collection,
                                                      BytesView element_key,

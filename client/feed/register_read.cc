@@ -5,6 +5,7 @@
 
 #include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
+#include "redis_formats/string_records.h"
 #include "ring/feeds.h"
 
 namespace coterie::client::feed {
@@ -19,6 +20,11 @@ std::optional<Bytes> twin_of(const redis::ElementKey& element) {
   const Bytes expiring = redis::hashes::body_key(field->name);
   if (element.key != lasting && element.key != expiring) return std::nullopt;
   return redis::element_prefix(element.object) + (element.key == lasting ? expiring : lasting);
+}
+
+/// Takes the head of a key that is absent, or has its string in the head.
+BytesView text_in(const wire::StepResult& head) {
+  return redis::decode_head({}, head.value).text.value_or("");
 }
 
 }  // namespace
@@ -39,6 +45,7 @@ RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
 /// Heads come first, because they name the key of each element.
 void RegisterRead::step() {
   if (!task_.names.empty()) return read_heads();
+  if (!strings_.empty()) return read_string();
   if (!spans_.empty()) return read_span();
   if (!elements_.empty()) return read_elements();
   result_ = first_revision_.value_or(0);
@@ -98,24 +105,32 @@ void RegisterRead::read_heads() {
   read_names(std::move(batch.names),
              [this](const auto& read, const Records& records, auto revision) {
                for (std::size_t i = 0; i < read.size(); ++i)
-                 take_head(read[i], records[i], revision);
+                 take_head(read[i], task_.names.extract(read[i]).mapped(), records[i], revision);
              });
 }
 
 /// Takes a record that is no element of a Redis collection.
-void RegisterRead::take_head(const Bytes& sort_key, const wire::StepResult& record,
-                             std::uint64_t revision) {
-  const std::uint8_t flags = task_.names.extract(sort_key).mapped();
+void RegisterRead::take_head(const Bytes& sort_key, std::uint8_t flags,
+                             const wire::StepResult& record, std::uint64_t revision) {
   if ((flags & wire::Note::is_lock) != 0) return;
   const auto key = is_redis_ ? redis_key_in(sort_key) : std::nullopt;
   if (!key) return deliver(plain_event(task_.partition_key, sort_key, record));
 
+  if (const auto head = chunked_string_in(sort_key, record)) {
+    strings_.push_back({sort_key, flags, head->object, head->length});
+    known_.keys[head->object] = *key;
+    // The whole string is read, so the notes of its chunks tell nothing more.
+    elements_.erase(elements_.lower_bound(redis::element_prefix(head->object)),
+                    elements_.lower_bound(redis::chunk_key(head->object, redis::chunks_a_batch)));
+    return;
+  }
   const auto collection = collection_in(sort_key, record);
   const bool is_void = (flags & wire::Note::voids_key) != 0 ||
                        (collection && (flags & wire::Note::held_string) != 0);
   if (is_void) deliver(FeedEvent{.kind = FeedEvent::Kind::key_deleted, .key = Bytes(*key)});
   if (!collection) {
-    if (record.is_present || !is_void) deliver(string_event(*key, record), is_void);
+    if (record.is_present || !is_void)
+      deliver(string_event(*key, record, text_in(record)), is_void);
     return;
   }
   known_.keys[collection->object] = *key;
@@ -125,6 +140,35 @@ void RegisterRead::take_head(const Bytes& sort_key, const wire::StepResult& reco
                     .to = redis::element_prefix(collection->object + 1),
                     .collection = *collection,
                     .through_revision = revision});
+}
+
+/// Reads a head and its chunks with one request, so that they show the same moment.
+void RegisterRead::read_string() {
+  const ChunkedString& wanted = strings_.front();
+  // The string may grow until the request arrives.
+  const std::size_t chunks = std::min(2 * redis::chunks_for(wanted.length), redis::chunks_a_batch);
+  std::vector<Bytes> names = {wanted.sort_key};
+  for (std::size_t i = 0; i < chunks; ++i) names.push_back(redis::chunk_key(wanted.object, i));
+  read_names(std::move(names), [this](const auto& /*read*/, const Records& records, auto revision) {
+    take_string(records, revision);
+  });
+}
+
+void RegisterRead::take_string(const Records& records, std::uint64_t revision) {
+  const ChunkedString wanted = std::move(strings_.front());
+  strings_.pop_front();
+  const auto head = chunked_string_in(wanted.sort_key, records[0]);
+  if (!head || head->object != wanted.object || redis::chunks_for(head->length) >= records.size()) {
+    const auto flags = static_cast<std::uint8_t>(wanted.flags | wire::Note::held_string);
+    return take_head(wanted.sort_key, flags, records[0], revision);
+  }
+  Bytes text(head->length, '\0');
+  for (std::size_t i = 1; i < records.size(); ++i) {
+    redis::place_chunk(text, (i - 1) * redis::chunk_bytes, records[i].value);
+  }
+  const bool is_void = (wanted.flags & wire::Note::voids_key) != 0;
+  if (is_void) deliver(FeedEvent{.kind = FeedEvent::Kind::key_deleted, .key = Bytes(head->key)});
+  deliver(string_event(head->key, records[0], text), is_void);
 }
 
 void RegisterRead::read_span() {
@@ -169,8 +213,10 @@ void RegisterRead::take_in_order(BytesView sort_key, const wire::StepResult& rec
     deliver(plain_event(task_.partition_key, sort_key, record));
   } else if (const auto collection = collection_in(sort_key, record)) {
     collections_[collection->object] = *collection;
+  } else if (const auto head = chunked_string_in(sort_key, record)) {
+    strings_.push_back({Bytes(sort_key), 0, head->object, head->length});
   } else {
-    deliver(string_event(*key, record));
+    deliver(string_event(*key, record, text_in(record)));
   }
 }
 

@@ -43,6 +43,8 @@ class RegisterRead {
 
   /// Delivers a record of a register that is read as a whole, in the order of the sort keys.
   void take_in_order(BytesView sort_key, const wire::StepResult& record);
+  /// Returns true if take_in_order() has left strings to step(), because they lie in chunks.
+  [[nodiscard]] bool has_strings_left() const { return !strings_.empty(); }
 
  private:
   /// A range of sort keys that is still to be read.
@@ -54,6 +56,13 @@ class RegisterRead {
     Collection collection = {};
     /// Later elements may belong to another collection. They have notes of their own.
     std::uint64_t through_revision = 0;
+  };
+  /// A string whose chunks are still to be read.
+  struct ChunkedString {
+    Bytes sort_key;
+    std::uint8_t flags = 0;  ///< those of its notes
+    std::uint64_t object = 0;
+    std::size_t length = 0;
   };
   /// The sort keys for one request.
   struct Names {
@@ -77,7 +86,10 @@ class RegisterRead {
   void read_heads();
   void read_elements();
   void take_elements(const std::vector<Bytes>& read, const Records& records);
-  void take_head(const Bytes& sort_key, const wire::StepResult& record, std::uint64_t revision);
+  void read_string();
+  void take_string(const Records& records, std::uint64_t revision);
+  void take_head(const Bytes& sort_key, std::uint8_t flags, const wire::StepResult& record,
+                 std::uint64_t revision);
   void deliver(std::optional<FeedEvent> event, bool may_repeat = false);
 
   Work& work_;
@@ -86,6 +98,7 @@ class RegisterRead {
   bool is_redis_;
   std::map<Bytes, std::uint8_t> elements_;
   std::deque<Span> spans_;
+  std::deque<ChunkedString> strings_;
   std::map<std::uint64_t, Collection> collections_;  // those that take_in_order() has met
   std::size_t batch_records_ = limits::feed_register_records;
   std::optional<std::uint64_t> first_revision_;

@@ -2,12 +2,15 @@
 
 #include <cstdio>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "client/core/core.h"
 #include "client/core/core_access.h"
 #include "client/tool/exit_codes.h"
 #include "redis_formats/partition_key.h"
 #include "redis_formats/records.h"
+#include "redis_formats/string_records.h"
 #include "ring/bucket.h"
 
 namespace coterie::tool {
@@ -45,7 +48,60 @@ const char* redis_words_for(Command command) {
   }
 }
 
+/// A string is read again this often if it has changed between two requests.
+constexpr unsigned string_rereads = 3;
+
+/// Reads the head and some chunks at one moment. The first record of the result is the head.
+Result<std::vector<client::Found>> read_chunks(client::Client& client, const client::Key& head,
+                                               std::uint64_t object, std::size_t first) {
+  client::Batch batch{.bucket = head.bucket,
+                      .partition_key = head.partition_key,
+                      .steps = {client::Change::read(head.sort_key)}};
+  for (std::size_t i = 0; i < redis::chunks_a_batch; ++i) {
+    batch.steps.push_back(client::Change::read(redis::chunk_key(object, first + i)));
+  }
+  auto read = client.apply(batch);
+  if (!read) return std::unexpected(read.error());
+  if (read->records.size() != batch.steps.size()) {
+    return fail(ErrorCode::corrupt, "a node sent a malformed answer");
+  }
+  return std::move(read->records);
+}
+
 }  // namespace
+
+Result<std::optional<WholeString>> read_whole_string(client::Client& client,
+                                                     const client::Key& head) {
+  WholeString out;
+  std::uint64_t object = 0;  // a guess, until the head has been read
+  std::uint64_t revision = 0;
+  unsigned rereads = 0;
+  for (std::size_t first = 0;;) {
+    const auto records = read_chunks(client, head, object, first);
+    if (!records) return std::unexpected(records.error());
+    const client::Found& stored = records->front();
+    const auto found = redis::head_in(head.sort_key, stored.value);
+    if (!found || found->type != redis::Type::string) return std::nullopt;
+    if (found->text) return WholeString{Bytes(*found->text), stored.expires_ms};
+    const bool has_other_id = std::exchange(object, found->object) != found->object;
+    const bool has_changed = std::exchange(revision, stored.revision) != stored.revision;
+    if (has_other_id && ++rereads > 10 * string_rereads) {
+      return fail(ErrorCode::refused, "clients replace a long string faster than it can be read");
+    }
+    if (has_other_id || (first > 0 && has_changed && ++rereads <= string_rereads)) {
+      first = 0;
+      continue;
+    }
+    if (first == 0) out = {.text = {}, .object = object};
+    out.is_mixed = out.is_mixed || (first > 0 && has_changed);
+    out.expires_ms = stored.expires_ms;
+    out.text.resize(found->length);
+    for (std::size_t i = 1; i < records->size(); ++i, ++first) {
+      redis::place_chunk(out.text, first * redis::chunk_bytes, (*records)[i].value);
+    }
+    if (first >= redis::chunks_for(found->length)) return out;
+  }
+}
 
 void warn_of_redis_database(const Arguments& arguments, client::Client& client) {
   const auto database = meant_database(arguments, client);
@@ -88,7 +144,16 @@ Result<std::optional<client::Sibling>> read_redis_string(const Arguments& argume
   const auto head = redis::head_in(place.sort_key, stored.value);
   if (!head) return std::nullopt;
   if (head->type == redis::Type::string && !has_plain_record) {
-    return client::Sibling{Bytes(head->text), stored.timestamp, stored.expires_ms};
+    if (head->text) return client::Sibling{Bytes(*head->text), stored.timestamp, stored.expires_ms};
+    auto whole = read_whole_string(client, place);
+    if (!whole) return std::unexpected(whole.error());
+    if (!*whole) return std::nullopt;
+    if ((*whole)->is_mixed) {
+      return fail(ErrorCode::refused,
+                  "the string changes faster than this command can read it; GET at the Redis port "
+                  "reads it at one moment");
+    }
+    return client::Sibling{std::move((*whole)->text), stored.timestamp, (*whole)->expires_ms};
   }
   std::fprintf(stderr,
                "coterie: %s a Redis %s. To print it, use redis-cli, or run: coterie export "

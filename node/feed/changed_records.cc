@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/wire/messages_feed.h"
 #include "redis_formats/records.h"
+#include "redis_formats/string_records.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"
 
@@ -23,16 +24,15 @@ const HeldPage* held_page(const Register& root, std::uint64_t number) {
 
 std::optional<std::uint64_t> collection_in(const RegisterEntry* entry) {
   const auto head = entry ? redis::head_in(entry->sort_key, entry->value) : std::nullopt;
-  if (!head || head->type == redis::Type::string) return std::nullopt;
+  if (!head || !redis::is_fed_in_elements(*head)) return std::nullopt;
   return head->object;
 }
 
-/// Returns the value and the expiry of a record. For the head of a hash, it leaves out when the
-/// fields expire, because each field has notes of its own.
-std::pair<Bytes, std::uint64_t> without_field_expiry(const RegisterEntry& entry) {
-  const auto head = redis::head_in(entry.sort_key, entry.value);
-  if (!head || !head->fields) return {Bytes(entry.value), entry.expires_ms};
-  return {redis::collection_head(head->type, head->object), head->fields->key_ms};
+/// Returns the type, the id and the expiry of a key with elements. It leaves out the length of a
+/// string, and when the fields of a hash expire, because the elements have notes of their own.
+std::pair<Bytes, std::uint64_t> essence_of(const RegisterEntry& entry) {
+  const redis::Head head = redis::decode_head({}, entry.value);
+  return {redis::collection_head(head.type, head.object), head.key_expires_ms(entry.expires_ms)};
 }
 
 /// Collects the records of the pages that a write changes, before and after it.
@@ -103,8 +103,7 @@ class Comparison {
     bool is_other = true;
     bool has_other_expiry = false;
     if (old_collection && is_collection) {
-      const auto [before, after] =
-          std::pair(without_field_expiry(*old), without_field_expiry(*now));
+      const auto [before, after] = std::pair(essence_of(*old), essence_of(*now));
       is_other = before.first != after.first;
       has_other_expiry = before.second != after.second;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "redis_formats/stream_records.h"
+#include "redis_formats/string_records.h"
 
 namespace coterie::redis {
 namespace {
@@ -51,6 +52,12 @@ bool add_to_stream(DumpedStream& stream, BytesView key, BytesView value) {
 
 bool add_stored_element(Dumped& collection, BytesView key, BytesView value) {
   if (collection.type == Type::stream) return add_to_stream(collection.stream, key, value);
+  if (collection.type == Type::string) {
+    collection.items.resize(1);
+    if (const auto offset = chunk_offset(key)) collection.items[0].resize(*offset);
+    collection.items[0] += value;
+    return true;
+  }
   if (collection.type == Type::list) {
     collection.items.emplace_back(value);
     return true;

@@ -3,7 +3,8 @@
 #include "base/bytes.h"
 #include "redis_formats/dump/dumped.h"
 
-/// Puts a collection together from the elements that a register stores (redis_formats/records.h).
+/// Puts a collection or a long string together from the elements that a register stores
+/// (redis_formats/records.h).
 namespace coterie::redis {
 
 /// Adds an element to `collection`, whose type must be set. The elements must come in the order of

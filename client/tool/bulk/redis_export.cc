@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cstdio>
 #include <string>
 #include <vector>
 
 #include "base/text/base64.h"
+#include "client/tool/files/excerpt.h"
+#include "client/tool/redis_keys.h"
 #include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
 
@@ -36,6 +39,37 @@ void RedisDecoder::extract(const client::Range& range, client::ScanPage& page) {
   if (page.is_last) unfinished_.erase(range.partition_key);
 }
 
+Result<void> RedisDecoder::read_chunked_strings(client::Client& client, const std::string& bucket) {
+  // Scans go on meanwhile, and may add to the list.
+  while (!chunked_.empty()) {
+    const auto [partition_key, key] = std::move(chunked_.back());
+    chunked_.pop_back();
+    auto read = read_whole_string(
+        client,
+        {.bucket = bucket, .partition_key = partition_key, .sort_key = redis::head_key(key)});
+    if (!read) return std::unexpected(read.error());
+    if (!*read) continue;
+    WholeString& whole = **read;
+    if (whole.is_mixed) {
+      std::fprintf(stderr,
+                   "coterie: warning: the string %s kept changing, so its parts are from different "
+                   "moments. --format rdb exports one moment\n",
+                   excerpt(key).c_str());
+    }
+    const RedisPlace place{.is_atomic = partition_key == redis::atomic_partition_key,
+                           .type = redis::Type::string,
+                           .is_chunked = whole.object.has_value(),
+                           .object = whole.object.value_or(0)};
+    take_({.key = key,
+           .sort_key = {},
+           .value = std::move(whole.text),
+           .expires_ms = whole.expires_ms,
+           .stored = to_text(place)},
+          place.type);
+  }
+  return {};
+}
+
 bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers) {
   if (record.siblings.size() != 1) return false;
   if (record.partition_key == redis::catalog_partition_key) return true;
@@ -46,13 +80,15 @@ bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers
     const RedisPlace place{.is_atomic = record.partition_key == redis::atomic_partition_key,
                            .type = head->type,
                            .object = head->object};
-    if (head->type == redis::Type::string) {
+    if (head->text) {
       take_({.key = Bytes(head->key),
              .sort_key = {},
-             .value = Bytes(head->text),
+             .value = Bytes(*head->text),
              .expires_ms = stored.expires_ms,
              .stored = to_text(place)},
             head->type);
+    } else if (head->type == redis::Type::string) {
+      chunked_.emplace_back(record.partition_key, head->key);
     } else {
       collections[head->object] = {.key = Bytes(head->key),
                                    .place = place,

@@ -4,8 +4,11 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "client/client.h"
 #include "client/requests.h"
 #include "client/results.h"
 #include "client/tool/files/file_record.h"
@@ -35,6 +38,11 @@ class RedisDecoder {
   /// Passes the Redis data of a page to `take`, and removes it from the page. The pages of one
   /// range must come in order.
   void extract(const client::Range& range, client::ScanPage& page);
+  /// Reads the strings in chunks that extract() has met, and passes them to `take`. The pages of a
+  /// scan could mix two values of such a string. This waits for answers, so no callback may call
+  /// it.
+  [[nodiscard]] Result<void> read_chunked_strings(client::Client& client,
+                                                  const std::string& bucket);
 
  private:
   struct Collection {
@@ -56,6 +64,7 @@ class RedisDecoder {
 
   Take take_;
   std::optional<Bytes> only_;
+  std::vector<std::pair<Bytes, Bytes>> chunked_;  // partition keys and names of unread strings
   Registers unfinished_;  // registers that are being read by scans of their own
 };
 

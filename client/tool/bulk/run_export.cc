@@ -1,5 +1,6 @@
 #include <chrono>
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -137,12 +138,14 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
          .partitions = client.partitions(),
          .in_flight = arguments.in_flight},
         scan, [&printer](client::ScanRecord record) { printer.print(std::move(record)); });
+    Result<void> strings;
     while (reader.start(), !reader.is_done()) {
       client.poll(10ms);
+      if (strings) strings = decoder.read_chunked_strings(client, arguments.bucket);
       progress.show(state(), clock.now());
-      if (!printer.is_good()) reader.stop();
+      if (!printer.is_good() || !strings) reader.stop();
     }
-    return reader.failure();
+    return strings ? reader.failure() : std::optional(strings.error());
   };
   auto failure = read(arguments.key);
   // The key may be a Redis key that lies under another partition key. Such a key may be longer

@@ -9,6 +9,7 @@
 // nlohmann/json is slow to compile, so few files of this tool include it.
 #include <nlohmann/json.hpp>
 
+#include "base/limits.h"
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "client/values.h"
@@ -255,7 +256,12 @@ std::string to_json_line(const FileRecord& record, std::string_view redis_type) 
   Json out;
   set_bytes(out, "key", record.key);
   if (!record.sort_key.empty()) set_bytes(out, "sort_key", record.sort_key);
-  set_value(out, record.type, record.value);
+  if (record.type == ValueType::text && record.value.size() > limits::value_bytes_most) {
+    // Escapes could make the line of a long Redis string too long for an import.
+    out["value_base64"] = to_base64(record.value);
+  } else {
+    set_value(out, record.type, record.value);
+  }
   if (record.expires_ms != 0) out["expires_ms"] = record.expires_ms;
   if (!redis_type.empty()) out["type"] = redis_type;
   if (!record.stored.empty()) out["stored"] = record.stored;

@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/redis_limits.h"
 #include "base/text/base64.h"
 #include "client/tool/files/excerpt.h"
 #include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
+#include "redis_formats/string_records.h"
 
 namespace coterie::tool {
 namespace {
@@ -29,6 +31,10 @@ template <typename Number>
 bool read_whole(std::string_view text, Number& number) {
   const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   return error == std::errc() && end == text.end();
+}
+
+bool has_id(const RedisPlace& place) {
+  return place.type != redis::Type::string || place.is_chunked;
 }
 
 bool has_position(redis::Type type) {
@@ -52,7 +58,8 @@ std::optional<RedisPlace> place_of(std::string_view text) {
   for (const auto type : {list, set, hash, sorted_set, stream}) {
     if (redis::name_of(type) == name) place.type = type;
   }
-  if (place.type != string && !read_whole(next_part(rest), place.object)) return std::nullopt;
+  place.is_chunked = place.type == string && !rest.empty();
+  if (has_id(place) && !read_whole(next_part(rest), place.object)) return std::nullopt;
   if (place.type == hash && !rest.empty()) {
     auto& [key_ms, first_ms, last_ms] = place.fields.emplace();
     for (std::uint64_t* time_ms : {&place.field_expires_ms, &key_ms, &first_ms, &last_ms}) {
@@ -110,7 +117,7 @@ std::vector<FileRecord> records_of_field(const FileRecord& line, const Bytes& pa
 std::string to_text(const RedisPlace& place) {
   std::string out(place.is_atomic ? atomic_place : tags_place);
   out += redis::name_of(place.type);
-  if (place.type != redis::Type::string) out += ':' + std::to_string(place.object);
+  if (has_id(place)) out += ':' + std::to_string(place.object);
   if (const auto& head = place.fields) {
     for (const std::uint64_t time_ms :
          {place.field_expires_ms, head->key_ms, head->first_ms, head->last_ms}) {
@@ -151,6 +158,14 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
                    .expires_ms = out.empty() ? line.expires_ms : 0,
                    .owner_expires_ms = out.empty() ? 0 : line.expires_ms});
   };
+  // Commands rely on it that only long strings lie in chunks.
+  if (place->is_chunked && line.value.size() > limits::redis_edited_in_head_bytes) {
+    add(redis::head_key(line.key), redis::chunked_head(place->object, line.value.size()));
+    redis::cut_into_chunks(place->object, line.value, [&add](BytesView sort_key, BytesView chunk) {
+      add(Bytes(sort_key), Bytes(chunk));
+    });
+    return out;
+  }
   if (place->type == redis::Type::string) {
     add(redis::head_key(line.key), static_cast<char>(place->type) + line.value);
     return out;
@@ -180,7 +195,7 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
 bool CollectionIds::add(const std::vector<FileRecord>& records) {
   const FileRecord& head = records.front();
   const auto decoded = redis::head_in(head.sort_key, head.value);
-  if (!decoded || decoded->type == redis::Type::string) return true;
+  if (!decoded || decoded->text) return true;
   heads_.try_emplace({head.key, decoded->object}, identity_of(*decoded));
   if (clashes(head)) return false;
   for (std::size_t i = 1; i < records.size(); ++i) element_hashes_.insert(hash_of(records[i]));
@@ -193,7 +208,7 @@ bool CollectionIds::clashes(const FileRecord& record) const {
            !element_hashes_.contains(hash_of(record));
   }
   const auto head = redis::head_in(record.sort_key, record.value);
-  if (!head || head->type == redis::Type::string) return false;
+  if (!head || head->text) return false;
   const auto found = heads_.find({record.key, head->object});
   return found != heads_.end() && found->second != identity_of(*head);
 }

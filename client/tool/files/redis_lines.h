@@ -19,7 +19,8 @@ namespace coterie::tool {
 struct RedisPlace {
   bool is_atomic = false;  ///< the layout of the bucket
   redis::Type type{};
-  std::uint64_t object = 0;  ///< the id of a collection
+  bool is_chunked = false;   ///< true for a string in chunks
+  std::uint64_t object = 0;  ///< the id of a collection, or of a string in chunks
   Bytes position{};          ///< the key of an element of a list or stream
   /// Only for a hash with expiring fields: its head, and the expiry of the line's field.
   std::optional<redis::ExpiringFields> fields{};

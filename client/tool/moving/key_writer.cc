@@ -97,7 +97,7 @@ bool have_same_elements(Dumped one, Dumped other) {
   return one == other;
 }
 
-/// Writes a collection with many commands. It keeps the first error, and then sends nothing more.
+/// Writes a value with many commands. It keeps the first error, and then sends nothing more.
 class PartWriter {
  public:
   PartWriter(Server& server, Bytes key) : server_(server), key_(std::move(key)) {}
@@ -105,13 +105,16 @@ class PartWriter {
   /// Replaces the key. Errors: `refused` if the cluster refuses this value, and those of Server.
   Result<void> write(const Dumped& value) {
     send({"DEL", key_});
-    const std::size_t size = value.type == Type::stream ? stream(value.stream) : elements(value);
+    const std::size_t size = value.type == Type::stream   ? stream(value.stream)
+                             : value.type == Type::string ? text(value.items[0])
+                                                          : elements(value);
     flush();
     // A command of an earlier try may have arrived late, or another import may write this key.
     send({commands_for(value.type).second, key_});
     if (const auto found = flush(); outcome_ && found != static_cast<std::int64_t>(size)) {
-      return fail(ErrorCode::refused, "it has " + std::to_string(size) + " elements, but " +
-                                          std::to_string(found) + " were stored");
+      return fail(ErrorCode::refused, "it has " + std::to_string(size) +
+                                          (value.type == Type::string ? " bytes" : " elements") +
+                                          ", but " + std::to_string(found) + " were stored");
     }
     // The expiries come last, because a field that expired meanwhile would spoil that count.
     for (std::size_t i = 0; i < value.field_expiries_ms.size() && outcome_; ++i) {
@@ -127,11 +130,24 @@ class PartWriter {
  private:
   /// Returns the commands that add and count elements.
   static std::pair<const char*, const char*> commands_for(Type type) {
+    if (type == Type::string) return {"SETRANGE", "STRLEN"};
     if (type == Type::list) return {"RPUSH", "LLEN"};
     if (type == Type::set) return {"SADD", "SCARD"};
     if (type == Type::hash) return {"HSET", "HLEN"};
     if (type == Type::sorted_set) return {"ZADD", "ZCARD"};
     return {"XADD", "XLEN"};
+  }
+
+  std::size_t text(BytesView whole) {
+    for (std::size_t at = 0; at < whole.size() && outcome_; at += limits::redis_moved_part_bytes) {
+      const BytesView part = whole.substr(at, limits::redis_moved_part_bytes);
+      const bool is_last = at + part.size() == whole.size();
+      if (!is_last && part.find_first_not_of('\0') == BytesView::npos) continue;
+      commands_.push_back({"SETRANGE", key_, std::to_string(at), Bytes(part)});
+      commands_.push_back({"PEXPIRE", key_, unfinished_life_ms});
+      flush();
+    }
+    return whole.size();
   }
 
   std::size_t elements(const Dumped& value) {
@@ -241,12 +257,17 @@ void KeyTally::complain(const Saved& about, const std::string& why) {
 }
 
 bool KeyTally::leaves_out(const Saved& saved) {
+  const bool is_string = saved.value.type == Type::string;
   if (has_expired(saved)) {
     ++expired;
   } else if (!saved.problem.empty()) {
     complain(saved, saved.problem);
-  } else if (saved.key.size() + largest_part_of(saved.value) > limits::register_bytes) {
-    complain(saved, "a key with its string, or with one element, may have at most " +
+  } else if (is_string && largest_part_of(saved.value) > redis::longest_string_bytes) {
+    complain(saved, "a string may have at most " +
+                        std::to_string(redis::longest_string_bytes >> 20) + " MiB");
+  } else if (saved.key.size() + (is_string ? 0 : largest_part_of(saved.value)) >
+             limits::register_bytes) {
+    complain(saved, "a key with one element may have at most " +
                         std::to_string(limits::register_bytes >> 20) + " MiB");
   } else {
     return false;
@@ -260,9 +281,10 @@ Result<void> KeyWriter::add(Saved saved, std::uint32_t database) {
     if (auto good = enter(database, saved.key); !good) return good;
   }
   const std::size_t bytes = saved.key.size() + weight_of(saved.value);
-  if (bytes > limits::redis_moved_part_bytes && saved.value.type != Type::string) {
-    return add_large(saved);
-  }
+  // Nodes of earlier releases take a string that fits into one record only as a whole.
+  const std::size_t most =
+      saved.value.type == Type::string ? limits::register_bytes : limits::redis_moved_part_bytes;
+  if (bytes > most) return add_large(saved);
   waiting_.push_back(std::move(saved));
   waiting_bytes_ += bytes;
   if (waiting_.size() < options_.batch && waiting_bytes_ < limits::redis_moved_part_bytes)
@@ -380,7 +402,8 @@ Result<void> KeyWriter::add_in_place(const Saved& saved) {
 
 Result<void> KeyWriter::add_large(const Saved& saved) {
   if (is_eventual_) {
-    tally_.complain(saved, "a collection needs a linearizable bucket");
+    const Bytes what = saved.value.type == Type::string ? "such a long string" : "a collection";
+    tally_.complain(saved, what + " needs a linearizable bucket");
     return {};
   }
   const std::optional<Bytes> name = unfinished_name_of(saved.key);

@@ -36,6 +36,9 @@ std::string objection_to(const redis::Saved& saved) {
   if (saved.key.empty() || saved.key.size() > limits::key_bytes) {
     return "a key of a merging bucket has 1 to " + std::to_string(limits::key_bytes) + " bytes";
   }
+  if (type == string && saved.value.items[0].size() > limits::register_bytes) {
+    return "such a long string needs a linearizable bucket";
+  }
   const std::size_t entries = saved.value.items.size() / (type == hash ? 2 : 1);
   if (entries <= limits::merging_entries) return {};
   return "it has " + std::to_string(entries) + " elements; a merging bucket takes at most " +

@@ -74,10 +74,10 @@ Result<void> SnapshotKeys::add_record(BytesView sort_key, BytesView value) {
 
 Result<void> SnapshotKeys::add_head(const redis::Head& head, std::uint64_t expires_ms) {
   if (has_expired(expires_ms)) return {};
-  if (head.type == redis::Type::string) {
+  if (head.text) {
     redis::Saved saved{
         .database = database_.number, .key = Bytes(head.key), .expires_ms = expires_ms};
-    saved.value.items.emplace_back(head.text);
+    saved.value.items.emplace_back(*head.text);
     return sink_(std::move(saved));
   }
   Bytes text;
@@ -86,6 +86,7 @@ Result<void> SnapshotKeys::add_head(const redis::Head& head, std::uint64_t expir
   writer.sized(head.key);
   writer.varint(head.key_expires_ms(expires_ms));
   writer.u8(std::to_underlying(head.type));
+  writer.varint(head.length);
   return heads_.add(std::move(text));
 }
 
@@ -93,7 +94,10 @@ Result<void> SnapshotKeys::next_collection() {
   if (collection_) {
     redis::Saved& saved = collection_->saved;
     const bool is_gone = saved.value.drop_expired_fields(options_.cluster.now_ms);
-    if (saved.problem.empty() && !redis::is_loadable(saved.value)) {
+    const bool is_whole =
+        redis::is_loadable(saved.value) && (saved.value.type != redis::Type::string ||
+                                            saved.value.items[0].size() == collection_->length);
+    if (saved.problem.empty() && !is_whole) {
       saved.problem = "its stored records are incomplete or malformed";
     }
     if (auto good = is_gone ? Result<void>() : sink_(std::move(saved)); !good) return good;
@@ -109,6 +113,7 @@ Result<void> SnapshotKeys::next_collection() {
   next.key = reader.sized();
   next.expires_ms = reader.varint();
   next.value.type = static_cast<redis::Type>(reader.u8());
+  collection_->length = reader.varint();
   return {};
 }
 

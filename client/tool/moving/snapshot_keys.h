@@ -46,6 +46,7 @@ class SnapshotKeys {
     std::uint64_t object = 0;
     redis::Saved saved = {};
     std::size_t bytes = 0;
+    std::size_t length = 0;  ///< only for a string in chunks
   };
 
   Result<void> add_eventual(BytesView value);

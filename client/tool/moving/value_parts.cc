@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "base/redis_limits.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -29,8 +31,7 @@ class PartReader {
     const Bytes type = ask({"TYPE", key_}).text;
     redis::Dumped out;
     if (type == "string") {
-      Answer value = ask({"GET", key_});
-      if (value.kind == Answer::Kind::value) out.items.push_back(std::move(value.text));
+      if (auto whole = text()) out.items.push_back(*std::move(whole));
     } else if (type == "list") {
       out = list();
     } else if (type == "set") {
@@ -65,6 +66,20 @@ class PartReader {
       if (!may_shrink) return page;
       error_.reset();
     }
+  }
+
+  std::optional<Bytes> text() {
+    Answer value = ask({"GET", key_});
+    if (value.kind == Answer::Kind::value && !error_) return std::move(value.text);
+    if (!error_ || error_->code != ErrorCode::refused) return std::nullopt;
+    error_.reset();
+    constexpr std::size_t step = limits::redis_moved_part_bytes;
+    Bytes whole;
+    for (std::size_t at = 0; whole.size() == at; at += step) {
+      whole += ask({"GETRANGE", key_, std::to_string(at), std::to_string(at + step - 1)}).text;
+    }
+    if (whole.empty()) return std::nullopt;
+    return whole;
   }
 
   redis::Dumped list() {

@@ -66,7 +66,7 @@ RedisCopy find_at_owner(BytesView sort_key, BytesView key, const Inspection& own
           .type = head->type,
           .revision = entry->revision,
           .expires_ms = head->key_expires_ms(entry->expires_ms),
-          .text_bytes = head->text.size()};
+          .text_bytes = head->length};
 }
 
 }  // namespace

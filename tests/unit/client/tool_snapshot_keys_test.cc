@@ -8,6 +8,7 @@
 #include "client/tool/moving/snapshot_keys.h"
 #include "redis_formats/catalog_records.h"
 #include "redis_formats/partition_key.h"
+#include "redis_formats/string_records.h"
 
 namespace coterie::tool::snapshot_keys_test {
 namespace {
@@ -102,6 +103,16 @@ TEST_CASE("snapshot keys: an empty, malformed or huge collection fails alone") {
   stored.put(redis::head_key("stream"), redis::collection_head(redis::Type::stream, 3));
   stored.put(redis::element_prefix(3) + redis::stream_entry_mark, "");
   CHECK(stored.exported() == Texts{{"empty", "!"}, {"huge", "!"}, {"fine", "ab"}, {"stream", "!"}});
+}
+
+TEST_CASE("snapshot keys: a string in chunks is put together, unless its end is missing") {
+  Stored stored;
+  stored.put(redis::head_key("cut"), redis::chunked_head(0, 50'000));
+  stored.put(redis::chunk_key(0, 0), "");
+  stored.put(redis::head_key("whole"), redis::chunked_head(1, 5 * redis::chunk_bytes + 3));
+  stored.put(redis::chunk_key(1, 5), "end");
+  CHECK(stored.exported() ==
+        Texts{{"cut", "!"}, {"whole", Bytes(5 * redis::chunk_bytes, '\0') + "end"}});
 }
 
 TEST_CASE("snapshot keys: the libraries come from the catalog that the nodes use") {

@@ -8,6 +8,7 @@
 
 #include "base/wire/messages_feed.h"
 #include "redis_formats/records.h"
+#include "redis_formats/string_records.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"
 
@@ -119,6 +120,20 @@ TEST_CASE_FIXTURE(RegisterCopy, "the head of a Redis key says what became of its
   CHECK(store_root({.entries = {{head, 4, 5000, hash}, {field, 3}}}) ==
         Changed{{head, Note::renews_key}});
   CHECK(store_root({}) == Changed{{head, Note::voids_key}});
+}
+
+TEST_CASE_FIXTURE(RegisterCopy,
+                  "a string that grows is read anew only when it begins to have parts") {
+  using wire::Note;
+  const Bytes head = redis::head_key("name");
+  const auto grow = [&](std::size_t length) {
+    const Bytes value = redis::chunked_head(0, length);
+    return store_root({.entries = {{head, length, 0, value}}}).at(head);
+  };
+  CHECK(grow(50'000) == 0);
+  CHECK(grow(4U << 20) == Note::held_string);
+  CHECK(grow(5U << 20) == (Note::voids_key | Note::renews_key | Note::held_string));
+  CHECK(grow(6U << 20) == 0);
 }
 
 TEST_CASE_FIXTURE(RegisterCopy, "a dead head does not hide the elements of a new collection") {
