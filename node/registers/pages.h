@@ -74,6 +74,9 @@ class Pages {
   /// memory limit of the current change.
   [[nodiscard]] BytesView keep(BytesView bytes);
 
+  /// Counts bytes towards the limit of the current change.
+  void count_work(std::size_t bytes);
+
   /// Ends the current change and keeps its modifications, so that undo() no longer reverts them.
   void finish();
   /// Undoes all modifications since the last finish(), and clears error().
@@ -107,7 +110,6 @@ class Pages {
   [[nodiscard]] Slot& slot(std::uint64_t number) { return number == 0 ? root_ : slots_[number]; }
   [[nodiscard]] BytesView record_of(const PageName& name);
   [[nodiscard]] HeldPage hold(const PageName& name, Page& page);
-  void count_work(std::size_t bytes);
 
   Options options_;
   Slot root_;

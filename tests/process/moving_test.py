@@ -219,7 +219,8 @@ class Moving(WithRedis):
 
     def test_keys_that_cannot_be_stored_are_named_and_expired_ones_are_counted(self):
         theirs = self.theirs()
-        theirs.mset({"huge": b"x" * 17 * MIB, "fine": "1"})
+        theirs.rpush("huge", b"x" * 17 * MIB)
+        theirs.set("fine", "1")
         theirs.set("brief", "1", px=500)
         self.saved()
         wait_until(lambda: not theirs.exists("brief"), "the expiry")

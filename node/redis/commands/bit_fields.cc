@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/redis_limits.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/formats/numbers.h"
 
@@ -12,6 +11,11 @@ namespace {
 
 enum class BitOverflow : std::uint8_t { wrap, saturate, refuse };
 enum class BitAction : std::uint8_t { get, set, add };
+
+/// Bit 0 is the highest bit of the first byte. Bits beyond the end are 0.
+bool bit_at(BytesView text, std::size_t offset) {
+  return offset / 8 < text.size() && (text[offset / 8] & (0x80 >> offset % 8)) != 0;
+}
 
 /// One BITFIELD operation on an integer that is stored inside a Redis string.
 struct BitField {
@@ -30,16 +34,24 @@ struct BitField {
                      : static_cast<std::int64_t>(bits >> unused);
   }
 
-  [[nodiscard]] std::int64_t load(BytesView text) const {
+  /// Returns the bytes in which the field lies. `text` is a StoredString or a StringEdit.
+  [[nodiscard]] Bytes bytes_in(const auto& text) const {
+    return text.read(offset / 8, (offset % 8 + width + 7) / 8);
+  }
+
+  // The next two functions take the result of bytes_in().
+  [[nodiscard]] std::int64_t load(BytesView bytes) const {
     std::uint64_t bits = 0;
-    for (std::size_t i = 0; i < width; ++i) bits = bits << 1 | (bit_at(text, offset + i) ? 1U : 0U);
+    for (std::size_t i = 0; i < width; ++i) {
+      bits = bits << 1 | (bit_at(bytes, offset % 8 + i) ? 1U : 0U);
+    }
     return wrap(bits);
   }
 
-  void store(Bytes& text, std::int64_t value) const {
-    for (std::size_t at = offset + width; at-- > offset; value >>= 1) {
-      if (bit_at(text, at) == ((value & 1) != 0)) continue;
-      text[at / 8] = static_cast<char>(text[at / 8] ^ (0x80 >> at % 8));
+  void store(Bytes& bytes, std::int64_t value) const {
+    for (std::size_t at = offset % 8 + width; at-- > offset % 8; value >>= 1) {
+      if (bit_at(bytes, at) == ((value & 1) != 0)) continue;
+      bytes[at / 8] = static_cast<char>(bytes[at / 8] ^ (0x80 >> at % 8));
     }
   }
 
@@ -102,32 +114,33 @@ void apply_bit_fields(Invocation& call, const std::vector<BitField>& fields, boo
     call.fail("ERR BITFIELD_RO only supports the GET subcommand");
   }
   const Value old = call.string(call.words[1]).value_or(Value{});
-  if (written_bytes > limits::redis_string_bytes) call.fail(string_too_long);
+  if (written_bytes > call.data.longest_string()) call.fail(string_too_long);
   if (call.has_failed) return;
   if (as_array) call.reply.array(fields.size());
   if (written_bytes == 0) {
-    for (const BitField& field : fields) call.reply.integer(field.load(old.text));
+    for (const BitField& field : fields) call.reply.integer(field.load(field.bytes_in(old.text)));
     return;
   }
-  Bytes text(old.text);
-  text.resize(std::max(text.size(), written_bytes));
+  StringEdit text = call.data.edit_string(call.words[1], old.text, written_bytes);
+  bool is_changed = text.size() != old.text.size();
   for (const BitField& field : fields) {
-    const std::int64_t before = field.load(text);
+    Bytes bytes = field.bytes_in(text);
+    const std::int64_t before = field.load(bytes);
     const auto after = field.action == BitAction::get ? before : field.changed(before);
-    if (after && *after != before) field.store(text, *after);
+    if (after && *after != before) {
+      field.store(bytes, *after);
+      text.write(field.offset / 8, bytes);
+      is_changed = true;
+    }
     after ? call.reply.integer(field.action == BitAction::add ? *after : before)
           : call.reply.null();
   }
-  if (text == old.text) return;
-  call.data.put_string(call.words[1], text, old.expires_ms);
+  if (!is_changed) return;
+  text.store(old.expires_ms);
   call.notify(EventClass::string, "setbit", call.words[1]);
 }
 
 }  // namespace
-
-bool bit_at(BytesView text, std::size_t offset) {
-  return offset / 8 < text.size() && (text[offset / 8] & (0x80 >> offset % 8)) != 0;
-}
 
 void getbit(Invocation& call) {
   apply_bit_fields(call, {{.offset = read_bit_offset(call, call.words[2])}}, false);

@@ -1,8 +1,11 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 #include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/arguments.h"
@@ -21,9 +24,102 @@ std::size_t read_unit(Invocation& call, std::size_t index) {
   return 8;
 }
 
-Slice bits_of(BytesView text, std::int64_t start, std::int64_t stop, std::size_t unit) {
+Slice bits_of(const StoredString& text, std::int64_t start, std::int64_t stop, std::size_t unit) {
   const Slice units = string_slice_of(start, stop, text.size() * 8 / unit);
   return {.first = units.first * unit, .count = units.count * unit};
+}
+
+constexpr std::size_t word_bytes = sizeof(std::uint64_t);
+
+std::uint64_t word_at(BytesView bytes, std::size_t offset) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, &bytes[offset], word_bytes);
+  return word;
+}
+
+/// Returns the stored pieces of the bytes in which these bits lie.
+StoredString::Pieces pieces_of(const StoredString& text, Slice bits) {
+  return text.pieces(bits.first / 8, bits.count == 0 ? 0 : (bits.first % 8 + bits.count + 7) / 8);
+}
+
+/// Returns a mask for the byte at `offset`, with ones for those of `bits`. It must have some.
+unsigned mask_of(Slice bits, std::size_t offset) {
+  const std::size_t before = bits.first - std::min(bits.first, 8 * offset);
+  const std::size_t through = std::min<std::size_t>(bits.end() - 8 * offset, 8);
+  return (0xffU >> before) & ~(0xffU >> through);
+}
+
+std::int64_t count_ones(const StoredString::Piece& piece, Slice bits) {
+  std::int64_t ones = 0;
+  for (std::size_t at = 0; at < piece.bytes.size();) {
+    // Only the first and the last byte can have bits outside the range.
+    if (at > 0 && at + word_bytes < piece.bytes.size()) {
+      ones += std::popcount(word_at(piece.bytes, at));
+      at += word_bytes;
+    } else {
+      const auto byte = static_cast<unsigned char>(piece.bytes[at]);
+      ones += std::popcount(byte & mask_of(bits, piece.offset + at++));
+    }
+  }
+  return ones;
+}
+
+/// Returns the position of the first of `bits` that lies in `piece` and has the value `bit`.
+std::optional<std::size_t> find_bit(const StoredString::Piece& piece, Slice bits, bool bit) {
+  const std::uint64_t other = bit ? 0 : UINT64_MAX;
+  for (std::size_t at = 0; at < piece.bytes.size(); ++at) {
+    while (at + word_bytes < piece.bytes.size() && word_at(piece.bytes, at) == other) {
+      at += word_bytes;
+    }
+    const auto byte = static_cast<unsigned char>(piece.bytes[at]);
+    const auto found = static_cast<std::uint8_t>((byte ^ other) & mask_of(bits, piece.offset + at));
+    if (found != 0)
+      return 8 * (piece.offset + at) + static_cast<std::size_t>(std::countl_zero(found));
+  }
+  return std::nullopt;
+}
+
+std::optional<std::size_t> find_bit(const StoredString& text, Slice bits, bool bit) {
+  std::size_t next = bits.first;  // the first bit that was not looked at
+  for (auto pieces = pieces_of(text, bits); const auto piece = pieces.next();) {
+    if (!bit && 8 * piece->offset > next) break;
+    if (const auto found = find_bit(*piece, bits, bit)) return found;
+    next = 8 * (piece->offset + piece->bytes.size());
+  }
+  // The bits between the pieces are 0.
+  return !bit && next < bits.end() ? std::optional(next) : std::nullopt;
+}
+
+/// Combines `source` into the beginning of `result`, which is at least as long.
+void combine_into(Bytes& result, BytesView source, auto operation) {
+  std::size_t at = 0;
+  for (; at + word_bytes <= source.size(); at += word_bytes) {
+    const std::uint64_t word = operation(word_at(result, at), word_at(source, at));
+    std::memcpy(&result[at], &word, word_bytes);
+  }
+  for (; at < source.size(); ++at)
+    result[at] = static_cast<char>(operation(result[at], source[at]));
+}
+
+/// Returns the strings that BITOP combines.
+std::vector<BytesView> read_sources(Invocation& call) {
+  std::vector<StoredString> texts;
+  std::size_t bytes = 0;
+  for (const BytesView key : call.words.subspan(3)) {
+    bytes += texts.emplace_back(call.string(key).value_or(Value{}).text).size();
+  }
+  std::size_t head_bytes = 0;
+  for (const StoredString& text : texts) head_bytes += text.in_head().value_or("").size();
+  const std::size_t most = head_bytes > limits::redis_combined_bytes
+                               ? limits::redis_combined_bytes
+                               : limits::redis_assembled_bytes;
+  if (bytes > most) {
+    call.fail("ERR the sources of BITOP may have " + std::to_string(most) + " bytes together");
+  }
+  std::vector<BytesView> sources;
+  sources.reserve(texts.size());
+  for (const StoredString& text : texts) sources.push_back(call.read(text));
+  return sources;
 }
 
 void bitcount(Invocation& call) {
@@ -34,18 +130,13 @@ void bitcount(Invocation& call) {
   if (words == 3 || words > 5) return call.fail(syntax_error);
   const std::int64_t start = words > 2 ? call.integer(2) : 0;
   const std::int64_t stop = words > 2 ? call.integer(3) : -1;
-  const BytesView text = present->text;
+  const StoredString& text = present->text;
   const Slice bits =
       start < 0 && start > stop ? Slice{} : bits_of(text, start, stop, read_unit(call, 4));
   if (call.has_failed) return;
   std::int64_t ones = 0;
-  for (std::size_t at = bits.first; at < bits.end();) {
-    if (at % 8 == 0 && at + 8 <= bits.end()) {
-      ones += std::popcount(static_cast<unsigned char>(text[at / 8]));
-      at += 8;
-    } else {
-      ones += bit_at(text, at++) ? 1 : 0;
-    }
+  for (auto pieces = pieces_of(text, bits); const auto piece = pieces.next();) {
+    ones += count_ones(*piece, bits);
   }
   call.reply.integer(ones);
 }
@@ -63,11 +154,7 @@ void bitpos(Invocation& call) {
   const bool has_stop = words > 4;
   const Slice bits = bits_of(present->text, start, has_stop ? call.integer(4) : -1, unit);
   if (call.has_failed) return;
-  const char skipped = bit == 1 ? '\0' : '\xff';
-  for (std::size_t at = bits.first; at < bits.end();) {
-    if (bit_at(present->text, at) == (bit == 1)) return call.reply.count(at);
-    at += present->text[at / 8] == skipped ? 8 - at % 8 : 1;
-  }
+  if (const auto found = find_bit(present->text, bits, bit == 1)) return call.reply.count(*found);
   // If the command gives no end position, treat the string as padded with zero bits on the right.
   bit == 0 && !has_stop && bits.count != 0 ? call.reply.count(bits.end()) : call.reply.integer(-1);
 }
@@ -80,15 +167,7 @@ void bitop(Invocation& call) {
   if (is_not && call.words.size() != 4) {
     return call.fail("ERR BITOP NOT must be called with a single source key.");
   }
-  std::vector<BytesView> sources;
-  std::size_t bytes = 0;
-  for (const BytesView key : call.words.subspan(3)) {
-    bytes += sources.emplace_back(call.string(key).value_or(Value{}).text).size();
-  }
-  if (bytes > limits::redis_combined_bytes) {
-    call.fail("ERR the sources of BITOP may have " + std::to_string(limits::redis_combined_bytes) +
-              " bytes together");
-  }
+  const std::vector<BytesView> sources = read_sources(call);
   if (call.has_failed) return;
   const auto [shortest, longest] = std::ranges::minmax(sources, {}, &BytesView::size);
   // Choose the value into which the inputs are combined. OR and XOR start with zeros. NOT starts
@@ -98,11 +177,11 @@ void bitop(Invocation& call) {
   result.resize(longest.size());
   for (const BytesView source : sources) {
     if (is_and) {
-      std::ranges::transform(source, result, result.begin(), std::bit_and<char>());
+      combine_into(result, source, std::bit_and());
     } else if (is_or) {
-      std::ranges::transform(source, result, result.begin(), std::bit_or<char>());
+      combine_into(result, source, std::bit_or());
     } else {
-      std::ranges::transform(source, result, result.begin(), std::bit_xor<char>());
+      combine_into(result, source, std::bit_xor());
     }
   }
   const bool is_deleted = result.empty() && call.data.remove(call.words[2]);

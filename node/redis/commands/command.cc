@@ -67,6 +67,17 @@ std::optional<Value> Invocation::string(BytesView key) {
   return std::nullopt;
 }
 
+BytesView Invocation::read(const StoredString& text, std::size_t first, std::size_t count) {
+  first = std::min(first, text.size());
+  if (const auto whole = text.in_head()) return whole->substr(first, count);
+  assembled_bytes += std::min(count, text.size() - first);
+  if (assembled_bytes > limits::redis_assembled_bytes) {
+    fail("ERR one command may read at most " + std::to_string(limits::redis_assembled_bytes >> 20) +
+         " MiB of strings; read them in parts with GETRANGE");
+  }
+  return has_failed ? BytesView() : assembled.emplace_front(text.read(first, count));
+}
+
 void Invocation::notify(EventClass event_class, BytesView event, BytesView key) {
   if (!effects->wants_events || effects->event_bytes + key.size() > limits::redis_event_bytes) {
     return;

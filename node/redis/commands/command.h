@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <forward_list>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -76,6 +77,9 @@ struct Invocation {
   /// Restricts the commands that scripts may call (see Request::permits).
   std::optional<BytesView> permits = {};
   bool has_failed = false;
+  // The copies that read() has made, and their total size.
+  std::forward_list<Bytes> assembled = {};
+  std::size_t assembled_bytes = 0;
 
   /// Replies with this error, unless the command has already failed.
   void fail(BytesView error);
@@ -97,6 +101,10 @@ struct Invocation {
   /// Returns the string stored at `key`, or nullopt if there is none. Fails the command if the key
   /// holds another type.
   [[nodiscard]] std::optional<Value> string(BytesView key);
+  /// Returns a string, or a range of it, in one piece that lives as long as this object. Fails the
+  /// command if it has to put too many bytes together.
+  [[nodiscard]] BytesView read(const StoredString& text, std::size_t first = 0,
+                               std::size_t count = SIZE_MAX);
 
   /// Records an event for keyspace notifications. Call this after the key has changed.
   void notify(EventClass event_class, BytesView event, BytesView key);

@@ -17,7 +17,8 @@ HyperLogLog read_union(Invocation& call, Words keys) {
   for (const BytesView key : keys) {
     const auto stored = seen.insert(key).second ? call.string(key) : std::nullopt;
     if (!stored) continue;
-    if (const auto merged = counter.merge(stored->text); !merged) call.fail(merged.error());
+    if (const auto merged = counter.merge(call.read(stored->text)); !merged)
+      call.fail(merged.error());
   }
   return counter;
 }

@@ -14,10 +14,10 @@ namespace coterie::redis {
 namespace {
 namespace on_dumps {
 
-Dumped copy_of(Keyspace& data, BytesView key, const Value& value) {
-  if (value.type == Type::string) return {.items = {Bytes(value.text)}};
+Dumped copy_of(Invocation& call, BytesView key, const Value& value) {
+  if (value.type == Type::string) return {.items = {Bytes(call.read(value.text))}};
   Dumped out{.type = value.type};
-  const Elements elements = data.open(key, value.type);
+  const Elements elements = call.data.open(key, value.type);
   if (value.type == Type::hash) {
     for (const Hash::Field& field : Hash(elements).all()) out.add_field(field);
     return out;
@@ -72,7 +72,8 @@ void fill(Keyspace& data, BytesView key, const Dumped& value) {
 void dump(Invocation& call) {
   const auto present = call.data.find(call.words[1]);
   if (!present) return call.reply.null();
-  call.reply.bulk(write_dump(copy_of(call.data, call.words[1], *present)));
+  const Dumped value = copy_of(call, call.words[1], *present);
+  if (!call.has_failed) call.reply.bulk(write_dump(value));
 }
 
 void restore(Invocation& call) {

@@ -115,7 +115,7 @@ BytesView encoding_of(const Value& value) {
   if (value.type == Type::sorted_set) return "skiplist";
   if (value.type == Type::stream) return "stream";
   if (value.type != Type::string) return "hashtable";
-  if (read_integer(value.text)) return "int";
+  if (read_integer(value.text.in_head().value_or(""))) return "int";
   return value.text.size() <= 44 ? "embstr" : "raw";
 }
 
@@ -154,7 +154,7 @@ void memory(Invocation& call) {
   if (!present) return call.reply.null();
   constexpr std::size_t overhead_bytes =
       16;  // the approximate size of a record's length, revision and expiry fields
-  const std::size_t head_bytes = overhead_bytes + key.size() + present->text.size();
+  const std::size_t head_bytes = overhead_bytes + key.size() + present->text.stored_bytes();
   if (present->type == Type::string) return call.reply.count(head_bytes);
   const Elements elements = call.data.open(key, present->type);
   const std::size_t size = elements.size();

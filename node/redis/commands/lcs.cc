@@ -80,13 +80,15 @@ void longest_common_subsequence(Invocation& call) {
     }
   }
   if (len && idx) call.fail("ERR If you want both the length and indexes, please just use IDX.");
-  if (left.text.size() * right.text.size() > limits::redis_lcs_cells) {
-    call.fail("ERR String too long for LCS");
-  }
+  const std::size_t cells = left.text.size() * right.text.size();
+  if (cells > limits::redis_lcs_cells) call.fail("ERR String too long for LCS");
+  // Nothing is common with an empty string, however long the other one is.
+  const BytesView one = cells == 0 ? BytesView() : call.read(left.text);
+  const BytesView other = cells == 0 ? BytesView() : call.read(right.text);
   if (call.has_failed) return;
-  std::vector<CommonRun> runs = common_runs(left.text, right.text);
+  std::vector<CommonRun> runs = common_runs(one, other);
   Bytes common;
-  for (const CommonRun& each : runs) common.insert(0, left.text.substr(each.left, each.length));
+  for (const CommonRun& each : runs) common.insert(0, one.substr(each.left, each.length));
   if (!idx) return len ? call.reply.count(common.size()) : call.reply.bulk(common);
   std::erase_if(runs, [&](const CommonRun& each) { return std::cmp_less(each.length, shortest); });
   call.reply.map(2);

@@ -43,7 +43,7 @@ KeyPage page_of_keys(Keyspace& data, const KeySearch& search, std::size_t most_f
     if (!value) size = data.key_count();
     if (size == size_before) ++at;
     if (!value) continue;
-    bytes += key.size() + value->text.size();
+    bytes += key.size() + value->text.in_head().value_or("").size();
     const bool is_wanted =
         search.type == expiring_type ? value->expires_ms != 0 : search.wants(key, value->type);
     if (!is_wanted) continue;

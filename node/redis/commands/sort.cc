@@ -64,7 +64,7 @@ std::optional<BytesView> look_up(Invocation& call, BytesView pattern, BytesView 
   const auto present = call.data.find(key);
   const bool is_field = arrow < pattern.size();
   if (!present || present->type != (is_field ? Type::hash : Type::string)) return std::nullopt;
-  if (!is_field) return present->text;
+  if (!is_field) return call.read(present->text);
   return Hash(call.data.open(key, Type::hash)).value_of(pattern.substr(arrow + 2));
 }
 
@@ -166,6 +166,7 @@ void sort_elements(Invocation& call) {
       }
     }
   }
+  if (call.has_failed) return;
   if (options.destination) {
     const bool existed = call.data.remove(*options.destination);
     List list(call.data.open(*options.destination, Type::list));

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "base/hash.h"
-#include "base/redis_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/command.h"
@@ -14,8 +13,8 @@ namespace coterie::redis {
 namespace {
 namespace on_strings {
 
-std::optional<BytesView> text_of(const std::optional<Value>& present) {
-  return present ? std::optional(present->text) : std::nullopt;
+std::optional<BytesView> text_of(Invocation& call, const std::optional<Value>& present) {
+  return present ? std::optional(call.read(present->text)) : std::nullopt;
 }
 
 /// Returns the text's XXH3-64 in hexadecimal digits.
@@ -26,11 +25,14 @@ Bytes digest_of(BytesView text) {
 }
 
 bool meets(Invocation& call, const std::optional<Value>& present, const TextCondition& condition) {
-  const auto text = text_of(present);
-  if (!text) return !condition.wants_equal;
-  if (!condition.compares_digest) return (*text == condition.operand) == condition.wants_equal;
+  if (!present) return !condition.wants_equal;
+  if (!condition.compares_digest) {
+    const bool is_equal = present->text.size() == condition.operand.size() &&
+                          call.read(present->text) == condition.operand;
+    return is_equal == condition.wants_equal;
+  }
   if (condition.operand.size() != 16) call.fail("ERR must be exactly 16 hexadecimal characters");
-  return is_word(condition.operand, digest_of(*text)) == condition.wants_equal;
+  return is_word(condition.operand, digest_of(call.read(present->text))) == condition.wants_equal;
 }
 
 void set_with(Invocation& call, BytesView text, const SetOptions& options) {
@@ -39,9 +41,10 @@ void set_with(Invocation& call, BytesView text, const SetOptions& options) {
   const auto present = options.get || options.condition ? call.string(key) : call.data.find(key);
   const bool is_refused = options.condition ? !meets(call, present, *options.condition)
                                             : (present ? options.nx : options.xx);
+  const auto old = options.get ? text_of(call, present) : std::nullopt;
   if (call.has_failed) return;
   if (options.get) {
-    call.reply.bulk_or_null(text_of(present));
+    call.reply.bulk_or_null(old);
   } else {
     is_refused ? call.reply.null() : call.reply.ok();
   }
@@ -74,8 +77,8 @@ void getset(Invocation& call) {
 }
 
 void get(Invocation& call) {
-  const auto present = call.string(call.words[1]);
-  if (!call.has_failed) call.reply.bulk_or_null(text_of(present));
+  const auto text = text_of(call, call.string(call.words[1]));
+  if (!call.has_failed) call.reply.bulk_or_null(text);
 }
 
 void getdel(Invocation& call) {
@@ -109,7 +112,7 @@ void delex(Invocation& call) {
 }
 
 void digest(Invocation& call) {
-  const auto text = text_of(call.string(call.words[1]));
+  const auto text = text_of(call, call.string(call.words[1]));
   if (!call.has_failed) text ? call.reply.bulk(digest_of(*text)) : call.reply.null();
 }
 
@@ -118,9 +121,10 @@ void getex(Invocation& call) {
   if (options.nx || options.xx || options.get || options.keepttl) call.fail(syntax_error);
   const auto present = call.string(call.words[1]);
   const std::int64_t expires_ms = present ? expiry_of(call, options) : 0;
+  const auto text = text_of(call, present);
   if (call.has_failed) return;
-  if (!present) return call.reply.null();
-  call.reply.bulk(present->text);
+  call.reply.bulk_or_null(text);
+  if (!present) return;
   if (options.form) change_expiry(call, expires_ms);
   if (!options.persist || present->expires_ms == 0) return;
   call.data.set_expiry(call.words[1], 0);
@@ -129,11 +133,17 @@ void getex(Invocation& call) {
 
 void mget(Invocation& call) {
   std::vector<std::optional<BytesView>> values;
+  std::size_t head_bytes = 0;  // Invocation::read() limits the other strings
   for (const BytesView key : call.words.subspan(1)) {
     const auto present = call.data.find(key);
-    values.push_back(present && present->type == Type::string ? text_of(present) : std::nullopt);
+    const bool is_string = present && present->type == Type::string;
+    values.push_back(is_string ? text_of(call, present) : std::nullopt);
+    if (is_string) head_bytes += present->text.in_head().value_or("").size();
   }
-  answer_values(call, values);
+  check_answer_size(call, head_bytes);
+  if (call.has_failed) return;
+  call.reply.array(values.size());
+  for (const auto& value : values) call.reply.bulk_or_null(value);
 }
 
 void put_pairs(Invocation& call) {
@@ -157,8 +167,8 @@ void msetnx(Invocation& call) {
 }
 
 void add(Invocation& call, std::int64_t step) {
-  const Value old = call.string(call.words[1]).value_or(Value{.text = "0"});
-  const auto number = read_integer(old.text);
+  const Value old = call.string(call.words[1]).value_or(Value{.text = StoredString("0")});
+  const auto number = read_integer(old.text.in_head().value_or(""));
   if (!number) return call.fail(not_an_integer);
   const std::int64_t sum = add_integers(call, *number, step);
   if (call.has_failed) return;
@@ -176,8 +186,8 @@ void decr(Invocation& call) {
 }
 
 void incrbyfloat(Invocation& call) {
-  const Value old = call.string(call.words[1]).value_or(Value{.text = "0"});
-  const auto number = read_long_number(old.text);
+  const Value old = call.string(call.words[1]).value_or(Value{.text = StoredString("0")});
+  const auto number = read_long_number(old.text.in_head().value_or(""));
   const auto step = read_long_number(call.words[2]);
   if (!number || !step) return call.fail(not_a_number);
   const Bytes sum = add_numbers(call, *number, *step);
@@ -190,12 +200,11 @@ void incrbyfloat(Invocation& call) {
 /// Writes the command's last argument into the string at `offset`, and replies with the new length.
 void overwrite(Invocation& call, const Value& old, std::size_t offset) {
   const BytesView part = call.words.back();
-  if (offset + part.size() > limits::redis_string_bytes) call.fail(string_too_long);
+  if (offset + part.size() > call.data.longest_string()) call.fail(string_too_long);
   if (call.has_failed) return;
-  Bytes text(old.text);
-  text.resize(std::max(text.size(), offset + part.size()));
-  text.replace(offset, part.size(), part);
-  call.data.put_string(call.words[1], text, old.expires_ms);
+  StringEdit text = call.data.edit_string(call.words[1], old.text, offset + part.size());
+  text.write(offset, part);
+  text.store(old.expires_ms);
   call.notify(EventClass::string, call.is(0, "append") ? "append" : "setrange", call.words[1]);
   call.reply.count(text.size());
 }
@@ -220,11 +229,12 @@ void setrange(Invocation& call) {
 void getrange(Invocation& call) {
   const std::int64_t start = call.integer(2);
   const std::int64_t stop = call.integer(3);
-  const BytesView text = call.string(call.words[1]).value_or(Value{}).text;
+  const StoredString text = call.string(call.words[1]).value_or(Value{}).text;
   if (call.has_failed) return;
   if (start < 0 && start > stop) return call.reply.bulk("");
   const Slice slice = string_slice_of(start, stop, text.size());
-  call.reply.bulk(text.substr(slice.first, slice.count));
+  const BytesView part = call.read(text, slice.first, slice.count);
+  if (!call.has_failed) call.reply.bulk(part);
 }
 
 constexpr Keys pairs{.first = 1, .last = -1, .step = 2};

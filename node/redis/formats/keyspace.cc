@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "base/redis_limits.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -16,15 +17,14 @@ BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }
 
-/// Returns a collection id that is not in use in this register.
+}  // namespace
+
 std::uint64_t next_object(registers::Draft& draft) {
   const std::size_t end = draft.position(Bytes(1, element_mark + 1));
   if (end == 0) return 0;
   const auto last = element_in(draft.at(end - 1).sort_key);
   return last ? last->object + 1 : 0;
 }
-
-}  // namespace
 
 Elements::Elements(registers::Draft& draft, BytesView key, Type type,
                    const std::optional<Value>& present)
@@ -132,18 +132,17 @@ registers::Draft& Keyspace::draft_of(BytesView key) const {
 }
 
 std::optional<Value> Keyspace::find(BytesView key) const {
-  const auto entry = draft_of(key).get(head_key(key));
+  registers::Draft& draft = draft_of(key);
+  const auto entry = draft.get(head_key(key));
   if (!entry) return std::nullopt;
-  ByteReader reader(entry->value);
-  Value value{.type = static_cast<Type>(reader.u8()),
+  const Head head = decode_head(key, entry->value);
+  Value value{.type = head.type,
               .revision = entry->revision,
-              .expires_ms = entry->expires_ms};
-  if (value.type == Type::string) {
-    value.text = reader.raw(reader.left());
-  } else {
-    value.object = reader.varint();
-  }
-  if (value.type == Type::hash) value.fields = read_expiring_fields(reader);
+              .expires_ms = entry->expires_ms,
+              .text = StoredString(head.text.value_or("")),
+              .object = head.object,
+              .fields = head.fields};
+  if (head.type == Type::string && !head.text) value.text = {draft, head.object, head.length};
   if (value.fields) {
     // The record of an imported head may expire a moment after the time that the head states.
     const std::uint64_t key_ms = value.fields->key_ms;
@@ -176,17 +175,27 @@ BytesView Keyspace::key_at(std::size_t index) const {
 
 void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_ms) {
   const auto present = find(key);
+  if (present && present->has_elements()) remove(key);
+  registers::Draft& draft = draft_of(key);
+  if (text.size() > limits::redis_set_in_head_bytes && draft.has_large_changes()) {
+    // The string keeps its id, because tools must know that before they ask for the chunks.
+    const bool has_id = present && present->text.is_chunked();
+    return put_chunked(draft, key, has_id ? present->object : next_object(draft), text, expires_ms);
+  }
   Bytes value(1, static_cast<char>(Type::string));
   value += text;
-  if (present && present->type != Type::string) remove(key);
-  draft_of(key).put(head_key(key), value, expires_ms);
+  draft.put(head_key(key), value, expires_ms);
+}
+
+std::size_t Keyspace::longest_string() const {
+  return draft_.has_large_changes() ? longest_string_bytes : limits::redis_string_bytes;
 }
 
 bool Keyspace::remove(BytesView key) {
   const auto present = find(key);
   if (!present) return false;
   registers::Draft& draft = draft_of(key);
-  if (present->type != Type::string) {
+  if (present->has_elements()) {
     draft.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
   }
   return draft.remove(head_key(key));
@@ -208,9 +217,9 @@ void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
     return draft.put(entry->sort_key, hash_head(head->object, fields), fields.end_ms(),
                      element_prefix(head->object));
   }
-  const bool is_collection = head && head->type != Type::string;
+  const bool has_elements = head && !head->text;
   draft.put(entry->sort_key, entry->value, expires_ms,
-            is_collection ? element_prefix(head->object) : Bytes());
+            has_elements ? element_prefix(head->object) : Bytes());
 }
 
 void Keyspace::rename(BytesView from, BytesView to) {
@@ -231,7 +240,12 @@ void Keyspace::copy(BytesView from, BytesView to) {
   const auto source = find(from);
   if (!source) return;
   remove(to);
-  if (source->type == Type::string) return put_string(to, source->text, source->expires_ms);
+  if (source->text.is_chunked()) {
+    return source->text.copy_chunks(draft_of(to), to, source->expires_ms);
+  }
+  if (source->type == Type::string) {
+    return put_string(to, *source->text.in_head(), source->expires_ms);
+  }
   open(to, source->type).copy_from(open(from, source->type));
   if (source->expires_ms != 0) set_expiry(to, source->expires_ms);
 }

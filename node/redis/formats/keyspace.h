@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "node/redis/formats/stored_string.h"
 #include "node/registers/draft.h"
 #include "redis_formats/records.h"
 
@@ -20,10 +21,15 @@ struct Value {
   std::uint64_t revision = 0;  ///< the register's revision after the key's last change
   /// When the key expires, in wall-clock milliseconds since 1970; 0 means never.
   std::uint64_t expires_ms = 0;
-  BytesView text;            ///< the key's value, if its type is string
+  StoredString text = {};    ///< the key's value, if its type is string
   std::uint64_t object = 0;  ///< the collection's id, part of its elements' sort keys
   std::optional<ExpiringFields> fields = {};  ///< only for a hash with expiring fields
+
+  [[nodiscard]] bool has_elements() const { return type != Type::string || text.is_chunked(); }
 };
+
+/// Returns an id that no elements in this register have.
+[[nodiscard]] std::uint64_t next_object(registers::Draft& draft);
 
 /// The elements of one list, set, hash, sorted set or stream. An element is a key and a value,
 /// whose meaning depends on the collection's type. Elements are sorted by key. Removing the last
@@ -113,6 +119,12 @@ class Keyspace {
 
   /// Replaces whatever the key holds.
   void put_string(BytesView key, BytesView text, std::uint64_t expires_ms);
+  /// Begins to change parts of a string; see StringEdit.
+  [[nodiscard]] StringEdit edit_string(BytesView key, const StoredString& old, std::size_t size) {
+    return {draft_of(key), key, old, size};
+  }
+  /// Returns the length to which edit_string() may grow a string.
+  [[nodiscard]] std::size_t longest_string() const;
   /// Opens the collection at `key`. If the key exists, it must be of type `type`.
   [[nodiscard]] Elements open(BytesView key, Type type) {
     return {draft_of(key), key, type, find(key)};

@@ -149,6 +149,7 @@ TEST_CASE("each member is chosen at random about equally often") {
 
 TEST_CASE("a short command cannot make a huge string or answer") {
   Session redis;
+  redis.has_large_changes = false;
   constexpr std::size_t most = limits::redis_string_bytes;
   const Bytes refused = '-' + Bytes(string_too_long) + "\r\n";
   CHECK(redis("SETRANGE k " + std::to_string(most) + " x") == refused);
