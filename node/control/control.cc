@@ -10,6 +10,7 @@
 #include "base/siphash.h"
 #include "base/wire/feature_bits.h"
 #include "node/config/cluster_settings.h"
+#include "ring/flush/steps.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -177,7 +178,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                announced(options_.config).gossip.text(), random.fork()),
       fences_({env_.clock, env_.log, members_, voting_, decisions_}),
       requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
-                 changes_, restore_, mark_keeper_, survey_}) {}
+                 changes_, restore_, mark_keeper_, survey_, orders_.pushes()}) {}
 
 RestoreCheck::Seams Control::restore_seams() {
   return {.clock = env_.clock,
@@ -210,6 +211,17 @@ Founding::Seams Control::founding_seams() {
           .on_mistake = [this] { views_.repeat(); }};
 }
 
+EpochPushes::Seams Control::pushes_seams() {
+  const auto epoch_in_use = [this](std::function<void(EpochNumber)> then) {
+    env_.epoch_in_use ? env_.epoch_in_use(std::move(then)) : then(epochs_.newest()->number());
+  };
+  // A node that has not begun yet may turn out to be the double of another.
+  const auto take = [this](const auto& epoch) {
+    if (view() != nullptr) learn(epoch);
+  };
+  return {.calls = calls_, .members = members_, .learn = take, .epoch_in_use = epoch_in_use};
+}
+
 Orders::Seams Control::orders_seams() {
   return {.clock = env_.clock,
           .timers = env_.timers,
@@ -221,7 +233,8 @@ Orders::Seams Control::orders_seams() {
           .changes = changes_,
           .survey = survey_,
           .adopt = [this](const auto& epoch) { adopt(epoch); },
-          .view = [this] { return look(); }};
+          .view = [this] { return look(); },
+          .pushes = pushes_seams()};
 }
 
 Autopilot::Seams Control::autopilot_seams() {
@@ -365,6 +378,11 @@ void Control::order(topology::Order order, Answered done) {
             why.empty() ? "this node does not belong to a cluster yet" : why.front()));
 }
 
+void Control::flush(std::vector<BucketId> buckets, FlushOrders::Done done) {
+  if (is_member()) return orders_.flushes().flush(std::move(buckets), std::move(done));
+  done(fail(ErrorCode::unavailable, "this node is not a member of the cluster"));
+}
+
 void Control::advise(Autopilot::Advised done) {
   if (is_member()) return autopilot_.advise(std::move(done));
   const auto why = blockers();
@@ -373,6 +391,8 @@ void Control::advise(Autopilot::Advised done) {
 }
 
 void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
+  // Test suites flush before each test, which would fill the log.
+  const bool is_news = view() == nullptr || !differs_only_by_flushes(*epochs_.newest(), *epoch);
   if (auto kept = epochs_.add(epoch); !kept) {
     env_.log.error("epochs", kept.error().message);
     return;
@@ -391,9 +411,11 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
     for (const NodeId node : plan::nodes_of(change)) staged.push_back(node);
   }
   names_.on_epoch(epochs_.newest(), staged);
-  env_.log.info("epochs", "this node uses epoch " + std::to_string(newest.number().lineage) + "." +
-                              std::to_string(newest.number().number) + " of cluster " +
-                              to_hex(newest.cluster()));
+  if (is_news) {
+    env_.log.info("epochs", "this node uses epoch " + std::to_string(newest.number().lineage) +
+                                "." + std::to_string(newest.number().number) + " of cluster " +
+                                to_hex(newest.cluster()));
+  }
   if (view() == nullptr) {
     for (const auto& line : ignored_settings(options_.config, newest)) env_.log.warn("node", line);
   }

@@ -29,6 +29,7 @@
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_fetcher.h"
 #include "node/control/epochs/epoch_log.h"
+#include "node/control/epochs/epoch_pushes.h"
 #include "node/control/epochs/founding.h"
 #include "node/control/epochs/running_changes.h"
 #include "node/control/epochs/voting.h"
@@ -41,6 +42,7 @@
 #include "node/control/members/membership_status.h"
 #include "node/control/members/unheard_nodes.h"
 #include "node/control/members/view_publisher.h"
+#include "node/control/orders/flush_orders.h"
 #include "node/control/orders/key_orders.h"
 #include "node/control/orders/node_survey.h"
 #include "node/control/orders/orders.h"
@@ -89,6 +91,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// Called once if this empty node should recover as a member. The call may come from inside a
     /// member function of Control.
     std::function<void(Comeback::Order)> on_comeback = {};
+    /// See EpochPushes::Seams::epoch_in_use. If it is not set, the node has no shards.
+    std::function<void(std::function<void(EpochNumber)>)> epoch_in_use = {};
   };
   struct Options {
     Config config;
@@ -142,6 +146,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// - not_found, invalid_argument, refused: the message says what is wrong and what to do
   /// - overloaded: too many orders came at once
   void order(topology::Order order, Answered done);
+  /// Deletes the Redis keys of these buckets at one moment; see FlushOrders::flush().
+  void flush(std::vector<BucketId> buckets, FlushOrders::Done done);
   /// Executes an operator's order that manages the gossip keys. The errors are listed in
   /// orders/key_orders.h.
   void order_keys(const KeyOrder& order, KeysAnswered done) {
@@ -252,6 +258,7 @@ class Control final : public TransportHandler, public DatagramHandler {
  private:
   [[nodiscard]] RestoreCheck::Seams restore_seams();
   [[nodiscard]] Founding::Seams founding_seams();
+  [[nodiscard]] EpochPushes::Seams pushes_seams();
   [[nodiscard]] Orders::Seams orders_seams();
   [[nodiscard]] Autopilot::Seams autopilot_seams();
 

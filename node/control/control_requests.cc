@@ -36,6 +36,14 @@ struct ControlRequests::Table {
   static void epoch_fetch(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.fetcher.answer(frame.body, frame.envelope()));
   }
+  static void epoch_push(ControlRequests& self, const Frame& frame) {
+    // The answer may follow after this function has returned, when the frame is gone.
+    const auto send = [&self, connection = frame.connection,
+                       header = frame.header](Result<Bytes> reply) {
+      self.answer({.connection = connection, .header = header, .body = {}}, std::move(reply));
+    };
+    self.parts_.pushes.answer(frame.body, frame.envelope(), send);
+  }
   static void epoch_vote(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.vote(frame));
   }
@@ -53,6 +61,7 @@ struct ControlRequests::Table {
       Row{wire::Kind::birth_info, birth_info},
       Row{wire::Kind::birth_accept, birth_accept},
       Row{wire::Kind::epoch_fetch, epoch_fetch},
+      Row{wire::Kind::epoch_push, epoch_push},
       Row{wire::Kind::epoch_prepare, epoch_vote},
       Row{wire::Kind::epoch_accept, epoch_vote},
       Row{wire::Kind::change_evidence, change_evidence},
@@ -63,6 +72,7 @@ struct ControlRequests::Table {
       Row{wire::Kind::gossip_keys_reply, reply},
       Row{wire::Kind::birth_info_reply, reply},
       Row{wire::Kind::epoch_reply, reply},
+      Row{wire::Kind::epoch_push_reply, reply},
       Row{wire::Kind::epoch_vote, reply},
       Row{wire::Kind::change_evidence_reply, reply},
       Row{wire::Kind::node_facts_reply, reply},

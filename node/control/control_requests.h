@@ -7,6 +7,7 @@
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_fetcher.h"
 #include "node/control/epochs/epoch_log.h"
+#include "node/control/epochs/epoch_pushes.h"
 #include "node/control/epochs/founding.h"
 #include "node/control/epochs/running_changes.h"
 #include "node/control/epochs/voting.h"
@@ -36,6 +37,7 @@ class ControlRequests {
     RestoreCheck& restore;
     MarkKeeper& keeper;
     const NodeSurvey& survey;
+    const EpochPushes& pushes;
   };
   explicit ControlRequests(Parts parts) : parts_(parts) {}
 

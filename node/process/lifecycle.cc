@@ -1,6 +1,7 @@
 #include "node/process/lifecycle.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -57,7 +58,8 @@ Control::Environment Lifecycle::environment() {
           .on_restored = [this](const Error& why) { on_restored(why); },
           .worker = parts_.worker,
           .on_action = parts_.on_action,
-          .on_comeback = [this](Comeback::Order order) { on_comeback(std::move(order)); }};
+          .on_comeback = [this](Comeback::Order order) { on_comeback(std::move(order)); },
+          .epoch_in_use = std::bind_front(&Lifecycle::find_epoch_in_use, this)};
 }
 
 void Lifecycle::start(Transport& transport, Datagrams& datagrams) {
@@ -296,6 +298,18 @@ void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes
         sizes.free_bytes =
             parts_.disk_free ? parts_.disk_free() : parts_.files.free_bytes().value_or(0);
         done(std::move(sizes));
+      });
+}
+
+void Lifecycle::find_epoch_in_use(std::function<void(EpochNumber)> done) {
+  const auto& view = control_.view();
+  if (is_stopping_ || is_retired_ || view == nullptr) return done({});
+  // Shards that have not begun will do so with the newest view.
+  if (!has_begun()) return done(view->epoch->number());
+  ask_shards<EpochNumber>(
+      [](const Shard& shard) { return shard.view().epoch->number(); }, limits::epoch_vote_patience,
+      [this, then = std::move(done)](const std::vector<EpochNumber>& shards) {
+        then(shards.size() == options_.identity.shards ? std::ranges::min(shards) : EpochNumber{});
       });
 }
 

@@ -136,6 +136,7 @@ class Lifecycle final : public Mesh {
   void note_unconfirmed(ShardIndex shard, Unconfirmed news);
   void note_unreached(ShardIndex shard, std::vector<Unreached> nodes);
   void collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done);
+  void find_epoch_in_use(std::function<void(EpochNumber)> done);
   void retire(const std::shared_ptr<const RingView>& view);
   void look_at_return();
   /// Lets all shards finish their requests. Calls `drained` on the control loop each time a shard

@@ -222,6 +222,15 @@ bool Node::order(topology::Order order, Control::Answered done) {
   });
 }
 
+bool Node::flush(std::vector<BucketId> buckets, FlushOrders::Done done) {
+  return loop_.mailbox().post(
+      [this, buckets = std::move(buckets), done = std::move(done)]() mutable {
+        if (lifecycle_.is_stopping())
+          return done(fail(ErrorCode::unavailable, "the node is stopping"));
+        lifecycle_.control().flush(std::move(buckets), std::move(done));
+      });
+}
+
 void Node::report_activity_with(std::string (*describe)(const NodeStatus&)) {
   lifecycle_.control().survey().set_activity([this, describe](const NodeSurvey::OnActivity& done) {
     collect_status(limits::activity_patience / 2,

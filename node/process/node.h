@@ -136,6 +136,8 @@ class Node {
   /// `done` with the answer. May be called from any thread. Returns false if the node is too busy
   /// or stopping.
   bool order(topology::Order order, Control::Answered done);
+  /// Like order(), but for Control::flush().
+  bool flush(std::vector<BucketId> buckets, FlushOrders::Done done);
   /// Like order(), but for an operator's order to list or change the gossip keys.
   bool order_keys(KeyOrder order, KeysAnswered done);
   /// Like order(), but asks what the autopilot would do now.

@@ -12,6 +12,7 @@
 #include "ring/bucket_entries.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
+#include "ring/flush/steps.h"
 #include "ring/tilts.h"
 #include "ring/transition/entries.h"
 
@@ -114,9 +115,12 @@ Orders::Orders(const Seams& seams, Options options)
       forced_lineage_({.log = seams.log,
                        .members = seams.members,
                        .survey = seams.survey,
-                       .adopt = seams.adopt}) {}
+                       .adopt = seams.adopt}),
+      pushes_(seams.pushes),
+      flushes_({seams.clock, seams.timers, seams.log, seams.members, queue_, pushes_}) {}
 
 void Orders::on_epoch() {
+  if (epochs_.newest()->contents().has_large_changes) flushes_.on_epoch();
   const auto dropped = staging_.dropped().size();
   if (auto kept = staging_.settle(*epochs_.newest(), epochs_.former()); !kept) {
     log_.error("changes", "the list of staged changes cannot be stored: " + kept.error().message);
@@ -371,12 +375,17 @@ void Orders::carry_out(const topology::Commit& order, Answered done) {
       const auto& changes = (*next)->contents().changes;
       std::optional<std::uint64_t> begun = (*next)->number().number;
       if (changes.empty() || changes.back().id != *begun) begun.reset();
-      decisions_.propose(*std::move(next), [this, ended, begun](Result<void> result) {
-        answer_after(std::move(result), [ended, begun](Result<Answer> answer) {
-          if (answer) answer->begun = begun;
-          (*ended)(std::move(answer));
-        });
-      });
+      decisions_.propose(*std::move(next),
+                         [this, order, ended, begun, base = epochs_.newest()](Result<void> result) {
+                           if (!result && result.error().code == ErrorCode::refused &&
+                               differs_only_by_flushes(*base, *epochs_.newest())) {
+                             return carry_out(order, std::move(*ended));
+                           }
+                           answer_after(std::move(result), [ended, begun](Result<Answer> answer) {
+                             if (answer) answer->begun = begun;
+                             (*ended)(std::move(answer));
+                           });
+                         });
     });
   });
 }

@@ -17,6 +17,7 @@
 #include "node/control/epochs/running_changes.h"
 #include "node/control/members/membership.h"
 #include "node/control/orders/epoch_queue.h"
+#include "node/control/orders/flush_orders.h"
 #include "node/control/orders/forced_lineage.h"
 #include "node/control/orders/node_survey.h"
 #include "node/control/orders/planner.h"
@@ -43,6 +44,7 @@ class Orders {
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
     /// Returns the current view, which says which copies do not count towards quorums.
     std::function<std::shared_ptr<const RingView>()> view;
+    EpochPushes::Seams pushes;
   };
   struct Options {
     std::string cluster_name;
@@ -67,6 +69,8 @@ class Orders {
   /// The autopilot lets these check and queue its plans, like those of operators.
   [[nodiscard]] const Planner& planner() const { return planner_; }
   [[nodiscard]] EpochQueue& queue() { return queue_; }
+  [[nodiscard]] FlushOrders& flushes() { return flushes_; }
+  [[nodiscard]] const EpochPushes& pushes() const { return pushes_; }
 
  private:
   void carry_out(const topology::Look& order, Answered done);
@@ -105,6 +109,8 @@ class Orders {
   EpochQueue queue_;
   StageOrders stage_orders_;
   ForcedLineage forced_lineage_;
+  EpochPushes pushes_;
+  FlushOrders flushes_;
   std::size_t under_way_ = 0;  // the number of orders in progress
   bool is_allowing_features_ = false;
 };
