@@ -146,6 +146,12 @@ auto proposer_for(const std::unique_ptr<coterie::Node>& node) {
   };
 }
 
+auto flusher_for(const std::unique_ptr<coterie::Node>& node) {
+  return [&node](std::vector<coterie::BucketId> buckets, auto done) {
+    return node->flush(std::move(buckets), std::move(done));
+  };
+}
+
 coterie::s3::OrderFileStore file_store_order_for(const std::unique_ptr<coterie::Node>& node) {
   return [&node](const std::function<void(coterie::Result<void>)>& done) {
     const auto pass_on = [done](const auto& answer) {
@@ -238,7 +244,8 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   std::vector functions(of_redis.begin(), of_redis.end());
   std::unique_ptr<coterie::Node> node;  // set before any shard starts
   if (config.redis.listen) {
-    ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(node)));
+    ports.push_back(
+        coterie::redis::make_port(config, users.accounts(), proposer_for(node), flusher_for(node)));
   }
   if (config.http.listen) {
     ports.push_back(

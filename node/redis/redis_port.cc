@@ -27,6 +27,7 @@ struct PortState {
   std::shared_ptr<Observers> observers = std::make_shared<Observers>();
   InterimChoices interim;
   Adoption::Propose propose;
+  OrderFlush order_flush;
 };
 
 Duration thread_cpu_time() {
@@ -68,6 +69,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
   context.interim_choice = [&state](BucketId bucket) { return state.interim.of(bucket); };
   context.memory = shard.options().memory;
   context.observers = state.observers;
+  context.order_flush = state.order_flush;
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
@@ -90,10 +92,12 @@ std::span<const registers::Function> register_functions() {
   return functions;
 }
 
-Port make_port(const Config& config, accounts::Accounts& accounts, Adoption::Propose propose) {
+Port make_port(const Config& config, accounts::Accounts& accounts, Adoption::Propose propose,
+               OrderFlush order_flush) {
   const auto state = std::make_shared<PortState>();
   state->config = config;
   state->propose = std::move(propose);
+  state->order_flush = std::move(order_flush);
   if (accounts.mode() != AccountsMode::off) state->accounts = &accounts;
   return {.setting = "redis.listen",
           .address = config.redis.listen,

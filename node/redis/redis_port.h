@@ -7,6 +7,7 @@
 #include "node/accounts/accounts.h"
 #include "node/common/port.h"
 #include "node/config/config.h"
+#include "node/redis/keyless/order_flush.h"
 #include "node/registers/functions.h"
 #include "redis_formats/databases.h"
 
@@ -19,6 +20,7 @@ namespace coterie::redis {
 /// Returns the Port through which the node serves the Redis protocol. redis.listen must be set in
 /// `config`. A shard's thread calls `propose` to have Redis settings stored in the epoch.
 [[nodiscard]] Port make_port(const Config& config, accounts::Accounts& accounts,
-                             std::function<void(std::vector<Choice>)> propose);
+                             std::function<void(std::vector<Choice>)> propose,
+                             OrderFlush order_flush);
 
 }  // namespace coterie::redis

@@ -1,13 +1,13 @@
 #include "node/redis/keyless/partition_walk.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 #include <string>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/redis_limits.h"
-#include "base/wire/merging.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/redis/formats/numbers.h"
 #include "node/redis/formats/request.h"
@@ -119,7 +119,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     Sight sight{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
                 .partition_key = Bytes(entry.partition_key)};
     if (!task_.database.is_linearizable) {
-      if (!entry.sort_key.empty()) continue;
+      if (!entry.sort_key.empty() || is_spared(entry)) continue;
       sight.key = entry.partition_key;
       sight.context = entry.context;
       if (!entry.siblings.empty()) sight.type = type_of(entry.siblings[0].type);
@@ -147,6 +147,18 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
   go_on();
 }
 
+/// Returns true if a flush must leave the key, because it was written after the flush began. A time
+/// far in the future comes from a wrong clock, and does not count.
+bool PartitionWalk::is_spared(const wire::ScanEntry& entry) const {
+  if (task_.purpose != Purpose::erase) return false;
+  const std::chrono::milliseconds latest =
+      context_.clock.wall_now().time_since_epoch() + 2 * limits::max_clock_skew;
+  return std::ranges::any_of(entry.siblings, [&](const wire::SiblingView& sibling) {
+    const std::uint64_t written_ms = sibling.timestamp.wall_ms();
+    return written_ms > task_.written_until_ms && std::cmp_less_equal(written_ms, latest.count());
+  });
+}
+
 /// Decides where a sample goes on after a page that has ended at `reached`.
 void PartitionWalk::plan_sample(Token reached) {
   const std::uint32_t partitions = context_.view().epoch->partitions();
@@ -167,14 +179,6 @@ void PartitionWalk::plan_sample(Token reached) {
 
 /// Sends the request that erases, counts or lists the Redis keys under the current partition key.
 void PartitionWalk::visit() {
-  if (task_.database.is_merging) {
-    const Bytes change = merging::encode({.operations = {{.verb = merging::Verb::remove_key}}});
-    return context_.requests.put(
-        {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},
-         .value = change,
-         .is_change = true},
-        then(&PartitionWalk::on_erased));
-  }
   if (!task_.database.is_linearizable) {
     return context_.requests.put(
         {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},

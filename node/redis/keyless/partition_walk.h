@@ -41,6 +41,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     /// Only for Purpose::count: reads two pages of `search.count` records, estimates the rest of
     /// the partition, and also counts the keys that expire.
     bool is_sample = false;
+    /// Only for Purpose::erase: in an eventual database, keys that were written later stay.
+    std::uint64_t written_until_ms = 0;
   };
   struct Outcome {
     std::vector<Bytes> keys;
@@ -90,6 +92,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   [[nodiscard]] bool stops_before(std::uint64_t stretch) const;
   void read_page();
   void on_page(const wire::ScanReply& page);
+  [[nodiscard]] bool is_spared(const wire::ScanEntry& entry) const;
   void plan_sample(Token reached);
   void visit();
   void list_register(std::uint64_t cursor);

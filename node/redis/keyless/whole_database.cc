@@ -12,8 +12,8 @@
 namespace coterie::redis {
 
 bool WholeDatabase::execute(const Command& command, Words words, Caller& caller, Done& done) {
-  static constexpr auto names = std::to_array<std::string_view>(
-      {"scan", "keys", "dbsize", "randomkey", "flushdb", "flushall"});
+  static constexpr auto names =
+      std::to_array<std::string_view>({"scan", "keys", "dbsize", "randomkey"});
   if (std::ranges::find(names, command.name) == names.end()) return false;
   auto tasks = plan(command.name, words, caller);
   if (!tasks) {
@@ -36,6 +36,19 @@ void WholeDatabase::list(const Database& database, BytesView pattern, Done done)
   tour.tasks.push_back({.purpose = Purpose::list,
                         .database = database,
                         .search = {.count = limits::scan_page_records, .pattern = Bytes(pattern)}});
+  begin_task(tour);
+}
+
+void WholeDatabase::erase(ConnectionId connection, const std::vector<Database>& databases,
+                          std::uint64_t written_until_ms, Done done) {
+  Tour& tour = tours_[connection];
+  tour = {.connection = connection, .done = std::move(done)};
+  for (const Database& database : databases) {
+    tour.tasks.push_back({.purpose = Purpose::erase,
+                          .database = database,
+                          .search = {.count = limits::scan_page_records},
+                          .written_until_ms = written_until_ms});
+  }
   begin_task(tour);
 }
 
@@ -62,19 +75,7 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
   task.search.count = limits::scan_page_records;
   if (name == "keys") task.search.pattern = words[1];
   task.purpose = name == "keys" ? Purpose::list : Purpose::count;
-  if (!name.starts_with("flush")) return std::vector{task};
-  if (!is_valid_flush(words)) return std::unexpected(Bytes(syntax_error));
-  task.purpose = Purpose::erase;
-  std::vector<Task> all;
-  const std::vector<std::string> buckets = context_.database_names();
-  for (std::size_t number = 0; number < buckets.size(); ++number) {
-    if (buckets[number].empty() || (name == "flushdb" && number != caller.database)) continue;
-    const auto database = context_.database(number);
-    if (!database) return std::unexpected(database.error());
-    task.database = *database;
-    all.push_back(task);
-  }
-  return all;
+  return std::vector{task};
 }
 
 std::uint32_t WholeDatabase::partitions(const Task& task) const {

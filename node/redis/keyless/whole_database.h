@@ -9,7 +9,7 @@
 
 namespace coterie::redis {
 
-/// Serves SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL. These commands scan the partitions
+/// Serves SCAN, KEYS, DBSIZE and RANDOMKEY. These commands scan the partitions
 /// in the order of the ring, several at a time, and stop if their client disconnects.
 class WholeDatabase final : public Extension {
  public:
@@ -19,6 +19,9 @@ class WholeDatabase final : public Extension {
   void forget(Caller& caller) override { tours_.erase(caller.connection); }
   /// Answers like KEYS, without a connection. Only one such list may be in progress.
   void list(const Database& database, BytesView pattern, Done done);
+  /// Erases the keys of the databases one by one, for Flush. See Task::written_until_ms.
+  void erase(ConnectionId connection, const std::vector<Database>& databases,
+             std::uint64_t written_until_ms, Done done);
 
  private:
   using Task = PartitionWalk::Task;

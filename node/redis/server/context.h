@@ -19,6 +19,7 @@
 #include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/keyless/order_flush.h"
 #include "node/redis/server/pipeline_width.h"
 #include "node/redis/server/shared_homes.h"
 #include "node/service/local_client.h"
@@ -137,6 +138,7 @@ struct Context {
   };
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
+  OrderFlush order_flush = {};
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};

@@ -3,6 +3,7 @@
 #include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/keyless/channels.h"
 #include "node/redis/keyless/facts.h"
+#include "node/redis/keyless/flush.h"
 #include "node/redis/keyless/info.h"
 #include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
@@ -29,7 +30,9 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     out.push_back(std::make_unique<Sentinel>(context, *channels));
     out.push_back(std::move(channels));
     out.push_back(std::move(catalog));
-    out.push_back(std::make_unique<WholeDatabase>(context));
+    auto walks = std::make_unique<WholeDatabase>(context);
+    out.push_back(std::make_unique<Flush>(context, *walks));
+    out.push_back(std::move(walks));
     out.push_back(std::make_unique<Facts>(context));
     out.push_back(std::make_unique<Info>(context, counts, shard.counters().expired_records));
     return out;
