@@ -6,7 +6,9 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/large_change_limits.h"
 #include "base/planted.h"
+#include "base/small_vector.h"
 #include "node/registers/flush.h"
 #include "node/registers/transactions/other_drafts.h"
 
@@ -14,7 +16,7 @@ namespace coterie::registers {
 namespace {
 
 /// The kinds of entries in a journal. The numbers are stored (docs/reference/storage-formats.md).
-enum class Write : std::uint8_t { put = 1, erase = 2, clear = 3, finish = 4 };
+enum class Write : std::uint8_t { put = 1, erase = 2, clear = 3, finish = 4, root = 5 };
 
 ByteWriter begin_entry(Bytes& journal, Write kind) {
   ByteWriter writer(journal);
@@ -39,16 +41,19 @@ Draft::Draft(Register base, const Options& options)
       default_time_to_live_ms_(options.default_time_to_live_ms),
       no_room_(options.no_room),
       home_(options.home),
-      probes_(options.probes || home_ != nullptr),
+      probes_(options.probes || options.is_large || home_ != nullptr),
+      is_large_(options.is_large),
       flush_(options.flush),
       register_(std::move(base)),
       pages_(register_, {.key = options.key,
                          .floor = options.floor,
                          .stored_through = options.stored_through,
-                         .source = options.source}),
+                         .source = options.source,
+                         .work_bytes = is_large_ ? limits::large_change_work_bytes
+                                                 : limits::register_work_bytes}),
       tree_(pages_, options.page_bytes),
       outcomes_(register_.clients, now_ms()) {
-  if (home_ != nullptr || marks().lock) return;
+  if (home_ != nullptr || is_large_ || marks().lock) return;
   for (std::size_t i = 0; i < limits::register_step; ++i) {
     if (pages_.held_bytes() + pages_.work_bytes() > limits::register_round_bytes) break;
     const auto entry = tree_.expired(now_ms());
@@ -71,11 +76,36 @@ bool Draft::announce(BytesView partition_key) {
 
 void Draft::note_lookup() {
   ++(home_ == nullptr ? reads_ : home_->reads_);
+  if (pages_.is_hurried()) pages_.count_work(limits::round_lookup_bytes);
 }
 
 void Draft::note_write() {
   has_written_ = true;
   ++writes_;
+  if (pages_.is_hurried()) pages_.count_work(limits::round_write_bytes);
+}
+
+bool Draft::keeps_journal() const {
+  return is_large_ ? journal_.size() <= limits::large_change_journal_bytes : home_ != nullptr;
+}
+
+void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
+  // A few records lie in a few pages, which at() finds as quickly.
+  constexpr std::size_t few = 32;
+  if (count <= few || pages_.error()) return;
+  std::size_t& wanted = (home_ == nullptr ? this : home_)->wanted_;
+  wanted += elements;
+  if (wanted > limits::large_change_elements) {
+    return pages_.refuse(
+        {.code = ErrorCode::too_large,
+         .message = "one request may go through at most " +
+                    std::to_string(limits::large_change_elements) +
+                    " elements; work on smaller ranges, or use HSCAN, SSCAN or ZSCAN"});
+  }
+  if (pages_.is_hurried() && count * limits::round_lookup_bytes > limits::round_work_bytes / 2) {
+    return pages_.count_work(limits::round_work_bytes + 1);
+  }
+  tree_.probe(first, first + count);
 }
 
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
@@ -98,25 +128,37 @@ std::size_t Draft::position(BytesView sort_key) {
 }
 
 void Draft::put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns) {
-  if (sort_key.size() + value.size() > limits::register_bytes) {
-    pages_.refuse({.code = ErrorCode::too_large,
-                   .message = "a record of a linearizable bucket may have at most " +
-                              std::to_string(limits::register_bytes) + " bytes"});
+  const RegisterEntry entry{
+      .sort_key = sort_key, .expires_ms = expires_ms, .value = value, .owns = owns};
+  put(std::span(&entry, 1));
+}
+
+void Draft::put(std::span<const RegisterEntry> entries) {
+  SmallVector<RegisterEntry, 1> kept;
+  for (const RegisterEntry& entry : entries) {
+    if (entry.sort_key.size() + entry.value.size() > limits::register_bytes) {
+      pages_.refuse({.code = ErrorCode::too_large,
+                     .message = "a record of a linearizable bucket may have at most " +
+                                std::to_string(limits::register_bytes) + " bytes"});
+    }
+    if (probes_ && is_stuck()) tree_.probe(entry.sort_key);
+    if (is_stuck()) return;
+    kept.push_back({.sort_key = pages_.keep(entry.sort_key),
+                    .revision = next_revision(),
+                    .expires_ms = entry.expires_ms,
+                    .value = pages_.keep(entry.value),
+                    .owns = pages_.keep(entry.owns)});
   }
-  if (probes_ && is_stuck()) tree_.probe(sort_key);
-  if (is_stuck()) return;
-  tree_.put({.sort_key = pages_.keep(sort_key),
-             .revision = next_revision(),
-             .expires_ms = expires_ms,
-             .value = pages_.keep(value),
-             .owns = pages_.keep(owns)});
-  note_write();
-  if (home_ == nullptr) return;
-  ByteWriter entry = begin_entry(journal_, Write::put);
-  entry.sized(sort_key);
-  entry.varint(expires_ms);
-  entry.sized(value);
-  entry.sized(owns);
+  tree_.put(std::span<const RegisterEntry>(kept.data(), kept.size()));
+  for (const RegisterEntry& entry : entries) {
+    note_write();
+    if (!keeps_journal()) continue;
+    ByteWriter written = begin_entry(journal_, Write::put);
+    written.sized(entry.sort_key);
+    written.varint(entry.expires_ms);
+    written.sized(entry.value);
+    written.sized(entry.owns);
+  }
 }
 
 bool Draft::remove(BytesView sort_key) {
@@ -134,13 +176,13 @@ void Draft::clear() {
   if (size() == 0) return;
   tree_.clear();
   note_write();
-  if (home_ != nullptr) begin_entry(journal_, Write::clear);
+  if (keeps_journal()) begin_entry(journal_, Write::clear);
 }
 
 void Draft::erase(BytesView from, BytesView to) {
   tree_.remove(from, to);
   note_write();
-  if (home_ == nullptr) return;
+  if (!keeps_journal()) return;
   ByteWriter entry = begin_entry(journal_, Write::erase);
   entry.sized(from);
   entry.sized(to);
@@ -161,6 +203,11 @@ void Draft::replay(BytesView journal, std::uint64_t revision) {
       tree_.remove(from, reader.sized());
     } else if (kind == Write::clear) {
       tree_.clear();
+    } else if (kind == Write::root) {
+      auto root = decode_register({}, reader.sized());
+      const auto& lock = marks().lock;
+      if (root && lock && lock->staged_after) pages_.graft(*std::move(root), *lock->staged_after);
+      tree_.forget_position();
     } else {
       register_.revision = std::max(register_.revision, revision++);
     }
@@ -181,6 +228,18 @@ void Draft::apply_flush() {
   if (is_stuck()) return undo();
   finish();
   register_.flushes = flushes();
+}
+
+Bytes Draft::journal_of_root(BytesView encoded) {
+  Bytes journal;
+  begin_entry(journal, Write::root).sized(encoded);
+  begin_entry(journal, Write::finish);
+  return journal;
+}
+
+void Draft::erase_dropped() {
+  const bool is_staging = marks().lock && marks().lock->staged_after;
+  if (!is_staging || is_planted("staged pages are erased")) pages_.erase_dropped();
 }
 
 TransactionMarks& Draft::change_marks() {
@@ -210,24 +269,26 @@ bool Draft::is_changed() const {
 Result<void> Draft::check_change(std::size_t reply_bytes) const {
   if (pages_.error()) return std::unexpected(*pages_.error());
   if (no_room_ != nullptr && pages_.has_grown()) return std::unexpected(*no_room_);
-  if (pages_.change_bytes() + reply_bytes <= limits::register_change_bytes) return {};
+  if (is_large_ || pages_.change_bytes() + reply_bytes <= limits::register_change_bytes) return {};
   return fail(ErrorCode::too_large, "one change may touch at most " +
                                         std::to_string(limits::register_change_bytes) +
                                         " bytes of a partition key; make several smaller ones");
 }
 
 void Draft::finish() {
+  wanted_ = 0;
   pages_.finish();
   if (!std::exchange(has_written_, false)) return;
   register_.revision = next_revision();
   is_changed_ = true;
-  if (home_ != nullptr) begin_entry(journal_, Write::finish);
+  if (keeps_journal()) begin_entry(journal_, Write::finish);
   finished_journal_ = journal_.size();
 }
 
 void Draft::undo() {
   tree_.undo();
   journal_.resize(finished_journal_);
+  wanted_ = 0;
   has_written_ = false;
 }
 

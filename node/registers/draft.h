@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
@@ -43,6 +44,8 @@ class Draft {
     /// borrowed draft always does that.
     bool probes = false;
     FlushState flush = {};  ///< as the coordinator knew it when the round began
+    /// If true, the draft is borrowed by a large change, and has its limits.
+    bool is_large = false;
   };
 
   /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
@@ -65,6 +68,13 @@ class Draft {
   /// Stores a record. `owns` is an optional prefix of sort keys: all records with that prefix
   /// expire together with this one.
   void put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns = {});
+  /// Stores records whose sort keys ascend, which is quicker than one by one. Their revisions are
+  /// ignored.
+  void put(std::span<const RegisterEntry> entries);
+  /// Says that the function will read `count` records from index `first` on, so that their pages
+  /// are fetched together. Users know these records as so many `elements`. If the change has too
+  /// many, it is stuck at once.
+  void want(std::size_t first, std::size_t count, std::size_t elements);
   /// Removes a record. Returns false if there was no such record.
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
@@ -79,6 +89,8 @@ class Draft {
   /// Says that the function will use other() with this key, so that all such registers are borrowed
   /// at once. Returns false if the function had better end now, because it must run again.
   [[nodiscard]] bool announce(BytesView partition_key);
+  /// Returns true if the function runs as a large change, off the event loop.
+  [[nodiscard]] bool is_large() const { return is_large_; }
   /// Returns true if the current change is a transaction that had to begin again because of others.
   [[nodiscard]] bool was_contested() const { return was_contested_; }
   /// Returns true if all members know the formats of wire::large_changes_feature.
@@ -140,8 +152,11 @@ class Draft {
   void want_pages(std::size_t most) { tree_.probe_all(pages_.missing().size() + most); }
   void set_large_changes(bool has) { has_large_changes_ = has; }
   void set_contested(bool was) { was_contested_ = was; }
-  /// Returns the writes of a borrowed draft, in the form that replay() takes.
+  /// Returns the writes of a borrowed draft, in the form that replay() takes. That of a large
+  /// change is cut off somewhere above limits::large_change_journal_bytes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
+  /// Returns a journal that replaces the whole tree; see Pages::graft().
+  [[nodiscard]] static Bytes journal_of_root(BytesView encoded);
   /// Applies the writes in a journal. The first change gets `revision`, and each later one gets the
   /// next number. No limit applies, and undo() does not revert them. A write is skipped if all
   /// owners have lost its page.
@@ -160,6 +175,9 @@ class Draft {
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   [[nodiscard]] const Error* no_room() const { return no_room_; }
 
+  [[nodiscard]] std::size_t page_bytes() const { return tree_.page_bytes(); }
+  /// Erases some unused pages, unless a large change may still link them.
+  void erase_dropped();
   [[nodiscard]] Outcomes& outcomes() { return outcomes_; }
   [[nodiscard]] Pages& pages() { return pages_; }
   /// Returns the register's new contents, marked as accepted under `ballot`. The draft must not be
@@ -171,6 +189,7 @@ class Draft {
   void expire(const RegisterEntry& entry);
   void note_lookup();
   void note_write();
+  [[nodiscard]] bool keeps_journal() const;
 
   WallTime now_;
   std::uint64_t shown_ms_;
@@ -180,6 +199,7 @@ class Draft {
   const Error* no_room_;
   Draft* home_;
   bool probes_;
+  bool is_large_;
   FlushState flush_;
   OtherDrafts* others_ = nullptr;
   Bytes journal_;
@@ -190,6 +210,7 @@ class Draft {
   Outcomes outcomes_;
   std::uint64_t reads_ = 0;
   std::uint64_t writes_ = 0;
+  std::size_t wanted_ = 0;  // the elements that the current change has announced, also in other()
   std::uint32_t expired_ = 0;
   bool was_contested_ = false;
   bool has_large_changes_ = false;

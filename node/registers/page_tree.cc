@@ -45,6 +45,7 @@ std::vector<Item> cut_off(std::vector<Item>& items, std::size_t bytes, std::size
   kept = std::clamp(kept, least, items.size() - least);
   std::vector<Item> rest(nth(items, kept), items.end());
   items.resize(kept);
+  if (items.capacity() > 4 * kept) items.shrink_to_fit();
   return rest;
 }
 
@@ -145,11 +146,11 @@ std::optional<RegisterEntry> PageTree::expired(std::uint64_t now_ms) {
   return entry == page->entries.end() ? std::nullopt : std::optional(*entry);
 }
 
-void PageTree::put(const RegisterEntry& entry) {
+void PageTree::put(std::span<const RegisterEntry> entries) {
   if (pages_.is_stuck()) return;
   last_leaf_ = nullptr;
   Page& root = pages_.change(0);
-  put(root, entry);
+  put(root, entries);
   while (must_split(root)) {
     Page higher{.height = static_cast<std::uint8_t>(root.height + 1)};
     const PageName lower = pages_.add(std::exchange(root, std::move(higher)));
@@ -158,18 +159,24 @@ void PageTree::put(const RegisterEntry& entry) {
   }
 }
 
-void PageTree::put(Page& page, const RegisterEntry& entry) {
-  if (page.height > 0) {
-    const std::size_t link = link_for(page, entry.sort_key);
+void PageTree::put(Page& page, std::span<const RegisterEntry> entries) {
+  while (page.height > 0 && !entries.empty()) {
+    const std::size_t link = link_for(page, entries.back().sort_key);
     if (below(page, link) == nullptr) return;
-    put(pages_.change(page.links[link].page.number), entry);
-    return mend_link(page, link);
+    const auto first = link == 0 ? entries.begin()
+                                 : std::ranges::lower_bound(entries, page.links[link].from, {},
+                                                            &RegisterEntry::sort_key);
+    put(pages_.change(page.links[link].page.number), {first, entries.end()});
+    mend_link(page, link);
+    entries = {entries.begin(), first};
   }
-  const auto place = nth(page.entries, entries_before(page, entry.sort_key));
-  if (place != page.entries.end() && place->sort_key == entry.sort_key) {
-    *place = entry;
-  } else {
-    page.entries.insert(place, entry);
+  for (const RegisterEntry& entry : entries) {
+    const auto place = nth(page.entries, entries_before(page, entry.sort_key));
+    if (place != page.entries.end() && place->sort_key == entry.sort_key) {
+      *place = entry;
+    } else {
+      page.entries.insert(place, entry);
+    }
   }
 }
 

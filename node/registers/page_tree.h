@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "node/registers/pages.h"
 
@@ -30,22 +31,30 @@ class PageTree {
   /// Notes the first missing pages of the tree, until about `most` are noted.
   void probe_all(std::size_t most) { probe(pages_.root(), 0, SIZE_MAX, most); }
 
+  /// Notes the missing pages that hold the records with indexes in [first, end).
+  void probe(std::size_t first, std::size_t end) { probe(pages_.root(), first, end); }
+  [[nodiscard]] std::size_t page_bytes() const { return page_bytes_; }
+
   /// Inserts a record, or replaces the record with the same sort key. The bytes that `entry` points
   /// to must outlive this tree's Pages object.
-  void put(const RegisterEntry& entry);
+  void put(const RegisterEntry& entry) { put(std::span(&entry, 1)); }
+  /// The same for several records, whose sort keys must ascend.
+  void put(std::span<const RegisterEntry> entries);
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
   void clear();
   /// Undoes all modifications that the register's current, unfinished change has made to this tree.
   void undo();
+  /// Call this when somebody else has replaced the root.
+  void forget_position() { last_leaf_ = nullptr; }
 
  private:
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   /// Notes the missing pages below `page` that hold the records with indexes in [first, end).
   void probe(const Page& page, std::size_t first, std::size_t end, std::size_t most = SIZE_MAX);
-  void put(Page& page, const RegisterEntry& entry);
+  void put(Page& page, std::span<const RegisterEntry> entries);
   /// The sort key at one end of a range to remove. nullopt means that the range reaches the edge of
   /// the page.
   using Bound = std::optional<BytesView>;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/large_change_limits.h"
 #include "base/limits.h"
 #include "base/planted.h"
 
@@ -140,7 +141,10 @@ PageName Pages::add(Page page) {
 }
 
 void Pages::erase_dropped() {
-  for (std::size_t i = 0; i < limits::register_step && !dropped_.empty(); ++i) {
+  // Each round writes the rest of the list again, so a long list goes in larger steps.
+  const std::size_t step =
+      std::clamp(dropped_.size() / 8, limits::register_step, 8 * limits::register_step);
+  for (std::size_t i = 0; i < step && !dropped_.empty(); ++i) {
     const DroppedPage next = dropped_.back();
     const Page* page = next.height == 0 ? nullptr : read(next.page, next.height);
     if (!missing_.empty()) return;
@@ -156,6 +160,38 @@ void Pages::erase_dropped() {
   }
 }
 
+std::vector<DroppedPage> Pages::replaced() const {
+  std::vector<DroppedPage> out;
+  // The stored form of a changed page has other links than the page has now. So it goes alone, and
+  // the links that it has now are followed.
+  for (std::vector<DroppedPage> open = dropped_; !open.empty();) {
+    const DroppedPage next = open.back();
+    open.pop_back();
+    if (next.page.version != version_) {
+      out.push_back(next);
+      continue;
+    }
+    for (const PageLink& link : slots_.at(next.page.number).page.links) {
+      open.push_back({.page = link.page, .height = static_cast<std::uint8_t>(next.height - 1)});
+    }
+  }
+  for (const auto& [number, each] : slots_) {
+    if (each.is_changed && number <= version_) out.push_back({.page = {.number = number}});
+  }
+  return out;
+}
+
+void Pages::graft(Register root, std::uint64_t staged_after) {
+  if (!is_planted("graft stays unused")) {
+    std::erase_if(dropped_, [staged_after](const DroppedPage& each) {
+      return each.page.number > staged_after;
+    });
+  }
+  dropped_.insert(dropped_.end(), root.dropped.begin(), root.dropped.end());
+  change(0) = {
+      .entries = std::move(root.entries), .height = root.height, .links = std::move(root.links)};
+}
+
 BytesView Pages::keep(BytesView bytes) {
   count_work(bytes.size() + sizeof(Bytes));
   return bytes.empty() ? BytesView() : kept_.emplace_front(bytes);
@@ -163,10 +199,12 @@ BytesView Pages::keep(BytesView bytes) {
 
 void Pages::count_work(std::size_t bytes) {
   work_ += bytes;
-  if (work_ <= limits::register_work_bytes) return;
+  if (work_ <= (is_hurried_ ? limits::round_work_bytes : options_.work_bytes) || error_) return;
   refuse({.code = ErrorCode::too_large,
-          .message = "one call may read and write at most " +
-                     std::to_string(limits::register_work_bytes) + " bytes of a partition key"});
+          .message = is_hurried_
+                         ? Bytes(exceeds_round)
+                         : "one call may read and write at most " +
+                               std::to_string(options_.work_bytes) + " bytes of a partition key"});
 }
 
 void Pages::finish() {
@@ -179,6 +217,7 @@ void Pages::finish() {
   saved_.clear();
   finished_drops_ = dropped_.size();
   earlier_work_ += std::exchange(work_, 0);
+  is_hurried_ = false;
 }
 
 void Pages::undo() {

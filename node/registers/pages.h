@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <forward_list>
@@ -10,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/limits.h"
 #include "storage/records/register.h"
 
 namespace coterie::registers {
@@ -17,6 +19,9 @@ namespace coterie::registers {
 /// Returns the stored record of a page, or empty bytes if this node lacks it. The record's version
 /// may differ from the requested one. An error means that no owner has the page.
 using PageSource = std::function<Result<Bytes>(const PageName& page)>;
+
+/// The message of the error too_large with which a hurried call ends (Pages::hurry()).
+inline constexpr BytesView exceeds_round = "the request is too large for one round";
 
 /// One page of a register's tree. Only `height`, `entries` and `links` are used.
 using Page = Register;
@@ -37,6 +42,7 @@ class Pages {
     /// so they are removed from the register's own record (Register::held).
     std::uint64_t stored_through = 0;
     PageSource source;
+    std::size_t work_bytes = limits::register_work_bytes;  ///< what one change may read and write
   };
 
   /// Moves the B-tree out of `from` into this object.
@@ -61,12 +67,21 @@ class Pages {
   /// were lost, owners may still hold pages with numbers above the last one that the register
   /// recorded.
   void skip_numbers() { last_number_ += 1U << 24; }
+  /// Makes the numbers of new pages higher than `number`.
+  void skip_numbers_through(std::uint64_t number) { last_number_ = std::max(last_number_, number); }
   /// Erases one page, but not the pages below it.
   void erase(std::uint64_t number) { change(number) = {}; }
   /// Notes that a page and all pages below it are unused. erase_dropped() erases them later.
   void drop(const DroppedPage& page) { dropped_.push_back(page); }
-  /// Erases up to limits::register_step unused pages. This cannot be undone.
+  /// Erases some of the unused pages. This cannot be undone.
   void erase_dropped();
+  /// Returns the stored pages that would be unused if all changed pages got new numbers.
+  [[nodiscard]] std::vector<DroppedPage> replaced() const;
+  /// Replaces the whole tree by that of `root`, whose list of dropped pages is added. The pages
+  /// with numbers above `staged_after` belong to the new tree, so they stop being unused.
+  void graft(Register root, std::uint64_t staged_after);
+  /// Returns the highest number that a page has got.
+  [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
   [[nodiscard]] BytesView key() const { return options_.key; }
   /// The version that all changed pages get.
   [[nodiscard]] std::uint64_t version() const { return version_; }
@@ -74,6 +89,9 @@ class Pages {
   /// memory limit of the current change.
   [[nodiscard]] BytesView keep(BytesView bytes);
 
+  /// Makes the current change fail with `exceeds_round` before it holds up the event loop.
+  void hurry() { is_hurried_ = true; }
+  [[nodiscard]] bool is_hurried() const { return is_hurried_; }
   /// Counts bytes towards the limit of the current change.
   void count_work(std::size_t bytes);
 
@@ -127,6 +145,7 @@ class Pages {
   std::size_t held_bytes_ = 0;
   std::size_t work_ = 0;
   std::size_t earlier_work_ = 0;
+  bool is_hurried_ = false;
   std::vector<PageName> missing_;
   std::optional<Error> error_;
 };

@@ -148,7 +148,7 @@ Orders Proposer::decide(Basis basis, Register base) {
   const bool is_awaited = basis == Basis::agreed && situation_.lead != 0 && !situation_.no_room;
   const bool must_propose =
       next == Calls::Next::propose || is_tidying_ || basis == Basis::promised || is_awaited;
-  if (must_propose) draft.pages().erase_dropped();
+  if (must_propose) draft.erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
     // Before fetching pages, check that this node has the newest version of the register. The pages

@@ -19,7 +19,7 @@ void rehearse(BytesView key, BytesView partition_key, Call call, WallTime now,
   Calls calls(Bytes(partition_key), 0);
   calls.add(std::move(call));
   calls.begin_round();
-  if (calls.run(draft) == Calls::Next::propose) draft.pages().erase_dropped();
+  if (calls.run(draft) == Calls::Next::propose) draft.erase_dropped();
 }
 
 }  // namespace coterie::registers

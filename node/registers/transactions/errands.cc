@@ -7,9 +7,9 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
+#include "node/registers/transactions/large_errands.h"
 
 namespace coterie::registers {
-namespace {
 
 std::unexpected<Error> malformed_errand() {
   return fail(ErrorCode::invalid_argument, "the arguments of a transaction's step are malformed");
@@ -30,6 +30,8 @@ Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records) {
   writer.raw(encode_register(key, shown));
   return out;
 }
+
+namespace {
 
 /// Calls::run() runs this only if the register is free, or has a lock of the same holder.
 Result<Bytes> run_lock(Draft& draft, BytesView arguments) {
@@ -105,6 +107,15 @@ constexpr Function errand_function(std::string_view name, Result<Bytes> (*run)(D
           .needs_transactions = true};
 }
 
+/// Returns an errand that is executed once, because its answer matters.
+constexpr Function numbered_function(std::string_view name,
+                                     Result<Bytes> (*run)(Draft&, BytesView)) {
+  Function function = errand_function(name, run, Function::Role::passing);
+  function.only_reads = [](BytesView /*arguments*/) { return false; };
+  function.callers_say_goodbye = false;
+  return function;
+}
+
 }  // namespace
 
 std::span<const Function> errand_functions() {
@@ -116,6 +127,10 @@ std::span<const Function> errand_functions() {
       errand_function("transaction.pages", run_pages, passing),
       errand_function("transaction.unlock", run_unlock, passing),
       errand_function("transaction.settle", run_settle, settling),
+      errand_function("transaction.large_lock", run_large_lock, locking),
+      errand_function("transaction.renew", run_renew, passing),
+      numbered_function("transaction.store", run_store),
+      numbered_function("transaction.commit", run_commit),
   };
   return functions;
 }

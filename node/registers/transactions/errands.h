@@ -10,7 +10,7 @@
 #include "node/registers/functions.h"
 
 /// The calls that the coordinator of one register makes on another, and the functions that they
-/// run. All may be repeated, so they need no request id.
+/// run. They may be repeated, so they need no request id.
 namespace coterie::registers {
 
 struct Errand {
@@ -23,6 +23,11 @@ struct Errand {
     /// Asks a home about a lock, and makes sure that its transaction cannot commit later. Returns
     /// the arguments for `unlock`, or nothing if the asker shall wait.
     settle,
+    // The errands of large changes; see large_errands.h. The last two need a request id.
+    large_lock,
+    renew,
+    store,
+    commit,
   };
   Kind kind = Kind::lock;
   Bytes partition_key;  ///< the register to call, in the same bucket
@@ -56,6 +61,10 @@ struct Doubt {
   std::uint64_t ticket = 0;
   bool is_urgent = false;  ///< true if an older transaction waits for the lock
 };
+
+/// Encodes a Sight of the draft.
+[[nodiscard]] Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records);
+[[nodiscard]] std::unexpected<Error> malformed_errand();
 
 [[nodiscard]] Bytes lock_arguments(const RegisterLock& lock);
 [[nodiscard]] Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages);

@@ -1,12 +1,45 @@
 #include "node/registers/transactions/other_drafts.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "base/large_change_limits.h"
 #include "base/transaction_limits.h"
 
 namespace coterie::registers {
+
+std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options) {
+  static const Error full{.code = ErrorCode::read_only,
+                          .message = "the disks of a partition key's owners are full"};
+  if (sight.is_full) options.no_room = &full;
+  options.key = sight.key;
+  options.source = [&sight](const PageName& name) -> Result<Bytes> {
+    const auto page = sight.pages.find(name);
+    return page == sight.pages.end() ? Bytes() : page->second;
+  };
+  auto root = decode_register(sight.key, sight.record);
+  const std::optional<Error> error = root ? std::nullopt : std::optional(root.error());
+  auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
+  if (error) draft->pages().refuse(*error);
+  draft->set_revision_base(sight.next_revision - 1);
+  return draft;
+}
+
+void want_spare_pages(Draft& draft, const Sight& sight) {
+  const bool is_large = draft.is_large();
+  if (draft.pages().missing().empty() ||
+      sight.fetches <
+          (is_large ? limits::large_change_exact_fetches : limits::transaction_exact_fetches) ||
+      sight.pages.size() >=
+          (is_large ? limits::large_change_spare_pages : limits::transaction_spare_pages)) {
+    return;
+  }
+  // Fetch twice as many each time.
+  draft.want_pages(std::max(sight.pages.size(), limits::register_step / 8));
+  draft.undo();
+}
 
 OtherDrafts::OtherDrafts(Draft& home, BytesView home_key, const Sights& sights)
     : home_(home), home_key_(home_key), sights_(sights) {
@@ -33,31 +66,24 @@ Draft& OtherDrafts::open(BytesView partition_key) {
     if (!is_known) needs_.try_emplace(Bytes(partition_key));
     found = others_.emplace(partition_key, Other{.draft = make_draft(partition_key)}).first;
   }
-  if (!std::exchange(found->second.is_open, true)) open_.push_back(&*found);
+  if (!std::exchange(found->second.is_open, true)) {
+    open_.push_back(&*found);
+    if (home_.pages().is_hurried()) found->second.draft->pages().hurry();
+  }
   return *found->second.draft;
 }
 
 std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
-  Draft::Options options{.now = home_.now(),
-                         .default_time_to_live_ms = home_.default_time_to_live_ms(),
-                         .no_room = home_.no_room(),
-                         .home = &home_};
+  const Draft::Options options{.now = home_.now(),
+                               .default_time_to_live_ms = home_.default_time_to_live_ms(),
+                               .page_bytes = home_.page_bytes(),
+                               .no_room = home_.no_room(),
+                               .home = &home_,
+                               .is_large = home_.is_large()};
   const auto found = sights_.find(partition_key);
   if (found == sights_.end()) return std::make_unique<Draft>(Register{}, options);
-  const Sight& sight = found->second;
-  static const Error full{.code = ErrorCode::read_only,
-                          .message = "the disks of a partition key's owners are full"};
-  if (sight.is_full) options.no_room = &full;
-  options.key = sight.key;
-  options.source = [&sight](const PageName& name) -> Result<Bytes> {
-    const auto page = sight.pages.find(name);
-    return page == sight.pages.end() ? Bytes() : page->second;
-  };
-  auto root = decode_register(sight.key, sight.record);
-  if (!root) home_.pages().refuse(root.error());
-  if (root && root->flushes != home_.flushes()) spans_flush_ = true;
-  auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
-  draft->set_revision_base(sight.next_revision - 1);
+  auto draft = draft_of(found->second, options);
+  if (draft->flush_stamp() != home_.flushes()) spans_flush_ = true;
   return draft;
 }
 
@@ -79,7 +105,7 @@ Result<void> OtherDrafts::check_change() const {
     if (auto fits = other.draft->check_change(0); !fits) return fits;
     bytes += other.draft->journal().size() - other.journal_bytes;
   }
-  if (bytes <= limits::transaction_write_bytes) return {};
+  if (bytes <= limits::transaction_write_bytes || home_.is_large()) return {};
   return fail(ErrorCode::too_large, "a transaction over several partition keys may write at most " +
                                         std::to_string(limits::transaction_write_bytes) + " bytes");
 }
@@ -107,13 +133,7 @@ void OtherDrafts::close(Entry& entry) {
   other.journal_bytes = other.draft->journal().size();
   const auto& missing = other.draft->pages().missing();
   if (missing.empty()) return;
-  // If each run finds only a few more pages, fetch others too, and twice as many each time.
-  const Sight& sight = sights_.at(entry.first);
-  if (sight.fetches >= limits::transaction_exact_fetches && other.noted_pages == 0 &&
-      sight.pages.size() < limits::transaction_spare_pages) {
-    other.draft->want_pages(std::max(sight.pages.size(), limits::register_step / 8));
-    other.draft->undo();
-  }
+  if (other.noted_pages == 0) want_spare_pages(*other.draft, sights_.at(entry.first));
   const auto fresh = std::span(missing).subspan(std::exchange(other.noted_pages, missing.size()));
   needs_[entry.first].insert(fresh.begin(), fresh.end());
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -9,6 +10,11 @@
 #include "node/registers/transactions/errands.h"
 
 namespace coterie::registers {
+
+/// Returns a draft of a borrowed register. The sight must outlive it.
+[[nodiscard]] std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options);
+/// Makes a borrowed draft that lacks pages miss further ones, if each run has found only a few.
+void want_spare_pages(Draft& draft, const Sight& sight);
 
 /// The drafts that Draft::other() returns while functions run at a transaction's home. A register
 /// that is not borrowed yet gets an empty draft, which is called a *guess*.
@@ -40,6 +46,11 @@ class OtherDrafts {
   [[nodiscard]] std::size_t finished_bytes() const { return finished_bytes_; }
   /// Returns the writes of the finished changes.
   [[nodiscard]] std::vector<RegisterDecision> decisions(std::uint64_t holder) const;
+
+  /// Calls `visit` with the partition key and the draft of each opened register.
+  void for_each(const std::function<void(const Bytes&, Draft&)>& visit) {
+    for (const auto& [partition_key, other] : others_) visit(partition_key, *other.draft);
+  }
 
  private:
   struct Other {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "base/large_change_limits.h"
 #include "base/planted.h"
 #include "base/transaction_limits.h"
+#include "base/wire/stretched.h"
 #include "node/registers/transactions/loan.h"
 
 namespace coterie::registers {
@@ -68,7 +70,11 @@ void Settler::meet(BytesView partition_key, const RegisterLock& lock, bool is_ur
     holder_ = lock.holder;
     waits_since_ms_ = std::min(lock.since_ms, now_ms);
   }
-  const bool has_waited = time_between(now_ms, waits_since_ms_) >= limits::transaction_patience_ms;
+  // The home does not know whether a large change is alive, but its lock shows that.
+  const bool is_renewed = lock.staged_after && time_between(now_ms, lock.since_ms) <
+                                                   stretched(limits::large_change_patience_ms);
+  const bool has_waited =
+      !is_renewed && time_between(now_ms, waits_since_ms_) >= limits::transaction_patience_ms;
   const Asked asking = is_urgent ? Asked::urgently : Asked::patiently;
   if (asked_ >= asking || (!has_waited && (!is_urgent || has_paused_))) return;
   asked_ = asking;

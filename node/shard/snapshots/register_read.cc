@@ -101,7 +101,9 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   if (!changes) return std::unexpected(changes.error());
   if (draft.pages().error()) return std::unexpected(*draft.pages().error());
   if (draft.is_stuck()) return RegisterAnswer{.missing = draft.pages().missing()};
-  if (draft.is_changed() || !is_chosen(*newest, read)) {
+  // The pages that a large change has stored have old versions by the time that it links them.
+  const bool is_staging = lock && lock->staged_after;
+  if (draft.is_changed() || is_staging || !is_chosen(*newest, read)) {
     changes = without_page_version(*changes);
   }
   reply.result = *changes;

@@ -24,7 +24,7 @@ struct Stored {
     work(draft);
     if (draft.is_stuck()) return;
     draft.finish();
-    draft.pages().erase_dropped();
+    draft.erase_dropped();
     root = encode_register("key", draft.close({.counter = 1}));
     const Register after = contents();
     for (const HeldPage& held : after.held) {
