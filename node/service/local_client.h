@@ -21,6 +21,8 @@ class LocalClient {
   template <class Reply>
   using Then = std::move_only_function<void(const Result<Reply>&)>;
 
+  class Fallback;
+
   /// A request to run a function atomically on the records of one partition key; see wire::Apply.
   struct Call {
     BucketId bucket;
@@ -43,6 +45,13 @@ class LocalClient {
     /// If true, the call waits for a lacking quorum as long as it can, because no client would
     /// repeat it at another node.
     bool is_patient = false;
+    /// If set, this object gets the call if it is too large for one round.
+    Fallback* fallback = nullptr;
+  };
+  class Fallback {
+   public:
+    virtual ~Fallback() = default;
+    virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
   };
 
   virtual ~LocalClient() = default;

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/large_change_limits.h"
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/transaction_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/merging.h"
 #include "base/wire/stretched.h"
+#include "node/registers/pages.h"
 #include "node/service/local_client_limits.h"
 
 namespace coterie::service {
@@ -118,6 +120,9 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
 }
 
 void RetryingClient::apply(Call call, Then<wire::ApplyReply> then) {
+  if (Fallback* fallback = call.fallback; fallback && call.arguments.size() > limits::round_work_bytes) {
+    return fallback->apply(std::move(call), std::move(then));
+  }
   start(std::move(call), std::nullopt, std::move(then));
 }
 void RetryingClient::get(const wire::Get& get, Then<wire::GetReply> then) {
@@ -315,6 +320,15 @@ void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   Pending ended = std::move(*pending_.find(id));
   pending_.release(id);
   if (ended.number != 0) ended.numbers->finish(ended.number);
+  Fallback* fallback = ended.call.fallback;
+  if (!reply && fallback != nullptr && reply.error().code == ErrorCode::too_large &&
+      reply.error().message == registers::exceeds_round) {
+    return fallback->apply(
+        std::move(ended.call),
+        [then = std::move(ended.then)](const Result<wire::ApplyReply>& answer) mutable {
+          answer ? then(AnyReply(*answer)) : then(std::unexpected(answer.error()));
+        });
+  }
   give_back(std::move(ended.call.arguments));
   ended.then(std::move(reply));
 }

@@ -115,7 +115,7 @@ ARROWS = {
     "node/s3/index": (*RING, "node/registers", "node/s3/formats"),
     "node/s3/server": S3,
     "node/s3/store": (*NODE, "node/s3/formats", "node/s3/index", "node/service", "node/shard"),
-    "node/service": (*SHARD, "node/registers/transactions", "node/service/activity",
+    "node/service": (*SHARD, "node/registers/*", "node/service/activity",
                      "node/transfer/hinted_handoff"),
     "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/common",
                               "node/coordinator/common"),
