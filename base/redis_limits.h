@@ -8,13 +8,17 @@ namespace coterie::limits {
 
 // Limits for connections.
 
-/// The maximum size of one command, or of all commands of a transaction together.
+/// The maximum size of all commands of a transaction together.
 inline constexpr std::size_t redis_command_bytes = 16U << 20;
+/// The maximum size of a command outside of a transaction.
+inline constexpr std::size_t redis_large_command_bytes = 80U << 20;
 inline constexpr std::size_t redis_command_words = 1U << 20;
 inline constexpr std::size_t redis_inline_bytes = 64U << 10;
 /// The maximum size of the reply to a command or transaction on one register. The reply must fit in
 /// a frame.
 inline constexpr std::size_t redis_reply_bytes = 24U << 20;
+/// The maximum size of the reply of a large change, which the client's node computes itself.
+inline constexpr std::size_t redis_large_reply_bytes = 257U << 20;
 /// The maximum length of a connection name or a client library name.
 inline constexpr std::size_t redis_name_bytes = 1024;
 /// The maximum number of keys in a command such as MGET, if the keys have different hash tags.
@@ -36,10 +40,12 @@ inline constexpr std::size_t redis_waiting_reply_bytes = 16U << 20;
 /// executing commands while its client has more than this many bytes of unread replies.
 inline constexpr std::size_t redis_window_bytes = 1U << 20;
 /// The maximum number of bytes of commands and replies that one connection may buffer.
-inline constexpr std::size_t redis_connection_bytes = 128U << 20;
+inline constexpr std::size_t redis_connection_bytes = 384U << 20;
+/// A connection that holds more than this gets no further published message, and is closed.
+inline constexpr std::size_t redis_subscriber_bytes = 128U << 20;
 /// The maximum number of bytes of commands and replies buffered across all connections of a shard.
 /// Above this limit, the shard closes the connection that buffers the most.
-inline constexpr std::size_t redis_shard_bytes = 256U << 20;
+inline constexpr std::size_t redis_shard_bytes = 512U << 20;
 /// A client that is silent for this long in the middle of a command is disconnected.
 inline constexpr auto redis_silence_time = std::chrono::seconds(30);
 
@@ -62,9 +68,10 @@ inline constexpr std::size_t redis_random_elements = 100'000;
 inline constexpr std::size_t redis_repeated_bytes = 16U << 20;
 /// The maximum number of elements that one HSCAN, SSCAN or ZSCAN examines, regardless of COUNT.
 inline constexpr std::size_t redis_scan_elements = 10'000;
-/// The maximum number of elements that one union, intersection, difference or SORT examines.
+/// The maximum number of elements that a search for places, or a transaction in a merging
+/// database, examines.
 inline constexpr std::size_t redis_combined_elements = 1'000'000;
-/// The maximum total size of the inputs to one BITOP, union, intersection or difference.
+/// The maximum total size of the inputs to one BITOP.
 inline constexpr std::size_t redis_combined_bytes = 64U << 20;
 /// XREADGROUP stops at this many entries or bytes of one stream, so that a consumer with a long
 /// backlog gets it in parts that fit into one change each.

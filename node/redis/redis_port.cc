@@ -1,5 +1,6 @@
 #include "node/redis/redis_port.h"
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/server/server.h"
+#include "node/service/large_changes.h"
 #include "node/shard/shard.h"
 
 namespace coterie::redis {
@@ -41,6 +43,30 @@ Result<Bytes> run_with_clock(registers::Draft& draft, BytesView arguments) {
   return run(draft, arguments, thread_cpu_time, &compiled);
 }
 
+/// Off the event loop, scripts may take ten times as long, because their commands do.
+Result<Bytes> run_large(registers::Draft& draft, BytesView arguments) {
+  return run(
+      draft, arguments, [] { return thread_cpu_time() / 10; }, nullptr);
+}
+
+std::shared_ptr<service::LargeChanges> make_large_changes(const Port::Parts& parts,
+                                                          service::LocalClient& requests) {
+  static constexpr registers::Function function{
+      .name = function_name, .run = run_large, .only_reads = only_reads};
+  service::LargeChanges::Parts large{
+      .clock = parts.shard.clock(),
+      .timers = parts.timers,
+      .requests = requests,
+      .function = function,
+      .make_worker = [make = parts.make_worker] { return make("large changes", 1); },
+      .seed = parts.seed + 2};
+  if (const std::uint64_t limit = parts.shard.options().memory.node_bytes; limit != 0) {
+    large.sizes.read_bytes =
+        std::min(large.sizes.read_bytes, limit / limits::large_change_memory_parts);
+  }
+  return std::make_shared<service::LargeChanges>(std::move(large));
+}
+
 Result<Bytes> run_catalog_with_clock(registers::Draft& draft, BytesView arguments) {
   return run_catalog(draft, arguments, thread_cpu_time);
 }
@@ -70,6 +96,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
   context.memory = shard.options().memory;
   context.observers = state.observers;
   context.order_flush = state.order_flush;
+  context.large_changes = make_large_changes(parts, *requests);
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "base/redis_limits.h"
+#include "base/large_change_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/members.h"
@@ -78,31 +78,35 @@ class Combiner {
     return takes_greatest_ ? std::max(so_far, score) : nan_to_zero(so_far + score);
   }
 
-  /// Charges one set member against the command's limits on members and bytes examined. If a limit
-  /// is exceeded, fails the command and returns false.
-  bool may_look_at(BytesView name) {
-    bytes_ += name.size();
-    if (++looks_ <= limits::redis_combined_elements && bytes_ <= limits::redis_combined_bytes) {
-      return true;
-    }
-    call_.fail("ERR one command may combine " + std::to_string(limits::redis_combined_elements) +
-               " members with " + std::to_string(limits::redis_combined_bytes) + " bytes");
+  /// Fails the command and returns false if it would go through too many members.
+  bool may_look_at(std::size_t members) {
+    if (members <= limits::large_change_elements) return true;
+    call_.fail("ERR one command may combine " + std::to_string(limits::large_change_elements) +
+               " members; keep the data in several smaller sets");
     return false;
   }
 
+  /// Returns the members in the order of their names.
   std::vector<Scored> unite(const Order& order) {
-    std::map<BytesView, double> scores;
+    std::size_t members = 0;
+    for (const Source* source : order) members += source->size;
+    if (!may_look_at(members)) return {};
+    for (const Source* source : order) source->members.want_all();
+    std::vector<Scored> all;
     for (const Source* source : order) {
-      for (std::size_t i = 0; i < source->size; ++i) {
+      for (std::size_t i = 0; i < source->members.size(); ++i) {
         const Members::Entry member = source->members.at(i);
-        if (!may_look_at(member.name)) return {};
-        const double score = nan_to_zero(source->score(member.value));
-        const auto [place, is_new] = scores.try_emplace(member.name, score);
-        if (!is_new) place->second = aggregate(place->second, score);
+        all.push_back({.score = nan_to_zero(source->score(member.value)), .name = member.name});
       }
     }
-    std::vector<Scored> all;
-    for (const auto& [name, score] : scores) all.push_back({.score = score, .name = name});
+    std::ranges::stable_sort(all, {}, &Scored::name);
+    std::size_t kept = 0;
+    for (const Scored& each : all) {
+      const bool is_known = kept > 0 && all[kept - 1].name == each.name;
+      if (is_known) all[kept - 1].score = aggregate(all[kept - 1].score, each.score);
+      if (!is_known) all[kept++] = each;
+    }
+    all.resize(kept);
     return all;
   }
 
@@ -111,12 +115,18 @@ class Combiner {
   std::vector<Scored> filter(const Order& order, bool is_in_all, std::size_t limit) {
     std::vector<Scored> kept;
     const Source& first = *order.front();
-    for (std::size_t i = 0; i < first.size && (limit == 0 || kept.size() < limit); ++i) {
+    if (limit == 0) {
+      if (!may_look_at(first.size)) return {};
+      first.members.want_all();
+    }
+    std::size_t looks = 0;
+    for (std::size_t i = 0; i < first.members.size() && (limit == 0 || kept.size() < limit); ++i) {
       const Members::Entry member = first.members.at(i);
-      if (!may_look_at(member.name)) return {};
+      // Each member is looked for in a few sets, usually. That must not multiply without a bound.
+      if (!may_look_at(std::max(i, looks / 4))) return {};
       double score = nan_to_zero(first.score(member.value));
       std::size_t next = 1;
-      for (; next < order.size() && may_look_at(member.name); ++next) {
+      for (; next < order.size(); ++next, ++looks) {
         const auto value = order[next]->members.find(member.name);
         if (value.has_value() != is_in_all) break;
         if (value) score = aggregate(score, order[next]->score(*value));
@@ -130,8 +140,6 @@ class Combiner {
   std::vector<Source> sources_;
   bool takes_least_ = false;
   bool takes_greatest_ = false;
-  std::size_t looks_ = 0;
-  std::size_t bytes_ = 0;
 };
 
 }  // namespace
@@ -147,7 +155,10 @@ void combine_sets(Invocation& call, Combination combination, Delivery delivery) 
   }
   const bool existed = call.data.remove(call.words[1]);
   Members destination(call.data.open(call.words[1], Type::set), Type::set);
-  for (const Scored& member : result) destination.put(member.name);
+  std::vector<BytesView> names;
+  names.reserve(result.size());
+  for (const Scored& member : result) names.push_back(member.name);
+  destination.fill(names);
   call.notify_result(EventClass::set, lower_case(call.words[0]), call.words[1], existed);
   call.reply.count(result.size());
 }
@@ -195,9 +206,9 @@ void combine_sorted_sets(Invocation& call, Combination combination, Delivery del
   auto result = combiner.result(combination, limit);
   if (call.has_failed) return;
   if (delivery == Delivery::counted) return call.reply.count(result.size());
-  std::ranges::sort(result);
-  delivery == Delivery::stored ? store_scored(call, result)
-                               : answer_scored(call.reply, result, with_scores);
+  if (delivery == Delivery::stored) return store_scored(call, std::move(result));
+  std::sort(result.begin(), result.end());
+  answer_scored(call.reply, result, with_scores);
 }
 
 }  // namespace coterie::redis

@@ -22,6 +22,7 @@ Dumped copy_of(Invocation& call, BytesView key, const Value& value) {
     for (const Hash::Field& field : Hash(elements).all()) out.add_field(field);
     return out;
   }
+  elements.want(0, elements.size(), value.type == Type::sorted_set ? 2 : 1);
   for (std::size_t i = 0; i < elements.size(); ++i) {
     const Elements::Element element = elements.at(i);
     if (!add_stored_element(out, element.key, element.value)) break;

@@ -37,6 +37,7 @@ std::optional<Hash::Field> Hash::at(std::size_t index) const {
 
 std::vector<Hash::Field> Hash::all() const {
   std::vector<Field> fields;
+  elements_.want(0, elements_.size(), has_timers() ? 2 : 1);
   const std::size_t count = size();
   fields.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {

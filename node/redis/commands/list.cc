@@ -8,6 +8,8 @@
 namespace coterie::redis {
 namespace {
 
+constexpr std::uint64_t first_digit = 1ULL << 63;
+
 /// Returns a key for a new list element that sorts between the keys `before` and `after`. Keys are
 /// sequences of 64-bit digits. There is always a key in between, because no key ends with the digit
 /// 0.
@@ -39,13 +41,23 @@ Bytes list_key_between(BytesView before, BytesView after) {
 
 }  // namespace
 
+void List::fill(std::span<const BytesView> values) {
+  Elements::Filler filler(elements_);
+  std::uint64_t digit = first_digit;
+  for (const BytesView value : values) {
+    Bytes key;
+    ByteWriter(key).u64_sorted(digit++);
+    filler.add(key, value);
+  }
+}
+
 void List::insert(std::size_t index, BytesView value) {
   const std::size_t length = size();
   if (index > 0 && index < length) {
     return elements_.put(list_key_between(elements_.at(index - 1).key, elements_.at(index).key),
                          value);
   }
-  std::uint64_t digit = 1ULL << 63;
+  std::uint64_t digit = first_digit;
   if (length != 0) {
     digit = ByteReader(elements_.at(index == 0 ? 0 : length - 1).key).u64_sorted();
     index == 0 ? --digit : ++digit;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "node/redis/commands/arguments.h"
@@ -24,7 +25,12 @@ class List {
   [[nodiscard]] std::size_t size() const { return elements_.size(); }
   [[nodiscard]] bool empty() const { return elements_.empty(); }
   [[nodiscard]] BytesView at(std::size_t index) const { return elements_.at(index).value; }
+  /// Call this before a walk over these elements.
+  void want(Slice slice) const { elements_.want(slice.first, slice.count); }
+  void want_all() const { want({.first = 0, .count = size()}); }
 
+  /// Adds the elements of a list that is empty.
+  void fill(std::span<const BytesView> values);
   void set(std::size_t index, BytesView value) { elements_.put(elements_.at(index).key, value); }
   /// Inserts the value at `index`, which may be size().
   void insert(std::size_t index, BytesView value);

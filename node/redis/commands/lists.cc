@@ -38,9 +38,11 @@ void take(Invocation& call, BytesView key, List list, End end, std::optional<std
   Reply& reply = call.reply;
   const std::size_t size = list.size();
   const std::size_t count = std::min(wanted.value_or(1), size);
+  const Slice taken{.first = end == End::front ? 0 : size - count, .count = count};
+  list.want(taken);
   if (wanted) reply.array(count);
   for (std::size_t i = 0; i < count; ++i) reply.bulk(list.at(end == End::front ? i : size - 1 - i));
-  list.remove({.first = end == End::front ? 0 : size - count, .count = count});
+  list.remove(taken);
   if (count > 0) notify_pop(call, key, end);
 }
 
@@ -143,6 +145,7 @@ void lrange(Invocation& call) {
   const auto list = List::open(call, call.words[1]);
   if (!list) return;
   const Slice slice = slice_of(start, stop, list->size());
+  list->want(slice);
   call.reply.array(slice.count);
   for (std::size_t i = slice.first; i < slice.end(); ++i) call.reply.bulk(list->at(i));
 }
@@ -171,6 +174,8 @@ struct Search {
 std::vector<std::size_t> indexes_of(const List& list, const Search& search) {
   const std::size_t size = list.size();
   const std::size_t end = search.most_compared == 0 ? size : std::min(size, search.most_compared);
+  if (search.most_found == 0)
+    list.want({.first = search.is_backward ? size - end : 0, .count = end});
   std::vector<std::size_t> found;
   for (std::size_t i = 0, seen = 0; i < end; ++i) {
     const std::size_t index = search.is_backward ? size - 1 - i : i;

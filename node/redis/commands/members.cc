@@ -135,11 +135,28 @@ Members::Entry Members::at(std::size_t index) const {
   return {.cursor = key.u64_sorted(), .name = key.raw(key.left()), .value = element.value};
 }
 
+std::vector<std::size_t> stored_order(std::span<const BytesView> names) {
+  std::vector<std::pair<std::uint64_t, std::size_t>> hashed;
+  hashed.reserve(names.size());
+  for (const BytesView name : names) hashed.emplace_back(hash64(name), hashed.size());
+  std::sort(hashed.begin(), hashed.end());
+  std::vector<std::size_t> order;
+  order.reserve(names.size());
+  for (const auto& [hash, index] : hashed) order.push_back(index);
+  return order;
+}
+
+void Members::fill(std::span<const BytesView> names) {
+  Elements::Filler filler(elements_);
+  for (const std::size_t index : stored_order(names)) filler.add(member_key(names[index]), {});
+}
+
 Members::Page Members::scan(std::uint64_t cursor, std::size_t count) const {
   return scan_elements(elements_, {}, cursor, count);
 }
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
+  if (count > size() / 16) want_all();
   std::vector<Entry> chosen;
   for (const std::size_t index : sample_indexes(size(), count, random)) chosen.push_back(at(index));
   return chosen;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,8 @@ class Members {
   [[nodiscard]] Entry at(std::size_t index) const;
   /// Returns about `count` members, from `cursor` on.
   [[nodiscard]] Page scan(std::uint64_t cursor, std::size_t count) const;
+  /// Call this before a walk over all members.
+  void want_all() const { elements_.want(0, size()); }
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
   }
@@ -46,6 +49,8 @@ class Members {
   [[nodiscard]] std::vector<Entry> sample(std::size_t count, Random& random) const;
 
   void put(BytesView name, BytesView value = {}) { elements_.put(member_key(name), value); }
+  /// Adds many members to a set.
+  void fill(std::span<const BytesView> names);
   /// Removes a member. Returns false if there was no such member.
   bool remove(BytesView name) { return elements_.remove(member_key(name)); }
 
@@ -57,6 +62,8 @@ class Members {
 /// Scans the elements whose keys consist of `mark` and a member_key().
 [[nodiscard]] Members::Page scan_elements(const Elements& elements, BytesView mark,
                                           std::uint64_t cursor, std::size_t count);
+/// Returns the indexes of `names`, in the order in which a collection stores such members.
+[[nodiscard]] std::vector<std::size_t> stored_order(std::span<const BytesView> names);
 
 // Commands that share one implementation across several Redis types.
 void count_members(Invocation& call, Type type);   ///< runs HLEN, SCARD or ZCARD

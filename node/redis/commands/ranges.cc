@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include "base/text/text.h"
 #include "node/redis/commands/sorted_set.h"
@@ -175,8 +176,8 @@ void query_range(Invocation& call, RangeQuery query) {
   query.read_options(call);
   const auto range = open_range(call, query.stores ? 2 : 1, *query.by, *query.from);
   if (!range) return;
-  const auto members = range->set.read(query.limited(range->ranks), *query.from);
-  query.stores ? store_scored(call, members)
+  auto members = range->set.read(query.limited(range->ranks), *query.from);
+  query.stores ? store_scored(call, std::move(members))
                : answer_scored(call.reply, members, query.with_scores);
 }
 

@@ -44,12 +44,21 @@ void execute(const Request& request, Invocation& call) {
   command.run(call);
 }
 
+std::unexpected<Error> too_long_a_reply(registers::Draft& draft, const Keyspace& data) {
+  if (draft.pages().is_hurried())
+    return fail(ErrorCode::too_large, Bytes(registers::exceeds_round));
+  return fail(ErrorCode::too_large, "the answer has more than " +
+                                        std::to_string(data.most_reply_bytes()) +
+                                        " bytes; ask for the data in parts");
+}
+
 }  // namespace
 
 Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock,
                   CompiledScripts* compiled) {
   auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
+  if (request->may_be_large && !draft.is_large()) draft.pages().hurry();
   const auto listings = take_listings(*request);
   if (request->is_spread && !announce_keys(draft, *request)) return Bytes();
   Keyspace data(draft, request->may_spread);
@@ -93,11 +102,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
       return fail(ErrorCode::too_large, std::string(effects.abort_reason));
     }
     sizes.push_back(reply.bytes().size() - before);
-    if (reply.bytes().size() > limits::redis_reply_bytes) {
-      return fail(ErrorCode::too_large, "the answer has more than " +
-                                            std::to_string(limits::redis_reply_bytes) +
-                                            " bytes; ask for the data in parts");
-    }
+    if (reply.bytes().size() > data.most_reply_bytes()) return too_long_a_reply(draft, data);
     if (request->is_transaction) continue;
     answer.must_wait = call.must_wait;
     // Cut the batch of commands short if its scripts have run for a long time, so that other

@@ -29,6 +29,7 @@ void smembers(Invocation& call) {
   const auto set = open(call);
   if (!set) return;
   const std::size_t size = set->size();
+  set->want_all();
   call.reply.set(size);
   for (std::size_t i = 0; i < size; ++i) call.reply.bulk(set->at(i).name);
 }

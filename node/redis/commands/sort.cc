@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/large_change_limits.h"
 #include "base/redis_limits.h"
 #include "node/redis/commands/hash.h"
 #include "node/redis/commands/list.h"
@@ -110,10 +111,11 @@ std::vector<Weighed> elements_to_sort(Invocation& call) {
   std::vector<Weighed> all;
   const auto collect = [&](const auto& collection, auto text_of) {
     const std::size_t size = collection ? collection->size() : 0;
-    if (size > limits::redis_combined_elements) {
-      return call.fail("ERR SORT takes at most " + std::to_string(limits::redis_combined_elements) +
-                       " elements");
+    if (size > limits::large_change_elements) {
+      return call.fail("ERR SORT takes at most " + std::to_string(limits::large_change_elements) +
+                       " elements; keep so many in a sorted set");
     }
+    if (size > 0) collection->want_all();
     for (std::size_t i = 0; i < size; ++i)
       all.push_back({.text = {}, .name = text_of(collection->at(i))});
   };
@@ -160,8 +162,8 @@ void sort_elements(Invocation& call) {
   for (const Weighed& each : chosen) {
     for (const BytesView pattern : options.gets) {
       bytes += results.emplace_back(look_up(call, pattern, each.name)).value_or("").size();
-      if (bytes > limits::redis_combined_bytes ||
-          results.size() > limits::redis_combined_elements) {
+      if (bytes > limits::redis_large_reply_bytes ||
+          results.size() > limits::large_change_elements) {
         return call.fail("ERR the result of SORT is too large; ask for it in parts with LIMIT");
       }
     }
@@ -169,13 +171,18 @@ void sort_elements(Invocation& call) {
   if (call.has_failed) return;
   if (options.destination) {
     const bool existed = call.data.remove(*options.destination);
-    List list(call.data.open(*options.destination, Type::list));
-    for (const auto& result : results) list.push(End::back, result.value_or(""));
+    std::vector<BytesView> values;
+    values.reserve(results.size());
+    for (const auto& result : results) values.push_back(result.value_or(""));
+    List(call.data.open(*options.destination, Type::list)).fill(values);
     call.notify_result(EventClass::list, "sortstore", *options.destination, existed);
     return call.reply.count(results.size());
   }
   call.reply.array(results.size());
-  for (const auto& result : results) result ? call.reply.bulk(*result) : call.reply.null();
+  for (const auto& result : results) {
+    if (call.reply.bytes().size() > call.data.most_reply_bytes()) return;
+    result ? call.reply.bulk(*result) : call.reply.null();
+  }
 }
 
 std::optional<std::vector<BytesView>> keys_of_sort(Words words) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "base/codec.h"
+#include "base/large_change_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/members.h"
 
@@ -22,8 +24,9 @@ Scored SortedSet::element(std::size_t index) const {
 
 std::vector<Scored> SortedSet::read(Slice ranks, End from) const {
   const std::size_t half = size();
+  elements_.want(half + ranks.first, ranks.count);
   std::vector<Scored> members;
-  for (std::size_t i = ranks.first; i < std::min(ranks.end(), half); ++i) {
+  for (std::size_t i = ranks.first; i < std::min(ranks.end(), size()); ++i) {
     members.push_back(element(half + i));
   }
   if (from == End::back) std::ranges::reverse(members);
@@ -43,6 +46,24 @@ void SortedSet::put(const Scored& member) {
   elements_.put(rank_key(member.score, member.name), {});
 }
 
+void SortedSet::fill(std::vector<Scored> members) {
+  fill_names(members);
+  std::sort(members.begin(), members.end());
+  Elements::Filler filler(elements_);
+  for (const Scored& member : members) filler.add(rank_key(member.score, member.name), {});
+}
+
+/// Adds the elements that find these members by their names.
+void SortedSet::fill_names(std::span<const Scored> members) {
+  std::vector<BytesView> names;
+  names.reserve(members.size());
+  for (const Scored& member : members) names.push_back(member.name);
+  Elements::Filler filler(elements_);
+  for (const std::size_t index : stored_order(names)) {
+    filler.add(member_key(names[index]), encode_score(members[index].score));
+  }
+}
+
 bool SortedSet::remove(BytesView name) {
   const auto old = score(name);
   if (!old) return false;
@@ -54,6 +75,16 @@ void SortedSet::remove(Slice ranks) {
   if (ranks.count == 0) return;
   const std::size_t half = size();
   if (ranks.count == half) return elements_.remove_at(0, 2 * half);
+  // If many members go, it is quicker to write the names of the others anew.
+  const std::size_t kept_count = half - ranks.count;
+  if (ranks.count > 1000 + half / 8 && kept_count <= limits::large_change_elements / 2) {
+    std::vector<Scored> kept = read({.first = 0, .count = ranks.first}, End::front);
+    const auto rest = read({.first = ranks.end(), .count = half - ranks.end()}, End::front);
+    kept.insert(kept.end(), rest.begin(), rest.end());
+    elements_.remove_at(half + ranks.first, ranks.count);
+    elements_.remove_at(0, half);
+    return fill_names(kept);
+  }
   const std::vector<Scored> members = read(ranks, End::front);
   elements_.remove_at(half + ranks.first, ranks.count);
   for (const Scored& member : members) elements_.remove(member_key(member.name));
@@ -69,12 +100,13 @@ void answer_scored(Reply& reply, std::span<const Scored> members, bool with_scor
   }
 }
 
-void store_scored(Invocation& call, std::span<const Scored> members) {
+void store_scored(Invocation& call, std::vector<Scored> members) {
+  const std::size_t count = members.size();
   const bool existed = call.data.remove(call.words[1]);
   SortedSet destination(call.data.open(call.words[1], Type::sorted_set));
-  for (const Scored& member : members) destination.put(member);
+  destination.fill(std::move(members));
   call.notify_result(EventClass::sorted_set, lower_case(call.words[0]), call.words[1], existed);
-  call.reply.count(members.size());
+  call.reply.count(count);
 }
 
 }  // namespace coterie::redis

@@ -35,6 +35,8 @@ class SortedSet {
   [[nodiscard]] std::size_t size() const { return elements_.size() / 2; }
   [[nodiscard]] std::optional<double> score(BytesView name) const;
   [[nodiscard]] Scored at(std::size_t rank) const { return element(size() + rank); }
+  /// Call this before a walk over all ranks.
+  void want_all() const { elements_.want(size(), size()); }
   /// Returns the members whose ranks are in `ranks`. `from` selects ascending or descending order.
   [[nodiscard]] std::vector<Scored> read(Slice ranks, End from) const;
   /// Returns the number of members that sort before `member`, which does not have to be in the set.
@@ -42,12 +44,15 @@ class SortedSet {
 
   /// Adds a member, or changes its score.
   void put(const Scored& member);
+  /// Adds the members of a set that is empty. Their names must differ.
+  void fill(std::vector<Scored> members);
   /// Removes a member from the set. Returns false if there was no such member.
   bool remove(BytesView name);
   void remove(Slice ranks);
 
  private:
   [[nodiscard]] Scored element(std::size_t index) const;
+  void fill_names(std::span<const Scored> members);
 
   Elements elements_;
 };
@@ -57,6 +62,6 @@ class SortedSet {
 void answer_scored(Reply& reply, std::span<const Scored> members, bool with_scores);
 /// Stores `members` as a sorted set under the command's first key, replacing any existing value,
 /// and replies with the size of the set.
-void store_scored(Invocation& call, std::span<const Scored> members);
+void store_scored(Invocation& call, std::vector<Scored> members);
 
 }  // namespace coterie::redis

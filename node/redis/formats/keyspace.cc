@@ -60,6 +60,32 @@ Elements::Element Elements::at(std::size_t index) const {
   return {.key = without_prefix(entry.sort_key, prefix_.size()), .value = entry.value};
 }
 
+void Elements::want(std::size_t first, std::size_t count, std::size_t each) const {
+  if (first < size()) draft_.want(begin_ + first, std::min(count, size() - first), count / each);
+}
+
+void Elements::Filler::add(BytesView element_key, BytesView value, std::uint64_t expires_ms) {
+  constexpr std::size_t most_added = 512;
+  Bytes sort_key = elements_.full(element_key);
+  if (added_.size() == most_added || (!added_.empty() && sort_key <= added_.back().sort_key)) {
+    flush();
+  }
+  added_.push_back({std::move(sort_key), Bytes(value), expires_ms});
+}
+
+void Elements::Filler::flush() {
+  if (added_.empty()) return;
+  std::vector<RegisterEntry> entries;
+  entries.reserve(added_.size());
+  for (const Added& each : added_) {
+    entries.push_back(
+        {.sort_key = each.sort_key, .expires_ms = each.expires_ms, .value = each.value});
+  }
+  elements_.touch();
+  elements_.draft_.put(entries);
+  added_.clear();
+}
+
 std::size_t Elements::position(BytesView element_key) const {
   locate();
   return std::max(draft_.position(full(element_key)), begin_) - begin_;
@@ -76,9 +102,15 @@ void Elements::put(BytesView element_key, BytesView value, std::uint64_t expires
 }
 
 void Elements::copy_from(const Elements& source) {
-  for (std::size_t i = 0; i < source.size(); ++i) {
-    const RegisterEntry entry = source.draft_.at(source.begin_ + i);
-    put(without_prefix(entry.sort_key, source.prefix_.size()), entry.value, entry.expires_ms);
+  const bool is_doubled = source.head_.starts_with(static_cast<char>(Type::sorted_set));
+  source.want(0, source.size(), is_doubled ? 2 : 1);
+  {
+    Filler filler(*this);
+    for (std::size_t i = 0; i < source.size(); ++i) {
+      const RegisterEntry entry = source.draft_.at(source.begin_ + i);
+      filler.add(without_prefix(entry.sort_key, source.prefix_.size()), entry.value,
+                 entry.expires_ms);
+    }
   }
   if (source.fields_) set_expiring_fields(source.fields_);
 }
@@ -248,6 +280,10 @@ void Keyspace::copy(BytesView from, BytesView to) {
   }
   open(to, source->type).copy_from(open(from, source->type));
   if (source->expires_ms != 0) set_expiry(to, source->expires_ms);
+}
+
+std::size_t Keyspace::most_reply_bytes() const {
+  return draft_.is_large() ? limits::redis_large_reply_bytes : limits::redis_reply_bytes;
 }
 
 std::uint64_t Keyspace::now_ms() const {

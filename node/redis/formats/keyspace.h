@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "node/redis/formats/stored_string.h"
@@ -42,6 +43,29 @@ class Elements {
     BytesView value;
   };
 
+  /// Adds many elements. That is much quicker than put() while their keys ascend. Use the
+  /// collection again only after the filler has ended.
+  class Filler {
+   public:
+    explicit Filler(Elements& elements) : elements_(elements) {}
+    Filler(const Filler&) = delete;
+    Filler& operator=(const Filler&) = delete;
+    ~Filler() { flush(); }
+
+    void add(BytesView element_key, BytesView value, std::uint64_t expires_ms = 0);
+
+   private:
+    struct Added {
+      Bytes sort_key;
+      Bytes value;
+      std::uint64_t expires_ms = 0;
+    };
+    void flush();
+
+    Elements& elements_;
+    std::vector<Added> added_;
+  };
+
   /// Opens the collection at `key`. `present` is the key's current value, or nullopt for a new
   /// collection.
   Elements(registers::Draft& draft, BytesView key, Type type, const std::optional<Value>& present);
@@ -49,6 +73,9 @@ class Elements {
   [[nodiscard]] std::size_t size() const;
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] Element at(std::size_t index) const;
+  /// Call this before a walk over many elements; see Draft::want(). `each` says how many of them
+  /// users count as one.
+  void want(std::size_t first, std::size_t count, std::size_t each = 1) const;
   /// Returns the index of the first element whose key is not less than `element_key`.
   [[nodiscard]] std::size_t position(BytesView element_key) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView element_key) const;
@@ -149,6 +176,8 @@ class Keyspace {
   /// reached a limit. Reads then return nothing, writes are ignored, and the command's result is
   /// discarded.
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
+  /// Returns the largest reply that the request may have.
+  [[nodiscard]] std::size_t most_reply_bytes() const;
   /// Returns the number of record lookups so far.
   [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }
 

@@ -18,6 +18,7 @@ constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
 constexpr std::uint8_t waited_bit = 8;
 constexpr std::uint8_t events_bit = 32;
+constexpr std::uint8_t large_bit = 64;
 // A node sets the next two bits only after all members support transactions.
 constexpr std::uint8_t may_spread_bit = 16;
 constexpr std::uint8_t spread_bit = 128;
@@ -38,7 +39,8 @@ Bytes encode(const Request& request) {
       (request.is_transaction ? transaction_bit : 0) | (request.only_reads ? only_reads_bit : 0) |
       (request.is_whole_database ? whole_database_bit : 0) |
       (request.may_spread ? may_spread_bit : 0) | (request.is_spread ? spread_bit : 0) |
-      (request.wants_events ? events_bit : 0) | (request.has_waited ? waited_bit : 0)));
+      (request.wants_events ? events_bit : 0) | (request.has_waited ? waited_bit : 0) |
+      (request.may_be_large ? large_bit : 0)));
   writer.u64(request.seed);
   if (request.permits) writer.sized(*request.permits);
   writer.varint(request.watched.size());
@@ -82,6 +84,7 @@ Result<Request> decode_request(BytesView bytes) {
   out.is_whole_database = (bits & whole_database_bit) != 0;
   out.may_spread = (bits & may_spread_bit) != 0;
   out.is_spread = (bits & spread_bit) != 0;
+  out.may_be_large = (bits & large_bit) != 0;
   out.has_waited = (bits & waited_bit) != 0;
   out.seed = reader.u64();
   if (written_as == format_with_permits) out.permits = reader.sized();

@@ -57,6 +57,9 @@ struct Request {
   std::optional<BytesView> permits = {};
   /// True if Answer::published shall also hold the events on keys. Older nodes ignore this.
   bool wants_events = false;
+  /// True if the sender runs the request as a large change when it fails with
+  /// registers::exceeds_round.
+  bool may_be_large = false;
 };
 
 [[nodiscard]] Bytes encode(const Request& request);

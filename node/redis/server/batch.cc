@@ -157,8 +157,14 @@ bool Batch::advance(Bytes& out) {
   while (answered_ < parts_.size() && !parts_[answered_].reply.empty()) ++answered_;
   while (written_ < answered_ && written_ + parts_[written_].shares <= answered_) {
     const auto command = std::span(parts_).subspan(written_, parts_[written_].shares);
-    merge(command, out);
-    for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
+    for (const Part& part : command) reply_bytes_ -= part.reply.size();
+    const bool is_plain = command.size() == 1 && command[0].split == Split::never;
+    if (is_plain && out.empty()) {
+      out.swap(command[0].reply);  // a large reply takes too long to copy
+    } else {
+      merge(command, out);
+    }
+    for (Part& part : command) Bytes().swap(part.reply);
     written_ += command.size();
   }
   // Buffered replies cannot go to the client before the oldest command is answered. So if the
@@ -224,6 +230,7 @@ void Batch::send(Lane& lane) {
   bool is_simple = is_ordered_;
   for (lane.sent = 0; end != none && lane.sent < most; end = parts_[end].next, ++lane.sent) {
     const Part& part = parts_[end];
+    if (lane.sent > 0 && part.size > limits::redis_window_bytes) break;
     const auto keys = std::span(keys_).subspan(part.key_at, part.key_count);
     const bool is_narrowed = is_simple && keys.size() == 1;
     const std::size_t widest =
@@ -239,6 +246,8 @@ void Batch::send(Lane& lane) {
   }
   lane.width = is_simple ? reach.size() : 0;
   auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
+  // Several commands that are too large together are sent again in smaller requests.
+  if (lane.sent > 1) call.fallback = nullptr;
   if (lane.sent > 1 && call.transaction_keys != 0) isolate_first(lane, call);
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);

@@ -142,6 +142,8 @@ struct Context {
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};
+  /// Runs the requests that are too large for one round. If it is null, they are refused.
+  std::shared_ptr<service::LocalClient::Fallback> large_changes = {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   [[nodiscard]] Standing standing() const { return requests.standing(service::Audience::redis); }

@@ -129,9 +129,9 @@ Reader::Progress Reader::read_array() {
     if (!line.length || *line.length < 0) return protocol_error("invalid bulk length");
     const auto size = static_cast<std::size_t>(*line.length);
     const std::size_t whole = line.bytes + size + 2;
-    if (read_ + whole > limits::redis_command_bytes) {
+    if (read_ + whole > limits::redis_large_command_bytes) {
       return protocol_error("invalid bulk length; a command may have " +
-                            std::to_string(limits::redis_command_bytes) + " bytes");
+                            std::to_string(limits::redis_large_command_bytes) + " bytes");
     }
     if (rest.size() < whole) return false;
     if (rest.substr(whole - 2, 2) != "\r\n") return protocol_error("invalid bulk length");

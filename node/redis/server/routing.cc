@@ -60,12 +60,14 @@ service::LocalClient::Call call_for(Context& context, const Database& database, 
   request.may_spread = database.may_spread;
   if (database.permits != nullptr) request.permits = *database.permits;
   request.wants_events = announces_any(context.event_setting);
+  request.may_be_large = database.has_large_changes && context.large_changes != nullptr;
   request.seed = context.random.next();
   return {.bucket = database.bucket,
           .partition_key = std::move(partition_key),
           .function = function_name,
           .arguments = encode(request),
-          .only_reads = request.only_reads};
+          .only_reads = request.only_reads,
+          .fallback = request.may_be_large ? context.large_changes.get() : nullptr};
 }
 
 Result<Answer> answer_in(const Result<wire::ApplyReply>& reply) {

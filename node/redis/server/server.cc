@@ -231,7 +231,8 @@ void Server::push(ConnectionId id, BytesView bytes) {
   // Drop the message if it would take the shard's connections above twice their memory limit. This
   // cannot wait for the regular memory check: by then, one published message may have been copied
   // for thousands of clients.
-  connection->has_lost_message = held_bytes_ + bytes.size() > 2 * context_.memory.redis_bytes;
+  connection->has_lost_message = held_bytes_ + bytes.size() > 2 * context_.memory.redis_bytes ||
+                                 connection->held_bytes > limits::redis_subscriber_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;
   count_memory(id, *connection);

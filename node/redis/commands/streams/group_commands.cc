@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "base/redis_limits.h"
 #include "node/redis/commands/streams/stream_words.h"
 #include "node/redis/commands/subcommands.h"
 
@@ -130,11 +129,12 @@ struct Claim {
     claimed.push_back(id);
   }
 
-  void answer(Reply& reply, const Stream& stream) const {
+  void answer(Invocation& call, const Stream& stream) const {
+    Reply& reply = call.reply;
     reply.array(claimed.size());
     for (const StreamId id : claimed) {
       // A command may name one large entry many times.
-      if (reply.bytes().size() > limits::redis_reply_bytes) return;
+      if (reply.bytes().size() > call.data.most_reply_bytes()) return;
       only_ids ? reply.bulk(to_text(id))
                : answer_entry(reply, stream.find(id).value_or(Stream::Entry{}));
     }
@@ -248,7 +248,7 @@ void xclaim(Invocation& call) {
     group->set_progress({.last = claim.last, .read = progress.read});
   }
   for (const StreamId id : ids) claim.take(call, *stream, *group, id);
-  claim.answer(call.reply, *stream);
+  claim.answer(call, *stream);
 }
 
 void xautoclaim(Invocation& call) {
@@ -282,7 +282,7 @@ void xautoclaim(Invocation& call) {
   }
   call.reply.array(3);
   call.reply.bulk(to_text(next.value_or(StreamId{})));
-  claim.answer(call.reply, *stream);
+  claim.answer(call, *stream);
   call.reply.array(claim.deleted.size());
   for (const StreamId id : claim.deleted) call.reply.bulk(to_text(id));
 }

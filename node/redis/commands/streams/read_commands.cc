@@ -213,7 +213,7 @@ void xread(Invocation& call) {
     streams.bulk(options.keys[i]);
     answer_entries(streams, *entries);
     // A command may name one stream many times.
-    if (streams.bytes().size() > limits::redis_reply_bytes) break;
+    if (streams.bytes().size() > call.data.most_reply_bytes()) break;
   }
   if (served == 0) {
     call.must_wait = options.blocks;

@@ -32,7 +32,9 @@ Slice places_under(const Elements& elements, const Bytes& prefix) {
 std::vector<Elements::Element> elements_at(const Elements& elements, Slice places,
                                            std::size_t most = SIZE_MAX, End from = End::front) {
   std::vector<Elements::Element> out;
-  for (std::size_t i = 0; i < std::min(places.count, most); ++i) {
+  const std::size_t count = std::min(places.count, most);
+  elements.want(from == End::front ? places.first : places.end() - count, count);
+  for (std::size_t i = 0; i < count; ++i) {
     const auto element = elements.at(from == End::front ? places.first + i : places.end() - 1 - i);
     if (element.key.empty()) break;
     out.push_back(element);

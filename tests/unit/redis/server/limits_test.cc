@@ -63,12 +63,13 @@ TEST_CASE("half a command takes no more memory than its bytes, and not for ever"
 
 TEST_CASE("commands and transactions have a greatest size") {
   Rig rig;
-  const Bytes largest = echo_of(limits::redis_command_bytes - 27);
-  REQUIRE(largest.size() == limits::redis_command_bytes);
+  const Bytes largest = echo_of(limits::redis_large_command_bytes - 27);
+  REQUIRE(largest.size() == limits::redis_large_command_bytes);
   rig.write(largest);
   CHECK(rig.read().starts_with("$"));
-  CHECK(rig("MULTI\nPING\n" + largest + "EXEC\n").contains("bytes -EXECABORT"));
-  CHECK(rig(echo_of(limits::redis_command_bytes - 26)).contains("a command may have"));
+  CHECK(rig("MULTI\nPING\n" + echo_of(limits::redis_command_bytes - 27) + "EXEC\n")
+            .contains("bytes -EXECABORT"));
+  CHECK(rig(echo_of(limits::redis_large_command_bytes - 26)).contains("a command may have"));
 }
 
 TEST_CASE("commands on several tags have a greatest number of keys") {
