@@ -95,6 +95,11 @@ foreach bug, cases : {
   'locked home': 'two crossing*',
   'unsettled release': '*unknown outcome*',
   'one look': '*only reads*',
+  'large change ignores the bar': 'a large change is whole*',
+  'graft stays unused': 'a large change is whole*',
+  'staged pages are erased': 'a large change is whole*',
+  'large change unlocks in doubt': 'a large change survives*',
+  'large change looks once': 'a large read*',
 }
   plants += [['unit explore transactions', bug, explore_transactions, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach

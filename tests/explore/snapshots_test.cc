@@ -25,6 +25,11 @@ TEST_CASE("a snapshot has whole transactions in every state of their faults") {
        .pauses = 0},
       {.plans = {{'B', "ABC"}}, .faults = lost_round | deadline, .misfortune = 1, .pauses = 0},
       {.plans = {{'A', "AB"}, {'B', "BA"}}, .locks = 3},
+      {.plans = {{'A', "AB", -1, true}},
+       .faults = deadline,
+       .misfortune = 1,
+       .pauses = 0,
+       .large_page_bytes = 1000},
       {.plans = {{'A', "AB"}}, .faults = failover | purge, .misfortune = 1, .locks = 2}};
   for (const Scope& scope : scopes) CHECK(violation_in(Transactions(scope)) == "");
 }

@@ -67,6 +67,35 @@ TEST_CASE("a transaction that only reads sees one moment") {
   explore_transactions({.plans = {{'A', "ab"}, {'B', "AB"}, {'B', "B"}}, .pauses = 0});
 }
 
+TEST_CASE("a large change is whole or absent, also if its locks are settled") {
+  explore_transactions({.plans = {{'A', "AB", -1, true}, {'B', "B"}}, .locks = 4});
+}
+
+TEST_CASE("a large change survives late errands and the death of its node") {
+  explore_transactions({.plans = {{'A', "AB", -1, true}},
+                        .faults = late_errand | duplicate | deadline | purge,
+                        .misfortune = 2,
+                        .pauses = 0});
+}
+
+TEST_CASE("a large read sees one moment") {
+  explore_transactions({.plans = {{'A', "ab", -1, true}, {'A', "A"}, {'B', "B", 1}}, .pauses = 0});
+}
+
+TEST_CASE("large and small transactions with all faults are strictly serializable, and end") {
+  const Scope scope{.plans = {{'A', "ABc", -1, true},
+                              {'B', "BCa", -1, true},
+                              {'C', "CA"},
+                              {'A', "abc", -1, true},
+                              {'C', "b", 0},
+                              {'B', "B"}},
+                    .faults = 127,
+                    .misfortune = 8,
+                    .pauses = 3,
+                    .locks = 200};
+  CHECK(walk(transactions::World(scope), coterie::test::is_small() ? 50 : 1000, 1, 2000) == "");
+}
+
 // This world has too many states to visit all of them.
 TEST_CASE("many transactions with all faults are strictly serializable, and end") {
   const Scope scope{.plans = {{'A', "ABc"},

@@ -55,6 +55,7 @@ foreach name, options : {
   'outages': {},
   'owners': {},
   'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false},
+  'redis_large': {},
   'redis_layout': {},
   'redis_merging': {},
   'redis_port': {'suites': ['asan', 'tsan']},

@@ -52,7 +52,7 @@ sim_mix = executable('sim_mix',
   'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
   'merging/activity.cc', 'merging/ledger.cc', 'merging/restore.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
-  'ports/key_journal.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
+  'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
   link_with: sim_cluster_lib, dependencies: [backup, client, node, redis_commands, s3_store, sim_env, plant])
@@ -65,6 +65,7 @@ foreach run : [
   ['sites', 'sites', '27', '1'],
   ['ports', 'ports', '6', '1'],
   ['backups', 'backups', '16', '2'],
+  ['large changes', 'large', '6', '1'],
   ['merging', 'merging', '16', '2'],
   ['autopilot', 'autopilot', '11', '1'],
 ]

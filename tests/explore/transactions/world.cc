@@ -16,6 +16,8 @@ using registers::Calls;
 
 /// Errands have request numbers from here on. A plan's number is its index plus one.
 constexpr registers::RequestNumber first_errand = 100;
+/// Message::from names a large change by this number plus the index of its plan.
+constexpr std::size_t first_large = 50;
 
 Bytes name_of(std::size_t key) {
   return {static_cast<char>('A' + key)};
@@ -34,6 +36,7 @@ Result<Bytes> use_lists(registers::Draft& home, BytesView arguments) {
     const auto entry = draft.get("list");
     Bytes list(entry ? entry->value : "");
     if (std::isupper(letter) != 0) draft.put("list", list.append(arguments.substr(space + 1)), 0);
+    if (std::isupper(letter) != 0 && draft.is_large()) draft.put("more", "", 0);
     ByteWriter(out).sized(list);
   }
   return out;
@@ -48,7 +51,8 @@ std::string text_of(const registers::Errand& errand) {
 
 }  // namespace
 
-World::World(const Scope& scope) : scope_(&scope), is_dropped_(scope.plans.size()) {
+World::World(const Scope& scope)
+    : scope_(&scope), large_(scope.plans.size()), is_dropped_(scope.plans.size()) {
   for (std::size_t i = 0; i < 2 * register_count; ++i) {
     coordinators_.emplace_back(name_of(i % register_count), 100 * (i + 1));
   }
@@ -148,9 +152,8 @@ void World::perform(const Action& action) {
       return pause();
     case Act::fail_errand: {
       const std::size_t from = *std::exchange(messages_[which].from, std::nullopt);
-      coordinators_[from].on_errand(messages_[which].errand, fail(ErrorCode::unavailable, ""),
-                                    now_ms_);
-      return collect_errands(from);
+      const auto code = from < first_large ? ErrorCode::unavailable : ErrorCode::unknown_outcome;
+      return tell(from, registers::Errand(messages_[which].errand), fail(code, ""));
     }
     case Act::duplicate:
       return messages_.push_back({.from = {}, .errand = messages_[which].errand});
@@ -159,9 +162,7 @@ void World::perform(const Action& action) {
     case Act::lose_round:
       return run_round(which, Ending::lost);
     case Act::drop:
-      is_dropped_[which] = history_[which].is_refused = true;
-      for (Calls& each : coordinators_) history_[which].is_refused &= !each.drop(which + 1);
-      return;
+      return drop(which);
     case Act::fail_over:
       return fail_over(which);
     case Act::new_generation:
@@ -172,6 +173,45 @@ void World::perform(const Action& action) {
   }
 }
 
+void World::drop(std::size_t plan) {
+  is_dropped_[plan] = true;
+  history_[plan].is_refused = !large_[plan];
+  for (Calls& each : coordinators_) history_[plan].is_refused &= !each.drop(plan + 1);
+  large_[plan].reset();
+  for (Message& each : messages_) {
+    if (each.from == first_large + plan) each.from.reset();
+  }
+  std::erase_if(messages_, [](const Message& each) { return !each.from && each.has_arrived; });
+}
+
+void World::tell(std::size_t from, const registers::Errand& errand,
+                 const Result<BytesView>& answer) {
+  if (from >= first_large) {
+    large_[from - first_large]->on_errand(errand, answer);
+    return follow_large(from - first_large);
+  }
+  coordinators_[from].on_errand(errand, answer, now_ms_);
+  collect_errands(from);
+}
+
+void World::follow_large(std::size_t plan) {
+  registers::LargeChange& change = *large_[plan];
+  const WallTime now{std::chrono::milliseconds(now_ms_)};
+  while (change.wants_run()) change.on_run(change.run(now), now);
+  for (auto& errand : change.take_errands()) {
+    using enum registers::Errand::Kind;
+    if (errand.kind == large_lock) ++locks_;
+    const auto from = errand.kind == unlock ? std::nullopt : std::optional(first_large + plan);
+    messages_.push_back({.from = from, .errand = std::move(errand)});
+  }
+  if (!change.result()) return;
+  const Result<Bytes> result = *change.result();
+  if (result) take_answer({.request = plan + 1, .result = result});
+  is_dropped_[plan] = !result;
+  history_[plan].is_refused = !result && result.error().code != ErrorCode::unknown_outcome;
+  large_[plan].reset();
+}
+
 void World::erase(std::size_t key) {
   stored_[key].record.clear();
   stored_[key].before.clear();
@@ -179,12 +219,27 @@ void World::erase(std::size_t key) {
 
 void World::submit(std::size_t plan, bool is_retry) {
   const Plan& wanted = scope_->plans[plan];
+  const bool only_reads =
+      std::ranges::none_of(history_[plan].uses, &sim::ListTransaction::Use::appends);
+  if (wanted.is_large) {
+    if (is_retry) return;
+    large_[plan].emplace(
+        registers::LargeChange::Options{.function = &lists_function,
+                                        .home = Bytes(1, wanted.home),
+                                        .arguments = wanted.uses + " " + sim::list_element(plan),
+                                        .only_reads = only_reads,
+                                        .first_holder = 1000 * (plan + 1),
+                                        .priority = plan,
+                                        .journal_bytes = 0,
+                                        .page_bytes = scope_->large_page_bytes});
+    return follow_large(plan);
+  }
   coordinators_[stored_[key_of(wanted.home)].coordinator].add(
       {.request = plan + 1,
        .function = &lists_function,
        .arguments = wanted.uses + " " + sim::list_element(plan),
        .id = {.high = plan + 1, .low = 1},
-       .only_reads = std::ranges::none_of(history_[plan].uses, &sim::ListTransaction::Use::appends),
+       .only_reads = only_reads,
        .is_retry = is_retry,
        .priority = plan});
 }
@@ -197,7 +252,8 @@ void World::fail_over(std::size_t key) {
 }
 
 void World::pause() {
-  now_ms_ += limits::transaction_stall_ms;
+  const bool has_large = std::ranges::any_of(scope_->plans, &Plan::is_large);
+  now_ms_ += has_large ? limits::large_change_patience_ms : limits::transaction_stall_ms;
   for (Calls& each : coordinators_) each.look_again();
 }
 
@@ -211,18 +267,19 @@ void World::deliver(std::size_t message) {
   if (!sent.from) messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
   const std::size_t to = stored_[key_of(errand.partition_key[0])].coordinator;
   const bool was_idle = !coordinators_[to].has_work();
+  const registers::Function& function = registers::function_of(errand.kind);
   coordinators_[to].add({.request = request,
-                         .function = &registers::function_of(errand.kind),
+                         .function = &function,
                          .arguments = errand.arguments,
-                         .only_reads = true});
+                         .id = {.high = request, .low = 1},
+                         .only_reads = function.only_reads(errand.arguments)});
   if (was_idle && (scope_->faults & (lost_round | stale_copy)) == 0) run_round(to, Ending::known);
 }
 
 void World::hand_over(std::size_t message) {
   const Message ended = std::move(messages_[message]);
   messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
-  coordinators_[*ended.from].on_errand(ended.errand, BytesView(*ended.answer), now_ms_);
-  collect_errands(*ended.from);
+  tell(*ended.from, ended.errand, BytesView(*ended.answer));
 }
 
 void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
@@ -238,6 +295,8 @@ void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
                             .key = key});
     const Calls::Next next = calls.run(draft);
     if (next == Calls::Next::again) continue;
+    if (next == Calls::Next::propose) draft.erase_dropped();
+    if (draft.is_stuck() && !is_stale) has_lost_page_ = true;
     // If the owners are asked, they reveal that the copy is stale.
     is_over = !std::exchange(is_stale, false) || next == Calls::Next::end;
     if (!is_over || next != Calls::Next::propose) continue;
@@ -283,6 +342,10 @@ Bytes World::fingerprint() const {
     writer.varint(each.coordinator);
   }
   for (const Calls& each : coordinators_) each.describe(writer);
+  for (const auto& each : large_) {
+    writer.u8(each ? 1 : 0);
+    if (each) each->describe(writer);
+  }
   std::vector<Bytes> messages;
   for (const Message& each : messages_) {
     messages.push_back(text_of(each.errand) + each.errand.arguments + (each.from ? "f" : "") +
@@ -307,7 +370,9 @@ Bytes World::fingerprint() const {
 std::string World::calm_down() {
   misfortune_ = pauses_ = UINT8_MAX;
   for (int turn = 0; turn < 10; ++turn) {
-    bool is_calm = std::ranges::all_of(coordinators_, &Calls::is_finished);
+    if (has_lost_page_) return "a page is lost";
+    bool is_calm = std::ranges::all_of(coordinators_, &Calls::is_finished) &&
+                   std::ranges::none_of(large_, [](const auto& each) { return each.has_value(); });
     for (std::size_t key = 0; key < register_count; ++key) {
       if (!contents(key).marks.are_pending()) continue;
       is_calm = false;
@@ -325,13 +390,16 @@ std::string World::calm_down() {
 }
 
 std::string World::violation() const {
+  if (has_lost_page_) return "a page is lost";
   if (!actions().empty()) return {};
   World calm = *this;
   if (auto stuck = calm.calm_down(); !stuck.empty()) return stuck;
   std::map<Bytes, Bytes> lists;
   for (std::size_t key = 0; key < register_count; ++key) {
-    const Register value = calm.contents(key);
-    lists[name_of(key)] = value.entries.empty() ? "" : value.entries[0].value;
+    const Bytes name = name_of(key);
+    registers::Draft draft(calm.contents(key), {.now = {}, .key = name});
+    lists[name] = draft.get("list").value_or(RegisterEntry{}).value;
+    if (draft.is_stuck()) return "a page is lost";
   }
   return sim::judge_lists(calm.history_, lists);
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/registers/calls.h"
+#include "node/registers/transactions/large_change.h"
 #include "tests/sim/oracles/serializability.h"
 
 namespace coterie::explore::transactions {
@@ -17,7 +18,8 @@ namespace coterie::explore::transactions {
 struct Plan {
   char home = 'A';
   std::string uses;
-  int after = -1;  ///< the index of a plan that must have been answered before
+  int after = -1;         ///< the index of a plan that must have been answered before
+  bool is_large = false;  ///< runs as a large change, at a node that may die (Fault::deadline)
 };
 
 /// The things that can go wrong.
@@ -40,6 +42,7 @@ struct Scope {
   /// as their steps alternate, so the states would never end without a bound.
   std::size_t locks = 5;
   bool retries = true;  ///< whether clients send their calls to a second coordinator as well
+  std::size_t large_page_bytes = 1;  ///< so small that each large change stores pages
 };
 
 struct Action {
@@ -96,7 +99,7 @@ class World {
   };
   struct Message {
     registers::RequestNumber request = 0;
-    std::optional<std::size_t> from;  // the coordinator that waits for the answer
+    std::optional<std::size_t> from;  // the coordinator or large change that waits for the answer
     registers::Errand errand;
     bool has_arrived = false;
     std::optional<Bytes> answer = {};
@@ -110,6 +113,9 @@ class World {
   void run_round(std::size_t coordinator, Ending ending, bool is_stale = false);
   void take_answer(const registers::Answer& answer);
   void collect_errands(std::size_t coordinator);
+  void tell(std::size_t from, const registers::Errand& errand, const Result<BytesView>& answer);
+  void follow_large(std::size_t plan);
+  void drop(std::size_t plan);
   void fail_over(std::size_t key);
   void pause();
   void erase(std::size_t key);
@@ -119,6 +125,7 @@ class World {
   const Scope* scope_;
   std::array<Stored, register_count> stored_;
   std::vector<registers::Calls> coordinators_;  // those of register i are i and i + register_count
+  std::vector<std::optional<registers::LargeChange>> large_;  // by plan
   std::vector<Message> messages_;
   std::vector<sim::ListTransaction> history_;
   std::vector<bool> is_dropped_;
@@ -128,6 +135,7 @@ class World {
   std::size_t locks_ = 0;
   std::uint8_t misfortune_ = 0;
   std::uint8_t pauses_ = 0;
+  bool has_lost_page_ = false;
 };
 
 }  // namespace coterie::explore::transactions

@@ -7,8 +7,9 @@
 namespace coterie::sim {
 namespace {
 
-constexpr std::array feature_names = {"records", "registers", "overwrites", "transactions", "files",
-                                      "feeds",   "backups",   "merging",    "autopilot"};
+constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
+                                      "files",     "feeds",     "backups",    "merging",
+                                      "autopilot", "large"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -271,6 +272,13 @@ Recipe backups_recipe(std::uint64_t seed) {
   if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
   if (random.chance(0.5)) allow_damage(recipe);
   add_episodes(recipe, Episode::storm, 1);
+  return recipe;
+}
+
+/// The faults are those of the runs for backups.
+Recipe large_recipe(std::uint64_t seed) {
+  Recipe recipe = backups_recipe(seed);
+  recipe.features = {Feature::large};
   return recipe;
 }
 

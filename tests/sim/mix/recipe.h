@@ -23,6 +23,7 @@ enum class Feature : std::uint8_t {
   backups,  // only in backups_recipe(): other oracles do not allow for the pause of a snapshot
   merging,  // counters, sets and maps
   autopilot,
+  large,  // changes that store their pages before they commit
 };
 
 /// What happens to the cluster while the clients work.
@@ -110,6 +111,7 @@ struct Recipe {
 [[nodiscard]] Recipe sites_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe ports_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe backups_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe large_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe merging_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe autopilot_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for

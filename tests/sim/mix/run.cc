@@ -14,6 +14,7 @@
 #include "tests/sim/merging/activity.h"
 #include "tests/sim/mix/episodes.h"
 #include "tests/sim/mix/records.h"
+#include "tests/sim/ports/large_changes.h"
 #include "tests/sim/ports/overwrites.h"
 #include "tests/sim/ports/transactions.h"
 #include "tests/sim/sites/episodes.h"
@@ -77,6 +78,8 @@ class MixRun {
         return make_overwrites(scene_);
       case Feature::transactions:
         return make_port_transactions(scene_);
+      case Feature::large:
+        return make_large_changes(scene_);
       case Feature::files:
         return std::make_unique<FileActivity>(scene_);
       case Feature::feeds:

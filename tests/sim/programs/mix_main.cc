@@ -73,6 +73,7 @@ constexpr Floor sites_floors[] = {
     {"converged", 5},
     {"register calls judged", 2000},
 };
+constexpr Floor large_floors[] = {{"large changes", 10}};
 constexpr Floor ports_floors[] = {
     {"overwritten keys read", 20'000},        {"slow writes answered", 50},
     {"writes repeated with the SDK", 5},      {"keys purged after a slow write", 20},
@@ -115,13 +116,15 @@ constexpr Focus focuses[] = {
     {"sites", sites_recipe, sites_floors, 27},
     {"ports", ports_recipe, ports_floors, 6},
     {"backups", backups_recipe, backups_floors, 16},
+    {"large", large_recipe, large_floors, 6},
     {"merging", merging_recipe, merging_floors, 16},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
 };
 
 constexpr const char* mix_usage =
-    "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot\n"
+    "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
+    "  large\n"
     "  or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";

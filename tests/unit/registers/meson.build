@@ -1,4 +1,4 @@
 test('unit registers', executable('unit_registers', 'calls_test.cc', 'functions_test.cc', 'pages_test.cc',
-  'transactions_test.cc',
+  'large_change_test.cc', 'transactions_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, storage, registers]))
