@@ -46,7 +46,9 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
     draft.undo();
     others.undo();
   }
-  const bool has_written = draft.has_written() || others.has_written();
+  // The errands of large changes alter a register without writing a record.
+  const bool has_written =
+      draft.has_written() || others.has_written() || role_of(call) == Role::passing;
   bool is_kept = !call.only_reads && (has_written || call.is_retry);
   if (is_planted("forgotten failure")) is_kept = is_kept && has_written;
   draft.finish();
