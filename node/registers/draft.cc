@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "base/large_change_limits.h"
 #include "base/planted.h"
 #include "base/small_vector.h"
 #include "node/registers/flush.h"
+#include "node/registers/large_change_limits.h"
 #include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {

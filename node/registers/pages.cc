@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "base/large_change_limits.h"
 #include "base/limits.h"
 #include "base/planted.h"
+#include "node/registers/large_change_limits.h"
 
 namespace coterie::registers {
 namespace {

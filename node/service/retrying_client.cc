@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/large_change_limits.h"
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/transaction_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/merging.h"
 #include "base/wire/stretched.h"
+#include "node/registers/large_change_limits.h"
 #include "node/registers/pages.h"
 #include "node/service/local_client_limits.h"
 
@@ -120,7 +120,8 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
 }
 
 void RetryingClient::apply(Call call, Then<wire::ApplyReply> then) {
-  if (Fallback* fallback = call.fallback; fallback && call.arguments.size() > limits::round_work_bytes) {
+  if (Fallback* fallback = call.fallback;
+      fallback && call.arguments.size() > limits::round_work_bytes) {
     return fallback->apply(std::move(call), std::move(then));
   }
   start(std::move(call), std::nullopt, std::move(then));

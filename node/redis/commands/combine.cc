@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/large_change_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
+#include "node/registers/large_change_limits.h"
 
 namespace coterie::redis {
 namespace {

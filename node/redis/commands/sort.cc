@@ -7,7 +7,6 @@
 #include <tuple>
 #include <vector>
 
-#include "base/large_change_limits.h"
 #include "base/redis_limits.h"
 #include "node/redis/commands/hash.h"
 #include "node/redis/commands/list.h"
@@ -15,6 +14,7 @@
 #include "node/redis/commands/permits.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/numbers.h"
+#include "node/registers/large_change_limits.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {

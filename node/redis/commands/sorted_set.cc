@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "base/large_change_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/members.h"
+#include "node/registers/large_change_limits.h"
 
 namespace coterie::redis {
 

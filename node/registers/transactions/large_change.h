@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/large_change_limits.h"
+#include "node/registers/large_change_limits.h"
 #include "node/registers/transactions/graft.h"
 #include "node/registers/transactions/large_errands.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "base/large_change_limits.h"
 #include "base/transaction_limits.h"
+#include "node/registers/large_change_limits.h"
 
 namespace coterie::registers {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "base/large_change_limits.h"
 #include "base/planted.h"
 #include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
+#include "node/registers/large_change_limits.h"
 #include "node/registers/transactions/loan.h"
 
 namespace coterie::registers {
