@@ -97,6 +97,8 @@ elif get_option('optimization') in ['2', '3']
   unhurried = ['optimization=1']
   sparing = ['optimization=g']
 endif
+# No request of a client passes through the control loop or the admin door, so a quick build spares them, too.
+background = get_option('quick') ? sparing : unhurried
 
 version = declare_dependency(link_with: static_library('coterie_version', 'base/env/version.cc',
   cpp_args: '-DCOTERIE_VERSION="' + meson.project_version() + '"', include_directories: root,
@@ -122,7 +124,7 @@ subdir('bench')
 
 # The programs lie in the build directory itself, where people look for them.
 coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
-  implicit_include_directories: false, override_options: unhurried,
+  implicit_include_directories: false, override_options: background,
   dependencies: [node, admin, redis, rest, s3, cli11, jemalloc, commit], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool, commit], install: true)

@@ -77,7 +77,7 @@ control_lib = static_library('coterie_control',
   'process/shard_thread.cc', 'process/shard_threads.cc', 'process/signals.cc',
   'process/private_files.cc', 'process/storage_keys.cc', 'common/secret_files.cc',
   include_directories: root, implicit_include_directories: false,
-  override_options: one_unit + (get_option('b_sanitize') == 'none' ? unhurried : []),
+  override_options: one_unit + (get_option('b_sanitize') == 'none' ? background : []),
   dependencies: [node_dependencies, tomlplusplus, nlohmann_json, spdlog, threads, packing, version])
 node = declare_dependency(link_with: [node_lib, control_lib], include_directories: root, dependencies: node_dependencies)
 subdir('accounts')

@@ -28,13 +28,13 @@ tool_lib = static_library('coterie_tool',
   'moving/library_writer.cc', 'moving/server_keys.cc', 'moving/value_parts.cc', 'moving/cluster_access.cc',
   'moving/rdb_export.cc', 'moving/report.cc', 'moving/snapshot_keys.cc', 'moving/sorter.cc', 'changes/database.cc',
   include_directories: root, implicit_include_directories: false,
-  override_options: one_unit + (get_option('b_sanitize') == 'none' ? [] : unhurried),
+  override_options: one_unit + (get_option('b_sanitize') == 'none' and not get_option('quick') ? [] : unhurried),
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump, backup, sqlite])
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
   'changes/text_sinks.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
   'changes/query.cc', 'changes/result_writer.cc',
-  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  include_directories: root, implicit_include_directories: false, override_options: background,
   link_with: tool_lib, dependencies: [client])
 tool_collect_lib = static_library('coterie_tool_collect',
   'collect/followed_log.cc', 'collect/log_files.cc', 'collect/log_search.cc', 'collect/rotation_scheme.cc',
@@ -42,6 +42,6 @@ tool_collect_lib = static_library('coterie_tool_collect',
   'collect/log_source.cc', 'collect/pipe_source.cc', 'collect/rejects.cc', 'collect/run_collect.cc',
   'kafka/connection.cc', 'kafka/kafka_sink.cc', 'kafka/message.cc', 'kafka/topic_index.cc', 'kafka/topic_reader.cc',
   'kafka/record_names.cc', 'kafka/topic_writer.cc',
-  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  include_directories: root, implicit_include_directories: false, override_options: background,
   link_with: tool_changes_lib, dependencies: [client, dependency('rdkafka', version: '>=1.6', include_type: 'system')])
 tool = declare_dependency(link_with: [tool_lib, tool_changes_lib, tool_collect_lib], include_directories: root, dependencies: [client])

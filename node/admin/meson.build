@@ -18,7 +18,7 @@ admin_lib = static_library('coterie_admin',
   'metrics/activity_metrics.cc', 'metrics/file_metrics.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   'metrics/autopilot_metrics.cc', 'metrics/feed_metrics.cc', 'metrics/shard_metrics.cc',
   link_with: console_lib,
-  include_directories: root, implicit_include_directories: false, override_options: one_unit + unhurried,
+  include_directories: root, implicit_include_directories: false, override_options: one_unit + background,
   dependencies: [node, accounts, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,
   dependencies: [node, accounts, httplib])
