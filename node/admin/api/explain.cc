@@ -437,7 +437,8 @@ Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& req
     const auto owners = inspect(question->key);
     if (!owners) return std::unexpected(owners.error());
     if (layout != RedisLayout::none) {
-      question->redis_copies = find_redis_key(question->redis_key, question->key, *owners, inspect);
+      question->redis_copies = find_redis_key(question->redis_key, question->key, *owners, inspect,
+                                              question->bucket->flushes);
     }
     std::string document = explain_document(status, *question, *owners, now);
     if (layouts.size() == 1 || is_held(*question, *owners)) return document;

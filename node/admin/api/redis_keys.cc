@@ -30,11 +30,13 @@ class InspectedPages {
 };
 
 RedisCopy find_at_owner(BytesView sort_key, BytesView key, const Inspection& owner,
-                        InspectedPages& pages) {
+                        InspectedPages& pages, std::uint64_t flushes) {
   if (!owner.found) return {};
   if (owner.found->record.empty()) return {.state = RedisCopy::State::absent};
   const auto root = decode_register(key, owner.found->record);
   if (!root) return {};
+  if (root->flushes < flushes)
+    return {.state = RedisCopy::State::absent, .accepted = root->accepted};
   RedisCopy out{.accepted = root->accepted, .has_records = records_in(*root) > 0};
   Register page = *root;
   bool is_exact = true;
@@ -82,13 +84,15 @@ std::vector<RedisLayout> layouts_of(const Bucket& bucket, const RingView& view) 
 }
 
 std::vector<RedisCopy> find_redis_key(BytesView redis_key, BytesView key,
-                                      std::span<const Inspection> owners,
-                                      const InspectKey& inspect) {
+                                      std::span<const Inspection> owners, const InspectKey& inspect,
+                                      std::uint64_t flushes) {
   const Bytes sort_key = redis::head_key(redis_key);
   InspectedPages pages(inspect);
   std::vector<RedisCopy> out;
   out.reserve(owners.size());
-  for (const Inspection& owner : owners) out.push_back(find_at_owner(sort_key, key, owner, pages));
+  for (const Inspection& owner : owners) {
+    out.push_back(find_at_owner(sort_key, key, owner, pages, flushes));
+  }
   return out;
 }
 

@@ -36,9 +36,11 @@ struct RedisCopy {
 using InspectKey = std::function<Result<std::vector<Inspection>>(Bytes key)>;
 
 /// Looks for `redis_key` in each owner's copy of the register with the stored key `key`. `owners`
-/// has the roots of these copies, and `inspect` fetches their pages.
+/// has the roots of these copies, and `inspect` fetches their pages. `flushes` is that of the
+/// bucket.
 [[nodiscard]] std::vector<RedisCopy> find_redis_key(BytesView redis_key, BytesView key,
                                                     std::span<const Inspection> owners,
-                                                    const InspectKey& inspect);
+                                                    const InspectKey& inspect,
+                                                    std::uint64_t flushes);
 
 }  // namespace coterie::admin
