@@ -61,7 +61,10 @@ void remove_redis_keys(Draft& draft) {
     if (is_redis_head(entry)) heads.emplace_back(entry.sort_key);
   }
   if (heads.empty()) return;
-  if (looks < count || heads.size() == count) {
+  const bool takes_range = looks < count || heads.size() == count;
+  const std::size_t elements = draft.position(elements_end()) - draft.position(elements_begin());
+  if (takes_range && count + elements == draft.size()) return draft.clear();
+  if (takes_range) {
     draft.remove_range(heads_begin, heads_end);
   } else {
     for (const Bytes& head : heads) draft.remove_range(head, head + '\0');

@@ -20,7 +20,8 @@ struct Stored {
                        .source = [this](const PageName& page) -> Result<Bytes> {
                          ++loaded;
                          return pages[page.number];
-                       }});
+                       },
+                       .flush = flush});
     work(draft);
     if (draft.is_stuck()) return;
     draft.finish();
@@ -48,6 +49,7 @@ struct Stored {
 
   std::size_t page_bytes = 100;
   WallTime now;
+  FlushState flush;
   Bytes root;
   std::map<std::uint64_t, Bytes> pages;
   std::size_t loaded = 0;
