@@ -104,6 +104,25 @@ foreach bug, cases : {
   plants += [['unit explore transactions', bug, explore_transactions, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach
 
+# FLUSHDB beside rounds and transactions.
+explore_flushes_lib = static_library('coterie_explore_flushes',
+  'flushes/history.cc', 'flushes/loans.cc', 'flushes/rounds.cc',
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [base, wire, storage, redis_formats, replica, registers])
+explore_flushes = executable('explore_flushes', 'flushes_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_flushes_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
+test('unit explore flushes', explore_flushes, timeout: 900)
+foreach bug, cases : {
+  'unfenced flush': 'a late node reads*',
+  'answers outlast a flush': 'a write at a late node*',
+  'missed flush trusted': 'a write at a late node*',
+  'flush passes locks': 'a transaction that writes*',
+  'loan outlasts a flush': 'a transaction that*',
+}
+  plants += [['unit explore flushes', bug, explore_flushes, ['--abort-after=1', '--test-case=' + cases]]]
+endforeach
+
 # Snapshots of such transactions.
 explore_snapshots_lib = static_library('coterie_explore_snapshots', 'snapshots/world.cc',
   include_directories: root, implicit_include_directories: false,
