@@ -37,6 +37,7 @@ foreach name, options : {
   'faults': {'needs': load},
   'files': {},
   'first_session': {},
+  'flush': {},
   'gossip_keys': {'needs': load},
   'growth': {'needs': load},
   'handoff': {'needs': load},

@@ -240,6 +240,10 @@ void SimNode::order(topology::Order order, Control::Answered done) {
   running_->lifecycle.control().order(std::move(order), std::move(done));
 }
 
+void SimNode::flush(std::vector<BucketId> buckets, FlushOrders::Done done) {
+  running_->lifecycle.control().flush(std::move(buckets), std::move(done));
+}
+
 void SimNode::order_keys(const KeyOrder& order, KeysAnswered done) {
   running_->lifecycle.control().order_keys(order, std::move(done));
 }

@@ -107,6 +107,8 @@ class SimNode final {
   [[nodiscard]] bool has_proposed(std::uint64_t number) const { return proposed_.contains(number); }
   /// Calls Control::order. The node must be up.
   void order(topology::Order order, Control::Answered done);
+  /// Calls Control::flush. The node must be up.
+  void flush(std::vector<BucketId> buckets, FlushOrders::Done done);
   /// Calls Control::order_keys. The node must be up.
   void order_keys(const KeyOrder& order, KeysAnswered done);
   /// Returns the store that holds this partition. The node must be ready.

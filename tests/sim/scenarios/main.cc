@@ -24,6 +24,7 @@ constexpr auto scenarios = std::to_array<NamedScenario>({
     {"clock", clock_scenario::run},
     {"departures", departures_scenario::run},
     {"epochs", epochs_scenario::run},
+    {"flushes", flushes_scenario::run},
     {"handoff", handoff_scenario::run, "--anti-entropy"},
     {"links", links_scenario::run},
     {"votes", votes_scenario::run},

@@ -1,5 +1,5 @@
 sim_scenario = executable('sim_scenario', 'main.cc', 'balance.cc',
-  'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'handoff.cc', 'links.cc', 'votes.cc',
+  'buckets.cc', 'changes.cc', 'clients.cc', 'clock.cc', 'departures.cc', 'epochs.cc', 'flushes.cc', 'handoff.cc', 'links.cc', 'votes.cc',
   cpp_args: test_args, implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [client, node, sim_env, plant])
 
@@ -14,6 +14,7 @@ foreach name, arguments : {
   'clock': 'clock --seeds 40 --small 3',
   'departures': 'departures --seeds 40 --small 3',
   'epochs': 'epochs --seeds 16 --small 1',
+  'flushes': 'flushes --seeds 40 --small 2',
   'handoff': 'handoff --seeds 30 --small 2',
   'anti-entropy': 'handoff --anti-entropy --seeds 30 --small 2',
   'links': 'links --seeds 54 --small 2',
@@ -34,6 +35,7 @@ foreach bug, arguments : {
   'lone clock': 'clock --seeds 40',
   'lww loser': 'clock --seeds 40',
   'forgotten acceptance': 'epochs --seeds 16',
+  'flush without confirmations': 'flushes --seeds 100',
   'drop hint': 'handoff --seeds 500',
   'autopilot sheds at once': 'balance --first 3 --seeds 1',
 }

@@ -28,6 +28,9 @@ int run(const SeedArguments& arguments);
 namespace epochs_scenario {
 int run(const SeedArguments& arguments);
 }
+namespace flushes_scenario {
+int run(const SeedArguments& arguments);
+}
 namespace handoff_scenario {
 int run(const SeedArguments& arguments);
 }
