@@ -80,7 +80,8 @@ void Blocked::attempt(std::size_t index) {
   if (index == 0) has_hit_ = command_->keys.find != nullptr;
   if (index < attempts_.size() && attempts_[index].kind == Attempt::Kind::whole && !has_hit_)
     ++index;
-  if (index == attempts_.size()) return end_ == End::timed_out ? finish(timeout_reply_) : wait();
+  if (index == attempts_.size())
+    return end_ == End::timed_out ? finish(reply_without_data()) : wait();
   const Attempt& next = attempts_[index];
   Reach reach;
   reach.add(next.where.second);
@@ -160,11 +161,23 @@ void Blocked::abandon() {
   end(End::abandoned);
 }
 
+bool Blocked::unblock(bool with_error) {
+  if (end_ != End::none) return false;
+  ends_with_error_ = with_error;
+  end(End::timed_out);
+  return true;
+}
+
 void Blocked::end(End why) {
   end_ = std::max(end_, why);
   if (!is_waiting_) return;
   stop_waiting();
-  finish(why == End::timed_out ? timeout_reply_ : Bytes());
+  finish(why == End::timed_out ? reply_without_data() : Bytes());
+}
+
+Bytes Blocked::reply_without_data() const {
+  if (!ends_with_error_) return timeout_reply_;
+  return error_reply("UNBLOCKED client unblocked via CLIENT UNBLOCK");
 }
 
 void Blocked::finish(Bytes answer) {

@@ -30,6 +30,9 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   /// Stops waiting because the client has disconnected. A request that is still in flight may pop
   /// an element from a list. Nobody would receive that element, so it is pushed back.
   void abandon();
+  /// Ends the command as if its time were over, or with the error UNBLOCKED. If a request in flight
+  /// finds data, the client gets that instead. Returns false if the command is ending already.
+  [[nodiscard]] bool unblock(bool with_error);
   [[nodiscard]] std::size_t held_bytes() const { return bytes_ + words_.size(); }
 
  private:
@@ -57,6 +60,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   void wait();
   void stop_waiting();
   void end(End why);
+  [[nodiscard]] Bytes reply_without_data() const;
   void finish(Bytes answer);
   void put_back(BytesView reply);
 
@@ -76,6 +80,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   End end_ = End::none;
   bool is_waiting_ = false;
   bool has_waited_ = false;
+  bool ends_with_error_ = false;
   bool has_hit_ = false;  // true if this try must run the whole command
 };
 

@@ -141,6 +141,22 @@ void client_switch(Call& call) {
   is_known ? call.reply.ok() : call.reply.error(syntax_error);
 }
 
+void client_reply(Call& call) {
+  Caller& caller = call.caller;
+  const BytesView mode = call.words[2];
+  if (is_word(mode, "on")) {
+    caller.replies = Replies::on;
+  } else if (is_word(mode, "off")) {
+    caller.replies = Replies::off;
+  } else if (!is_word(mode, "skip")) {
+    return call.reply.error(syntax_error);
+  } else if (caller.replies == Replies::on) {
+    caller.replies = Replies::skip;
+  }
+  caller.is_muted = caller.replies != Replies::on;
+  call.reply.ok();
+}
+
 void client_help(Call& call);
 
 struct Row {
@@ -158,6 +174,8 @@ constexpr std::array client_rows = {
     Row{"info", nullptr, 0, "INFO: describes this connection."},
     Row{"list", nullptr, 0, "LIST [TYPE <type> | ID <id> ...]: describes this node's connections."},
     Row{"kill", nullptr, 0, "KILL ID|ADDR|LADDR|USER|TYPE|SKIPME <value> ...: closes connections."},
+    Row{"unblock", nullptr, 0, "UNBLOCK <id> [TIMEOUT|ERROR]: ends a blocking command."},
+    Row{"reply", client_reply, 3, "REPLY ON|OFF|SKIP: turns the replies to commands on or off."},
     Row{"no-evict", client_switch, 3, "NO-EVICT ON|OFF: has no effect."},
     Row{"no-touch", client_switch, 3, "NO-TOUCH ON|OFF: has no effect."},
     Row{"help", client_help, 2, "HELP: returns this text."},

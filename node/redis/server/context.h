@@ -47,6 +47,9 @@ using Done = std::move_only_function<void(Bytes answer)>;
 template <class T>
 using Refusable = std::expected<T, Bytes>;
 
+/// What CLIENT REPLY has set for the next commands.
+enum class Replies : std::uint8_t { on, off, skip };
+
 /// The per-connection state that commands can read and modify.
 struct Caller {
   ConnectionId connection;  ///< the client's connection; a shard never reuses this id
@@ -74,6 +77,8 @@ struct Caller {
   /// SETNAME. AUTH does not count.
   bool has_greeted = false;
   bool has_used_data = false;
+  Replies replies = Replies::on;
+  bool is_muted = false;  ///< true if the running command sends no reply
 };
 
 /// The bucket that a Redis database number maps to.

@@ -72,6 +72,10 @@ class Observer : public std::enable_shared_from_this<Observer> {
     std::function<void(ConnectionId)> close;
     /// Closes a connection after it has answered its running command.
     std::function<void(ConnectionId)> stop;
+    /// Looks up a connection by Caller::id. Returns null if this shard has none with that id.
+    std::function<const Caller*(std::uint64_t id)> find;
+    /// See Blocked::unblock(). Returns false if the connection runs no blocking command.
+    std::function<bool(ConnectionId, bool with_error)> unblock;
   };
   using Tallies = std::unordered_map<const Command*, Tally>;
 

@@ -171,6 +171,32 @@ void kill_clients(const Context& context, const Caller& asker, Words options, Do
       std::move(done));
 }
 
+void unblock_client(const Context& context, const Caller& asker, Words options, Done done) {
+  if (options.empty() || options.size() > 2) {
+    return done(error_reply("ERR wrong number of arguments for 'client|unblock' command"));
+  }
+  const bool with_error = options.size() == 2 && is_word(options[1], "error");
+  if (options.size() == 2 && !with_error && !is_word(options[1], "timeout")) {
+    return done(error_reply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"));
+  }
+  const auto number = read_integer(options[0]);
+  if (!number) return done(error_reply(not_an_integer));
+  const auto reply = std::make_shared<Bytes>(":0\r\n");
+  context.observer->visit_shards(
+      [reply, with_error, id = static_cast<std::uint64_t>(*number), user = asker.user,
+       is_admin = has_role(asker, accounts::Role::admin)](const Observer& shard) {
+        const Caller* blocked = shard.clients().find(id);
+        if (blocked == nullptr) return;
+        if (!is_admin && blocked->user != user) {
+          *reply = error_reply(
+              "NOPERM to unblock another user, you need the role admin for the cluster");
+        } else if (shard.clients().unblock(blocked->connection, with_error)) {
+          *reply = ":1\r\n";
+        }
+      },
+      [reply] { return *reply; }, std::move(done));
+}
+
 void write_slow_command(const SlowCommand& slow, bool shows_arguments, Reply& reply) {
   reply.array(6);
   reply.count(slow.id);
@@ -229,6 +255,8 @@ bool run_for_operators(const Context& context, Caller& caller, const Command& co
          : done(error_reply(read.error()));
   } else if (is_client && is_word(words[1], "kill")) {
     kill_clients(context, caller, words.subspan(2), std::move(done));
+  } else if (is_client && is_word(words[1], "unblock")) {
+    unblock_client(context, caller, words.subspan(2), std::move(done));
   } else {
     return false;
   }

@@ -60,9 +60,18 @@ Observer::Clients Server::observed_clients() {
     }
     return out;
   };
+  const auto find_caller = [this](std::uint64_t id) -> const Caller* {
+    const Connection* connection = find(ConnectionId{id / context_.counters.size()});
+    if (connection == nullptr || connection->session == nullptr) return nullptr;
+    const Caller& caller = connection->session->caller();
+    return caller.id == id ? &caller : nullptr;
+  };
   return {.list = list,
           .close = [this](ConnectionId id) { dismiss(id, *find(id)); },
-          .stop = [this](ConnectionId id) { find(id)->session->stop(); }};
+          .stop = [this](ConnectionId id) { find(id)->session->stop(); },
+          .find = find_caller,
+          .unblock = [this](ConnectionId id,
+                            bool with_error) { return find(id)->session->unblock(with_error); }};
 }
 
 Server::Connection* Server::find(ConnectionId id) {

@@ -31,6 +31,16 @@ bool goes_in_batch(const Command& command, Words words) {
          command.control != Control::watch;
 }
 
+bool is_refused_in_multi(const Command& command, Words words) {
+  if (command.name != "client") return command.control == Control::monitor;
+  return is_word(words[1], "reply");
+}
+
+/// Such a reply counts as a message, so CLIENT REPLY does not turn it off.
+bool confirms_subscription(const Caller& caller, BytesView reply) {
+  return !reply.starts_with('-') && caller.last_command->name.ends_with("subscribe");
+}
+
 constexpr auto loading_look = std::chrono::milliseconds(10);
 
 bool uses_database(const Command& command) {
@@ -66,6 +76,7 @@ Session::Step Session::step() {
     const std::size_t before = output_.size();
     const bool has_ended = batch_->advance(output_);
     stopwatch_.end(BytesView(output_).substr(before));
+    if (caller_.is_muted) output_.resize(before);
     if (!has_ended) return Step::busy;
     proven_keys_ = batch_->proven_keys();
     batch_.reset();
@@ -168,8 +179,15 @@ void Session::pop_command() {
   ++parts_.context.own_counters().commands;
 }
 
+void Session::apply_settings() {
+  runs_alone_ = caller_.replies == Replies::skip;
+  caller_.is_muted = caller_.replies != Replies::on;
+  if (caller_.replies == Replies::skip) caller_.replies = Replies::on;
+}
+
 void Session::dispatch(Words words) {
   const Command* command = accepted_command(words);
+  apply_settings();
   if (command == nullptr) {
     // Disconnect HTTP clients. Otherwise a web page could make a browser send Redis commands in the
     // body of an HTTP request.
@@ -193,7 +211,7 @@ void Session::dispatch(Words words) {
     if (const BytesView error = access_->objection(*command, words); !error.empty())
       return reject(command, error);
   }
-  if (control == Control::monitor && is_in(Transaction::Phase::queueing)) {
+  if (is_in(Transaction::Phase::queueing) && is_refused_in_multi(*command, words)) {
     return reject(command, "ERR Command not allowed inside a transaction");
   }
   stopwatch_.begin(*command, words);
@@ -211,7 +229,7 @@ void Session::begin_batch(const Command& first, Words words) {
       std::make_shared<Batch>(parts_.context, *database, caller_.version, proven_keys_,
                               [&parts = parts_, id = caller_.connection] { parts.resume(id); });
   add_to_batch(first, words);
-  while (!batch_->is_full()) {
+  while (!batch_->is_full() && !runs_alone_) {
     const Words next = input_.peek().value_or(Words());
     const Command* command = next.empty() ? nullptr : accepted_command(next);
     if (command == nullptr || !goes_in_batch(*command, next)) return;
@@ -350,6 +368,8 @@ void Session::reset() {
   caller_.version = Version::resp2;
   caller_.database = 0;
   caller_.name.clear();
+  caller_.replies = Replies::on;
+  caller_.is_muted = false;
   if (access_ != nullptr) access_->log_out();
   answer("+RESET\r\n");
 }
@@ -370,7 +390,7 @@ Done Session::await() {
 void Session::answer(Bytes bytes) {
   if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
   stopwatch_.end(bytes);
-  output_ += bytes;
+  if (!caller_.is_muted || confirms_subscription(caller_, bytes)) output_ += bytes;
 }
 
 void Session::end_input() {

@@ -49,6 +49,10 @@ class Session : public std::enable_shared_from_this<Session> {
   void end_input();
   /// Ends the session once the commands that are already running have finished.
   void stop();
+  /// See Blocked::unblock(). Returns false if no blocking command is running.
+  [[nodiscard]] bool unblock(bool with_error) {
+    return is_awaiting_ && blocked_ != nullptr && blocked_->unblock(with_error);
+  }
   /// Ends the session's input and drops the client's state, such as its subscriptions. Call this
   /// when the connection has ended.
   void close();
@@ -67,6 +71,8 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool waits_for_database(Words words);
   /// Pauses the session while the extensions read what the command needs.
   [[nodiscard]] bool waits_for_extension(Words words);
+  /// Applies the settings that earlier commands have made for the next one.
+  void apply_settings();
   void dispatch(Words words);
   /// Returns true if the client may send another command. Checks that its login is still valid
   /// (may_go_on()), and limits how many commands it may send before it logs in.
@@ -110,6 +116,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::size_t proven_keys_ = 1;  // of the last batch
   std::shared_ptr<Blocked> blocked_;
   std::shared_ptr<Transaction> transaction_;
+  bool runs_alone_ =
+      false;  // true if a setting applies to the running command, but not to the next
   bool is_awaiting_ = false;
   bool is_in_acl_ = false;  // true while an ACL command is in progress
   // The deadline of the ACL command or login that is in progress, if any.

@@ -87,3 +87,39 @@ TEST_CASE("MONITOR shows the commands of others, but no passwords") {
   rig("GET a\n", 2);
   CHECK(rig("").empty());
 }
+
+TEST_CASE("CLIENT UNBLOCK ends a blocking command as a timeout or with an error") {
+  Rig rig;
+  rig("BLPOP jobs 0\nPING\n", 2);
+  rig("XREAD BLOCK 0 STREAMS {s}1 {s}2 $ $\n", 3);
+  CHECK(rig("CLIENT UNBLOCK 2\nCLIENT UNBLOCK 2\nCLIENT UNBLOCK 3 error\n") == ":1 :0 :1 ");
+  CHECK(rig("", 2) == "*-1 +PONG ");
+  CHECK(rig("", 3) == "-UNBLOCKED client unblocked via CLIENT UNBLOCK ");
+  CHECK(rig("CLIENT UNBLOCK 1\nCLIENT UNBLOCK 9 TIMEOUT\nCLIENT UNBLOCK -1\n") == ":0 :0 :0 ");
+  CHECK(rig("CLIENT UNBLOCK x\n") == "-ERR value is not an integer or out of range ");
+  CHECK(rig("CLIENT UNBLOCK 2 now\n") == "-ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR ");
+  CHECK(rig("RPUSH jobs a\nLLEN jobs\n") == ":1 :1 ");
+}
+
+TEST_CASE("CLIENT UNBLOCK loses no element that a pop is taking") {
+  Rig rig;
+  rig("RPUSH jobs a\n");
+  for (const BytesView reply : {"*2 $4 jobs $1 a ", "-UNBLOCKED"}) {
+    rig.write("BLPOP jobs 0\n", 2);
+    CHECK(rig("CLIENT UNBLOCK 2 ERROR\n") == ":1 ");
+    CHECK(rig("", 2).starts_with(reply));
+  }
+}
+
+TEST_CASE("CLIENT REPLY drops replies and errors, but the commands run") {
+  Rig rig;
+  CHECK(rig("CLIENT REPLY OFF\nINCR a\nINCR b\nNONSENSE\nLPOP a\nCLIENT REPLY x\nPING\n").empty());
+  CHECK(rig("CLIENT REPLY SKIP\nMULTI\nINCR a\nEXEC\nCLIENT REPLY ON\nGET a\n") == "+OK $1 2 ");
+  CHECK(rig("INCR a\nCLIENT REPLY SKIP\nINCR a\nINCR a\n") == ":3 :5 ");
+  CHECK(rig("CLIENT REPLY SKIP\nNONSENSE\nCLIENT REPLY SKIP\nCLIENT REPLY SKIP\nPING\nECHO e\n") ==
+        "$1 e ");
+  CHECK(rig("CLIENT REPLY SKIP\nCLIENT REPLY ON\nCLIENT REPLY x\n") == "+OK -ERR syntax error ");
+  CHECK(rig("CLIENT REPLY OFF\nRESET\nPING\n") == "+RESET +PONG ");
+  CHECK(rig("MULTI\nCLIENT REPLY OFF\nDISCARD\n") ==
+        "+OK -ERR Command not allowed inside a transaction +OK ");
+}
