@@ -119,7 +119,10 @@ class Comparison {
     if (is_collection && (is_other || has_other_expiry)) {
       flags |= wire::Note::renews_key;
     }
-    out_.push_back({.sort_key = Bytes((now != nullptr ? now : old)->sort_key), .flags = flags});
+    out_.push_back({.sort_key = Bytes((now != nullptr ? now : old)->sort_key),
+                    .flags = flags,
+                    .revision = now != nullptr ? now->revision : 0,
+                    .old_expires_ms = old != nullptr ? old->expires_ms : 0});
   }
 
   const StoredRecord& stored_;
@@ -142,6 +145,13 @@ bool holds_page(BytesView root_key, StoredVersion root, std::uint64_t number, He
 }
 
 }  // namespace
+
+StoredRecord records_in_store(const Store& store) {
+  return [&store](BytesView key) {
+    const Store::Stored held = store.read(Space::records, key).value_or(Store::Stored{});
+    return StoredVersion{held.value.value_or(BytesView()), held.rests_on.value};
+  };
+}
 
 RegisterChanges changed_records(BytesView key, BytesView record, const StoredRecord& stored,
                                 HeldPages& last_root) {

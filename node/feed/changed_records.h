@@ -4,12 +4,15 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "storage/store.h"
 
 namespace coterie::feed {
 
 struct ChangedRecord {
   Bytes sort_key;
-  std::uint8_t flags = 0;  ///< those of wire::Note
+  std::uint8_t flags = 0;      ///< those of wire::Note
+  std::uint64_t revision = 0;  ///< the record's new revision, or 0 if it is gone
+  std::uint64_t old_expires_ms = 0;
 };
 
 struct RegisterChanges {
@@ -24,6 +27,7 @@ struct StoredVersion {
 };
 /// Returns what the copy has under a key.
 using StoredRecord = std::function<StoredVersion(BytesView key)>;
+[[nodiscard]] StoredRecord records_in_store(const Store& store);
 
 /// A cache of the page numbers in the root that was decoded last. A root's pages are stored one by
 /// one, and decoding the root again for each page would take quadratic time.

@@ -158,11 +158,7 @@ std::size_t NoteLogs::draft(std::vector<Write>& writes) {
   const std::uint64_t digest = record.empty() ? 0 : digest_of_encoded(record);
   const bool is_register = epoch_->bucket(parts->bucket)->is_linearizable();
   if (is_register) {
-    const auto version_of = [this](BytesView key) {
-      const Store::Stored held = store_.read(Space::records, key).value_or(Store::Stored{});
-      return StoredVersion{held.value.value_or(BytesView()), held.rests_on.value};
-    };
-    changes = changed_records(writes[0].key, record, version_of, last_root_);
+    changes = changed_records(writes[0].key, record, records_in_store(store_), last_root_);
   }
   const std::size_t count = is_register ? changes.records.size() : 1;
   if (writes.size() <= count) {

@@ -325,11 +325,8 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     feeds_.requests().on_frame(connection, header, body);
   } else if (snapshots::Requests::takes(header.kind)) {
     snapshots_.on_frame(connection, header, body);
-  } else if (header.kind == wire::Kind::broadcast && ports_.on_broadcast &&
-             connections_.peer(connection) != nullptr) {
-    ports_.on_broadcast(header.request_id, body, [this, connection](Bytes frame) {
-      connections_.send(connection, std::move(frame));
-    });
+  } else if (header.kind == wire::Kind::broadcast && connections_.peer(connection) != nullptr) {
+    on_broadcast(connection, header.request_id, body);
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
   } else if (header.kind == wire::Kind::apply_reply ||
@@ -342,6 +339,23 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     on_answer(connection, header, body);
   }
   settle();
+}
+
+/// A node without a Redis port serves its journal too, because it may own the keys.
+void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body) {
+  const auto send = [this, connection](Bytes frame) {
+    connections_.send(connection, std::move(frame));
+  };
+  const auto message = wire::decode<wire::Broadcast>(body);
+  if (message && message->topic == feed::journal_topic && message->words.size() == 1) {
+    journal().ask(message->words[0], [send, request_id](BytesView page) {
+      send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
+    });
+  } else if (ports_.on_broadcast) {
+    ports_.on_broadcast(request_id, body, send);
+  } else {
+    ++frames_undecodable_;
+  }
 }
 
 void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {

@@ -127,6 +127,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return feeds_.notes(); }
+  [[nodiscard]] feed::KeyJournal& journal() { return feeds_.journal(); }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
@@ -182,6 +183,7 @@ class Shard final : public TransportHandler {
   };
 
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
+  void on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
   void leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age);

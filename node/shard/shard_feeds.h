@@ -3,13 +3,15 @@
 #include <cstdint>
 #include <memory>
 
+#include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
 #include "node/shard/note_requests.h"
 #include "node/shard/note_trimmer.h"
 
 namespace coterie {
 
-/// Joins the parts of one shard that keep, serve and drop the notes of feeds. Used by one thread.
+/// Joins the parts of one shard that keep, serve and drop the notes of feeds and of the journal of
+/// Redis keys. Used by one thread.
 class ShardFeeds {
  public:
   /// `room_bytes` is the space for the notes of all feeds.
@@ -17,23 +19,28 @@ class ShardFeeds {
              std::uint64_t room_bytes)
       : notes_(parts.store, parts.clock, options),
         requests_(parts, notes_),
-        trimmer_({parts.clock, parts.timers, parts.store, notes_, parts.parked}, room_bytes) {
+        trimmer_({parts.clock, parts.timers, parts.store, notes_, parts.parked}, room_bytes),
+        journal_(parts.clock, parts.timers, options.stamp) {
     parts.held.writer().set_notes(notes_);
+    parts.held.writer().set_journal(journal_);
   }
 
   /// Call this before the copies get the epoch.
   void set_epoch(const std::shared_ptr<const Epoch>& epoch) {
     notes_.set_epoch(epoch);
+    journal_.set_epoch(epoch);
     trimmer_.wake();
   }
   void set_disk_full(bool is_full) { trimmer_.set_disk_full(is_full); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
   [[nodiscard]] NoteRequests& requests() { return requests_; }
+  [[nodiscard]] feed::KeyJournal& journal() { return journal_; }
 
  private:
   feed::NoteLogs notes_;
   NoteRequests requests_;
   NoteTrimmer trimmer_;
+  feed::KeyJournal journal_;
 };
 
 }  // namespace coterie

@@ -54,7 +54,10 @@ Result<LogPosition> RecordWriter::drop_damaged(BytesView key) {
 
 Result<LogPosition> RecordWriter::write_with_notes() {
   const std::size_t count = notes_ == nullptr ? 1 : notes_->draft(writes_);
+  const bool is_tracked = journal_ != nullptr && journal_->is_read();
+  if (is_tracked) journal_->draft(writes_[0], feed::records_in_store(store_));
   auto position = write(std::span(writes_).first(count));
+  if (position && is_tracked) journal_->confirm();
   if (position && count > 1) notes_->confirm();
   if (count > 2) writes_.resize(2);
   if (count > limits::batch_writes) writes_.shrink_to_fit();

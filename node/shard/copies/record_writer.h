@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
 #include "storage/store.h"
 
@@ -28,6 +29,7 @@ class RecordWriter {
   explicit RecordWriter(Store& store) : store_(store) {}
   /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
   void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
+  void set_journal(feed::KeyJournal& journal) { journal_ = &journal; }
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
@@ -44,6 +46,7 @@ class RecordWriter {
 
   Store& store_;
   feed::NoteLogs* notes_ = nullptr;
+  feed::KeyJournal* journal_ = nullptr;
   // The record, and then its notes. A member, so that replace() reuses the buffers.
   std::vector<Write> writes_{1};
 };
