@@ -1,11 +1,13 @@
 // The bytes of a Redis client give the same commands wherever the network cuts them, and the
 // commands reach the owner unchanged. The same bytes are also decoded as a request, an answer,
-// notices and libraries.
+// notices, libraries and the messages of tracking.
 
 #include <cstddef>
 #include <cstdint>
 
 #include "base/check.h"
+#include "node/feed/key_journal.h"
+#include "node/redis/formats/key_uses.h"
 #include "node/redis/formats/request.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/server/reader.h"
@@ -49,6 +51,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check(foreign->only_reads == redis::only_reads(bytes), "both decoders agree");
   }
   (void)redis::decode_answer(bytes);
+  (void)redis::decode_key_uses(bytes);
+  (void)feed::decode_journal_page(bytes);
   for (ByteReader reader(bytes); const auto notice = redis::read_notice(reader);) {
     (void)redis::announces(notice->text, notice->event_class);
   }

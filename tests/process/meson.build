@@ -62,6 +62,7 @@ foreach name, options : {
   'redis_port': {'suites': ['asan', 'tsan']},
   'redis_server': {'suites': ['asan', 'tsan']},
   'redis_tools': {'suites': ['asan', 'tsan']},
+  'redis_tracking': {'suites': ['asan', 'tsan']},
   'redis_transactions': {'priority': 50},
   'replanning': {},
   'rotation': {},

@@ -6,6 +6,7 @@
 
 #include "base/redis_limits.h"
 #include "base/text/text.h"
+#include "node/redis/formats/key_uses.h"
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
@@ -103,6 +104,14 @@ void Invocation::notify_result(EventClass event_class, BytesView event, BytesVie
   if (!effects->wants_events) return;
   if (data.find(key)) return notify(event_class, event, key);
   if (existed) notify(EventClass::generic, "del", key);
+}
+
+void Invocation::note_reads(const Command& command) const {
+  if (effects->uses == nullptr || !command.has_any(readonly)) return;
+  if (command.has_any(scripted) || command.control == Control::watch) return;
+  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+    effects->uses->note_read(data, key);
+  }
 }
 
 std::span<const Group> all_groups() {

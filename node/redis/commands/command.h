@@ -23,6 +23,8 @@ using Words = std::span<const BytesView>;
 using CpuClock = Duration (*)();
 
 class CompiledScripts;
+class UseLog;
+struct Command;
 
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
@@ -32,6 +34,7 @@ struct Effects {
   std::uint64_t script_steps = 0;       ///< the execution steps that scripts have used so far
   CpuClock cpu_clock = nullptr;         ///< limits scripts; if it is null, only their steps do
   CompiledScripts* compiled = nullptr;  ///< if it is null, each run compiles its scripts
+  UseLog* uses = nullptr;               ///< null unless the connection tracks its keys
   Bytes next_try;                       ///< see Answer::next_try
   /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
@@ -113,6 +116,8 @@ struct Invocation {
   /// Like notify(), for a result that has replaced `key`. An empty result gives the event "del" if
   /// the key `existed` before, and otherwise no event.
   void notify_result(EventClass event_class, BytesView event, BytesView key, bool existed);
+  /// Call this after `command` has run. Notes its keys if it only reads, and the connection tracks.
+  void note_reads(const Command& command) const;
 };
 
 /// Describes which arguments of a Redis command are keys.

@@ -5,6 +5,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/hash.h"
+#include "node/redis/formats/key_uses.h"
 #include "node/redis/formats/request.h"
 #include "redis_formats/partition_key.h"
 
@@ -42,6 +43,7 @@ void execute(const Request& request, Invocation& call) {
     return call.reply.error("ERR the command changes data, but was sent as one that reads");
   }
   command.run(call);
+  call.note_reads(command);
 }
 
 std::unexpected<Error> too_long_a_reply(registers::Draft& draft, const Keyspace& data) {
@@ -79,7 +81,9 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   effects.cpu_clock = cpu_clock;
   effects.compiled = compiled;
   effects.listings = listings;
-  effects.wants_events = request->wants_events;
+  UseLog uses;
+  if (request->tracker != 0) effects.uses = &uses;
+  effects.wants_events = request->wants_events || request->tracker != 0;
   SmallVector<std::size_t, 16> sizes;
   for (const auto& words : request->commands) {
     const std::size_t before = reply.bytes().size();
@@ -111,6 +115,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
     if (has_run_long || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
   }
   answer.reply = reply.bytes();
+  if (request->tracker != 0) uses.publish(data, request->tracker, effects.published);
   answer.published = effects.published;
   if (answer.must_wait) answer.next_try = effects.next_try;
   if (!answer.cut_replies(sizes)) return fail(ErrorCode::internal, "a command gave no answer");

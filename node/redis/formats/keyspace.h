@@ -128,6 +128,7 @@ class Keyspace {
 
   [[nodiscard]] bool may_spread() const { return may_spread_; }
   [[nodiscard]] bool has_large_changes() const { return draft_.has_large_changes(); }
+  [[nodiscard]] registers::Draft& draft_of(BytesView key) const;
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
   [[nodiscard]] bool holds(BytesView key, Type type) const {
@@ -183,7 +184,6 @@ class Keyspace {
 
  private:
   [[nodiscard]] std::size_t keys_before(BytesView sort_key) const;
-  [[nodiscard]] registers::Draft& draft_of(BytesView key) const;
 
   registers::Draft& draft_;
   bool may_spread_;

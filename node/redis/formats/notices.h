@@ -24,7 +24,12 @@ enum class EventClass : char {
 };
 
 struct Notice {
-  enum class Kind : std::uint8_t { message = 0, shard_message = 1, event = 2 };
+  enum class Kind : std::uint8_t {
+    message = 0,
+    shard_message = 1,
+    event = 2,
+    uses = 3,  ///< `subject` is Request::tracker as a varint, and `text` has the KeyUses
+  };
 
   Kind kind = Kind::message;
   BytesView subject = {};  ///< the channel, or the key of an event

@@ -13,6 +13,8 @@ constexpr std::uint8_t format = 1;
 /// Requests with permits have their own format number, so that older nodes refuse them. Older nodes
 /// would ignore a new flag bit, and run the commands unchecked.
 constexpr std::uint8_t format_with_permits = 2;
+/// This is added to the format number if the request has a tracker, for the same reason.
+constexpr std::uint8_t tracker_format_bit = 64;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
@@ -33,7 +35,8 @@ constexpr std::uint8_t contested_bit = 128;
 Bytes encode(const Request& request) {
   Bytes out = spare_buffer();
   ByteWriter writer(out);
-  writer.u8(request.permits ? format_with_permits : format);
+  writer.u8(static_cast<std::uint8_t>((request.permits ? format_with_permits : format) |
+                                      (request.tracker != 0 ? tracker_format_bit : 0)));
   writer.u8(std::to_underlying(request.version));
   writer.u8(static_cast<std::uint8_t>(
       (request.is_transaction ? transaction_bit : 0) | (request.only_reads ? only_reads_bit : 0) |
@@ -43,6 +46,7 @@ Bytes encode(const Request& request) {
       (request.may_be_large ? large_bit : 0)));
   writer.u64(request.seed);
   if (request.permits) writer.sized(*request.permits);
+  if (request.tracker != 0) writer.varint(request.tracker);
   writer.varint(request.watched.size());
   for (const auto& watched : request.watched) {
     writer.sized(watched.key);
@@ -73,7 +77,8 @@ bool only_reads(BytesView request) {
 Result<Request> decode_request(BytesView bytes) {
   ByteReader reader(bytes);
   Request out;
-  const std::uint8_t written_as = reader.u8();
+  const std::uint8_t first = reader.u8();
+  const auto written_as = static_cast<std::uint8_t>(first & ~tracker_format_bit);
   const bool is_known = written_as == format || written_as == format_with_permits;
   const std::uint8_t version = reader.u8();
   const std::uint8_t bits = reader.u8();
@@ -88,6 +93,7 @@ Result<Request> decode_request(BytesView bytes) {
   out.has_waited = (bits & waited_bit) != 0;
   out.seed = reader.u64();
   if (written_as == format_with_permits) out.permits = reader.sized();
+  if (first != written_as) out.tracker = reader.varint();
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
     const BytesView key = reader.sized();
     out.watched.push_back({.key = key, .revision = reader.varint()});

@@ -60,6 +60,8 @@ struct Request {
   /// True if the sender runs the request as a large change when it fails with
   /// registers::exceeds_round.
   bool may_be_large = false;
+  /// If not 0, Answer::published also holds the KeyUses of the request, marked with this number.
+  std::uint64_t tracker = 0;
 };
 
 [[nodiscard]] Bytes encode(const Request& request);

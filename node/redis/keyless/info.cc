@@ -242,7 +242,8 @@ void Info::answer(Question question) {
   if (wants(clients)) {
     add_section(text, clients,
                 field("connected_clients", info_text::total(context_, &Counters::connected)) +
-                    field("blocked_clients", info_text::total(context_, &Counters::blocked)));
+                    field("blocked_clients", info_text::total(context_, &Counters::blocked)) +
+                    field("tracking_clients", info_text::total(context_, &Counters::tracking)));
   }
   if (wants(memory)) add_section(text, memory, info_text::memory_fields());
   if (wants(persistence)) {

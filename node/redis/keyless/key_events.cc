@@ -9,6 +9,7 @@
 #include "node/redis/commands/server.h"
 #include "node/redis/formats/numbers.h"
 #include "node/redis/server/routing.h"
+#include "node/redis/tracking/tracker.h"
 
 namespace coterie::redis {
 namespace {
@@ -60,6 +61,7 @@ bool KeyEvents::execute(const Command& command, Words words, Caller& caller, Don
 }
 
 void KeyEvents::send(BucketId bucket, BytesView published) {
+  context_.tracker->take_uses(bucket, published);
   // To follow expiry times, the shards need all events.
   const bool needs_all = announces(context_.event_setting, EventClass::expired);
   Bytes events;
@@ -74,6 +76,7 @@ void KeyEvents::send(BucketId bucket, BytesView published) {
   };
   ByteReader reader(published);
   while (const auto notice = read_notice(reader)) {
+    if (notice->kind == Notice::Kind::uses) continue;
     if (notice->kind != Notice::Kind::event) {
       send_gathered();
       const bool is_plain = notice->kind == Notice::Kind::message;

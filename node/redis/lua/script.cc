@@ -103,7 +103,9 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
                    .is_whole_database = outer.is_whole_database,
                    .effects = outer.effects,
                    .permits = outer.permits};
-  find_command(words[0])->run(inner);
+  const Command& command = *find_command(words[0]);
+  command.run(inner);
+  inner.note_reads(command);
   Sandbox::of(state).expect_delay();
   if (outer.effects->lacked_listing) Sandbox::of(state).stop("the script needs a list of keys");
   if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");

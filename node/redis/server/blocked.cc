@@ -122,6 +122,7 @@ bool Blocked::move_to_new_bucket() {
   auto next = context_.database(database_number_);
   if (!next || next->bucket == database_.bucket) return false;
   next->permits = database_.permits;
+  next->tracker = database_.tracker;
   database_ = *std::move(next);
   attempts_.clear();
   has_waited_ = false;

@@ -161,7 +161,7 @@ void client_help(Call& call);
 
 struct Row {
   BytesView name;
-  void (*run)(Call&);  // null if run_for_operators() executes the command
+  void (*run)(Call&);  // null if run_for_operators() or the Tracker executes the command
   std::size_t words = 0;
   BytesView help = {};
 };
@@ -176,6 +176,13 @@ constexpr std::array client_rows = {
     Row{"kill", nullptr, 0, "KILL ID|ADDR|LADDR|USER|TYPE|SKIPME <value> ...: closes connections."},
     Row{"unblock", nullptr, 0, "UNBLOCK <id> [TIMEOUT|ERROR]: ends a blocking command."},
     Row{"reply", client_reply, 3, "REPLY ON|OFF|SKIP: turns the replies to commands on or off."},
+    Row{"tracking", nullptr, 0,
+        "TRACKING ON|OFF [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN|OPTOUT] [NOLOOP]: "
+        "reports changed keys."},
+    Row{"caching", nullptr, 0,
+        "CACHING YES|NO: says whether to track the keys of the next command."},
+    Row{"getredir", nullptr, 0, "GETREDIR: returns the connection that gets the invalidations."},
+    Row{"trackinginfo", nullptr, 0, "TRACKINGINFO: describes how this connection tracks keys."},
     Row{"no-evict", client_switch, 3, "NO-EVICT ON|OFF: has no effect."},
     Row{"no-touch", client_switch, 3, "NO-TOUCH ON|OFF: has no effect."},
     Row{"help", client_help, 2, "HELP: returns this text."},
@@ -204,10 +211,10 @@ constexpr std::array rows = {Row{"ping", ping}, Row{"echo", echo},   Row{"select
 
 std::optional<Bytes> run_on_connection(const Context& context, Caller& caller,
                                        const Command& command, Words words) {
-  const auto is_for_operators = [words](const auto& row) {
+  const auto runs_elsewhere = [words](const auto& row) {
     return row.run == nullptr && is_word(words[1], row.name);
   };
-  if (command.name == "client" && std::ranges::any_of(on_connection::client_rows, is_for_operators))
+  if (command.name == "client" && std::ranges::any_of(on_connection::client_rows, runs_elsewhere))
     return std::nullopt;
   for (const auto& row : on_connection::rows) {
     if (row.name != command.name) continue;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -28,6 +29,9 @@
 namespace coterie {
 class Mailbox;
 }
+namespace coterie::feed {
+class KeyJournal;
+}
 namespace coterie::accounts {
 class Accounts;
 struct User;
@@ -39,6 +43,7 @@ using service::Standing;
 
 class Observer;
 struct Observers;
+class Tracker;
 
 /// A callback that receives a command's reply, encoded in RESP.
 using Done = std::move_only_function<void(Bytes answer)>;
@@ -49,6 +54,21 @@ using Refusable = std::expected<T, Bytes>;
 
 /// What CLIENT REPLY has set for the next commands.
 enum class Replies : std::uint8_t { on, off, skip };
+
+/// What CLIENT TRACKING has set for a connection.
+struct Tracking {
+  enum class Mode : std::uint8_t { off, reads, opt_in, opt_out, broadcast };
+
+  Mode mode = Mode::off;
+  bool skips_own_writes = false;  ///< NOLOOP
+  bool has_caching = false;       ///< true if CLIENT CACHING applies to the next command
+  bool is_redirect_broken = false;
+  std::uint64_t redirect = 0;  ///< the Caller::id that gets the messages; 0 for this connection
+  std::set<Bytes, std::less<>> prefixes = {};
+  std::size_t prefix_bytes = 0;
+
+  [[nodiscard]] bool is_on() const { return mode != Mode::off; }
+};
 
 /// The per-connection state that commands can read and modify.
 struct Caller {
@@ -79,6 +99,7 @@ struct Caller {
   bool has_used_data = false;
   Replies replies = Replies::on;
   bool is_muted = false;  ///< true if the running command sends no reply
+  Tracking tracking = {};
 };
 
 /// The bucket that a Redis database number maps to.
@@ -93,6 +114,7 @@ struct Database {
   /// True if one request can work on keys with different tags (Request::may_spread).
   bool may_spread = false;
   bool has_large_changes = false;  ///< see EpochContents::has_large_changes
+  std::uint64_t tracker = 0;  ///< the number of the connection if it tracks its keys; otherwise 0
 
   /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
   /// whole Redis key, and the sort key is empty.
@@ -105,6 +127,7 @@ struct Database {
 struct alignas(64) Counters {
   std::atomic<std::uint64_t> connected = 0;
   std::atomic<std::uint64_t> blocked = 0;
+  std::atomic<std::uint64_t> tracking = 0;
   std::atomic<std::uint64_t> accepted = 0;
   /// The number of connections that were closed because they exceeded a limit, such as on memory or
   /// on the time to finish sending a command.
@@ -144,6 +167,8 @@ struct Context {
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   OrderFlush order_flush = {};
+  Tracker* tracker = nullptr;                 ///< this shard's tracker; it sets this itself
+  feed::KeyJournal* journal = nullptr;        ///< the changes of this shard's copies
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};

@@ -9,6 +9,8 @@
 #include "node/redis/keyless/known_scripts.h"
 #include "node/redis/keyless/sentinel.h"
 #include "node/redis/keyless/whole_database.h"
+#include "node/redis/tracking/journal_calls.h"
+#include "node/redis/tracking/tracker.h"
 #include "node/shard/shard.h"
 
 namespace coterie::redis {
@@ -35,6 +37,8 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     out.push_back(std::move(walks));
     out.push_back(std::make_unique<Facts>(context));
     out.push_back(std::make_unique<Info>(context, counts, shard.counters().expired_records));
+    context.journal = &shard.journal();
+    out.push_back(std::make_unique<Tracker>(context, journal_calls(context, shard.calls())));
     return out;
   };
 }

@@ -77,6 +77,20 @@ void Observer::end_round(std::uint64_t id, bool is_complete) {
                            : error_reply("ERR a shard of this node is too busy to answer"));
 }
 
+bool Observer::post(ShardIndex shard, std::move_only_function<void(Context&)> task) {
+  if (shard == context_.shard) {
+    task(context_);
+    return true;
+  }
+  const std::scoped_lock lock(shared_->mutex);
+  const auto found = shared_->shards.find(shard);
+  if (found == shared_->shards.end()) return false;
+  return found->second.mailbox->post(
+      [weak = found->second.observer, run = std::move(task)]() mutable {
+        if (const auto there = weak.lock()) run(there->context_);
+      });
+}
+
 void Observer::add_slow(SlowCommand command) {
   const std::scoped_lock lock(shared_->mutex);
   command.id = shared_->slow_total++;

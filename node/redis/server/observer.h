@@ -93,6 +93,10 @@ class Observer : public std::enable_shared_from_this<Observer> {
   /// `reply` to `done` on this thread. If a shard does not answer in time, `done` gets an error.
   void visit_shards(std::function<void(Observer&)> visit, std::function<Bytes()> reply, Done done);
 
+  /// Runs `task` on the thread of a shard, at once if that is this one. Returns false and drops the
+  /// task if that shard is too busy, or is not running.
+  [[nodiscard]] bool post(ShardIndex shard, std::move_only_function<void(Context&)> task);
+
   void add_slow(SlowCommand command);
   /// Returns the node's slow commands, newest first.
   [[nodiscard]] std::vector<SlowCommand> slow_commands() const;

@@ -97,6 +97,9 @@ Bytes client_line(const ClientState& client, Instant now) {
   if (caller.subscriptions > 0) flags += 'P';
   if (client.is_in_multi) flags += 'x';
   if (client.is_blocked) flags += 'b';
+  if (caller.tracking.is_on()) flags += 't';
+  if (caller.tracking.is_redirect_broken) flags += 'R';
+  if (caller.tracking.mode == Tracking::Mode::broadcast) flags += 'B';
   // Some fields are always 0. They are included because clients expect them.
   return "id=" + std::to_string(caller.id) + " addr=" + caller.from.text() +
          " laddr=" + caller.to.text() + " fd=0 name=" + caller.name +

@@ -61,6 +61,7 @@ service::LocalClient::Call call_for(Context& context, const Database& database, 
   if (database.permits != nullptr) request.permits = *database.permits;
   request.wants_events = announces_any(context.event_setting);
   request.may_be_large = database.has_large_changes && context.large_changes != nullptr;
+  request.tracker = database.tracker;
   request.seed = context.random.next();
   return {.bucket = database.bucket,
           .partition_key = std::move(partition_key),

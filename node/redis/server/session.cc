@@ -10,6 +10,7 @@
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
 #include "node/redis/server/operator_commands.h"
+#include "node/redis/tracking/tracker.h"
 #include "node/service/local_client_limits.h"
 
 namespace coterie::redis {
@@ -33,7 +34,10 @@ bool goes_in_batch(const Command& command, Words words) {
 
 bool is_refused_in_multi(const Command& command, Words words) {
   if (command.name != "client") return command.control == Control::monitor;
-  return is_word(words[1], "reply");
+  // The commands on data run first, so tracking would miss their keys.
+  const bool starts_tracking =
+      words.size() > 2 && is_word(words[1], "tracking") && is_word(words[2], "on");
+  return starts_tracking || is_word(words[1], "reply");
 }
 
 /// Such a reply counts as a message, so CLIENT REPLY does not turn it off.
@@ -57,7 +61,7 @@ Session::Session(const Parts& parts, Caller caller)
 std::size_t Session::held_bytes() const {
   const auto of = [](const auto& part) { return part == nullptr ? 0 : part->held_bytes(); };
   return input_.held_bytes() + output_.size() + of(batch_) + of(blocked_) + of(transaction_) +
-         stopwatch_.held_bytes();
+         stopwatch_.held_bytes() + caller_.tracking.prefix_bytes;
 }
 
 ClientState Session::state(std::size_t unsent_bytes) const {
@@ -85,6 +89,9 @@ Session::Step Session::step() {
   if (is_in(Transaction::Phase::executing)) {
     continue_exec();
     return Step::advanced;
+  }
+  if (std::exchange(is_tracked_, false)) {
+    parts_.context.tracker->end_command(caller_, is_in(Transaction::Phase::queueing));
   }
   return is_stopping_ ? Step::ended : begin_next();
 }
@@ -149,7 +156,8 @@ bool Session::may_go_on() {
   if (is_in_acl_ && caller_.subscriptions == 0 && !caller_.is_monitor) return true;
   const Access::Loss loss = access_->refresh();
   const bool is_idle = !is_awaiting_ && batch_ == nullptr && transaction_ == nullptr &&
-                       caller_.subscriptions == 0 && !caller_.is_monitor;
+                       caller_.subscriptions == 0 && !caller_.is_monitor &&
+                       !caller_.tracking.is_on();
   return !access_->visitor().is_overdue() &&
          (loss == Access::Loss::nothing || (loss == Access::Loss::some_rights && is_idle));
 }
@@ -161,6 +169,9 @@ bool Session::may_take_command() {
 Refusable<Database> Session::selected_database() {
   auto database = parts_.context.database(caller_.database);
   if (database && access_ != nullptr) database->permits = access_->permits();
+  if (!database || !caller_.tracking.is_on()) return database;
+  if (!database->is_linearizable) return std::unexpected(Bytes(tracking_needs_linearizable));
+  database->tracker = caller_.connection.value;
   return database;
 }
 
@@ -179,15 +190,17 @@ void Session::pop_command() {
   ++parts_.context.own_counters().commands;
 }
 
-void Session::apply_settings() {
-  runs_alone_ = caller_.replies == Replies::skip;
+void Session::apply_settings(const Command* command) {
+  is_tracked_ = caller_.tracking.is_on();
+  if (is_tracked_) parts_.context.tracker->begin_command(caller_, command);
+  runs_alone_ = caller_.replies == Replies::skip || caller_.tracking.has_caching;
   caller_.is_muted = caller_.replies != Replies::on;
   if (caller_.replies == Replies::skip) caller_.replies = Replies::on;
 }
 
 void Session::dispatch(Words words) {
   const Command* command = accepted_command(words);
-  apply_settings();
+  apply_settings(command);
   if (command == nullptr) {
     // Disconnect HTTP clients. Otherwise a web page could make a browser send Redis commands in the
     // body of an HTTP request.

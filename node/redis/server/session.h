@@ -71,8 +71,9 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool waits_for_database(Words words);
   /// Pauses the session while the extensions read what the command needs.
   [[nodiscard]] bool waits_for_extension(Words words);
-  /// Applies the settings that earlier commands have made for the next one.
-  void apply_settings();
+  /// Applies the settings that earlier commands have made for this one. It is null if it is
+  /// invalid.
+  void apply_settings(const Command* command);
   void dispatch(Words words);
   /// Returns true if the client may send another command. Checks that its login is still valid
   /// (may_go_on()), and limits how many commands it may send before it logs in.
@@ -118,6 +119,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<Transaction> transaction_;
   bool runs_alone_ =
       false;  // true if a setting applies to the running command, but not to the next
+  bool is_tracked_ = false;  // true if the Tracker waits for the end of the running command
   bool is_awaiting_ = false;
   bool is_in_acl_ = false;  // true while an ACL command is in progress
   // The deadline of the ACL command or login that is in progress, if any.

@@ -4,7 +4,7 @@
 
 #include "node/redis/server/acl_rules.h"
 #include "tests/unit/accounts/bench.h"
-#include "tests/unit/redis/server/rig.h"
+#include "tests/unit/redis/server/tracking_rig.h"
 
 namespace coterie::accounts::test {
 namespace {
@@ -57,6 +57,30 @@ TEST_CASE_FIXTURE(RedisBench, "each command of a pipeline is checked, for its da
   CHECK(rig("EVAL \"return redis.call('exists', KEYS[1])\" 1 r:1\n") == ":0 ");
   CHECK(rig("EVAL \"return redis.call('del', KEYS[1])\" 1 r:1\n").starts_with("-NOPERM"));
   CHECK(rig("SELECT 1\nGET r:1\nGET w:1\n").starts_with("+OK $-1 -NOPERM"));
+}
+
+TEST_CASE_FIXTURE(RedisBench, "BCAST names only the keys that the user may read") {
+  redis::test::TrackingRig at(&accounts, mailbox);
+  at.rig.write("AUTH app " + Bytes(right_password) + "\n");
+  finish_log_in();
+  at.track("BCAST");
+  for (const BytesView key : {"secret", "r:1"}) {
+    at.rig.requests->apply(
+        {.bucket = at.rig.view().epoch->bucket("plain")->id,
+         .partition_key = Bytes(key),
+         .arguments = redis::encode(redis::Request{.commands = {{"set", key, "x"}}})},
+        [](const Result<wire::ApplyReply>&) {});
+  }
+  CHECK(at("") == ">2 invalidate *1 r:1 ");
+}
+
+TEST_CASE_FIXTURE(RedisBench, "a user can neither unblock nor redirect to a client of another") {
+  redis::test::TrackingRig at(&accounts, mailbox);
+  at.rig.write("", 2);
+  at.rig.write("AUTH app " + Bytes(right_password) + "\n");
+  finish_log_in();
+  CHECK(at("CLIENT UNBLOCK 1\nCLIENT UNBLOCK 2\n").starts_with("+OK :0 -NOPERM"));
+  CHECK(at("CLIENT TRACKING on REDIRECT 2\n").starts_with("-NOPERM"));
 }
 
 TEST_CASE_FIXTURE(RedisBench, "SORT follows no pattern for a user with a prefix") {

@@ -39,6 +39,7 @@ class HandRequests final : public service::LocalClient {
       draft.finish();
       const std::uint64_t revision = draft.revision();
       if (draft.is_changed()) stored = encode_register("key", draft.close({.counter = 1}));
+      if (on_run) on_run(call, stored);
       then(wire::ApplyReply{.revision = revision, .result = result});
       return true;
     }
@@ -52,6 +53,8 @@ class HandRequests final : public service::LocalClient {
 
   std::deque<std::pair<Call, Then<wire::ApplyReply>>> waiting;
   std::size_t sent = 0;
+  /// Gets the register after each call, before the call is answered.
+  std::function<void(const Call&, BytesView stored)> on_run;
   bool is_reversed = false;  // whether the newest request is answered first
 
  private:
@@ -68,8 +71,12 @@ class Rig final : private ByteStreams {
     bool is_closed = false;
   };
 
-  explicit Rig(accounts::Accounts* users = nullptr, std::shared_ptr<Mailbox> mailbox = {},
-               const MemoryPlan& memory = {}) {
+  explicit Rig(
+      accounts::Accounts* users = nullptr, std::shared_ptr<Mailbox> mailbox = {},
+      const MemoryPlan& memory = {},
+      const std::function<Extensions(Context&)>& make_extensions = [](Context&) {
+        return Extensions();
+      }) {
     config_.redis = {.databases = {"plain", "atomic", "commit"}, .atomic = {"atomic"}};
     EpochContents contents = sample_epoch()->contents();
     contents.buckets[1] = {.id = BucketId{2}, .name = "plain", .kind = BucketKind::linearizable};
@@ -98,7 +105,7 @@ class Rig final : private ByteStreams {
                                               .mailbox = std::move(mailbox),
                                               .memory = memory},
                                       std::move(made), static_cast<ByteStreams&>(*this),
-                                      [](Context&) { return Extensions(); });
+                                      make_extensions);
   }
 
   /// Sends bytes, and lets no request be answered yet.
@@ -136,6 +143,8 @@ class Rig final : private ByteStreams {
       requests->fail_one(ErrorCode::unknown_bucket);
     }
   }
+
+  [[nodiscard]] RingView& view() { return view_; }
 
   HandClock clock;
   HandTimers timers{clock};
