@@ -142,9 +142,14 @@ inline constexpr std::size_t redis_broadcasts_a_shard = 512;
 inline constexpr std::size_t redis_broadcast_bytes_a_shard = 32U << 20;
 /// How long a broadcast waits for the answers of other shards and nodes.
 inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);
-/// The maximum size of a reply to KEYS, in keys and in bytes.
+/// The maximum size of a reply to KEYS, in keys and in the bytes of their names.
+inline constexpr std::size_t redis_listed_keys = 2'000'000;
+inline constexpr std::size_t redis_listed_bytes = 64U << 20;
+/// The same two limits for KEYS in a script or transaction, and for a page of SCAN.
 inline constexpr std::size_t redis_keys = 100'000;
 inline constexpr std::size_t redis_keys_bytes = 8U << 20;
+/// KEYS has about this many records in flight, so that their answers do not hold up other clients.
+inline constexpr std::size_t redis_listing_records = 4000;
 /// The maximum number of patterns for which the scripts of one request may list keys.
 inline constexpr std::size_t redis_listings = 16;
 /// A database-wide command reads at most this many partitions concurrently.

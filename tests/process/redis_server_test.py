@@ -128,7 +128,9 @@ class Healthy(Served):
         client = self.client(db=ATOMIC)
         for i in range(90):
             client.set(str(i).ljust(100_000), 1)
-        self.assertRaisesRegex(redis.ResponseError, "use SCAN", client.keys)
+        self.assertEqual(len(client.keys()), 90)
+        self.assertRaisesRegex(redis.ResponseError, "use SCAN", client.eval,
+                               "return redis.call('keys', '*')", 0)
         self.assertLess(len(client.scan(count=1000)[1]), 20)
         self.assertEqual(len(set(client.scan_iter(count=1000))), 90)
 

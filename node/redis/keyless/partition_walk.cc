@@ -38,8 +38,8 @@ std::uint64_t stretch_of(Token token) {
 
 }  // namespace
 
-bool PartitionWalk::Outcome::is_too_large() const {
-  return keys.size() > limits::redis_keys || bytes > limits::redis_keys_bytes;
+bool PartitionWalk::Outcome::is_too_large(const Task& task) const {
+  return found > task.most_keys || bytes > task.most_bytes;
 }
 
 template <class Answer>
@@ -85,7 +85,7 @@ void PartitionWalk::go_on() {
       keep(current_.key);
     }
   }
-  const bool gives_up = task_.purpose == Purpose::list && outcome_.is_too_large();
+  const bool gives_up = task_.purpose == Purpose::list && outcome_.is_too_large(task_);
   page_cursor_ && !gives_up ? read_page() : end();
 }
 
@@ -94,7 +94,7 @@ void PartitionWalk::go_on() {
 /// two registers of one stretch, because a cursor cannot tell them apart.
 bool PartitionWalk::stops_before(std::uint64_t stretch) const {
   if (stretch == current_.stretch) return false;
-  if (outcome_.is_too_large()) return true;
+  if (outcome_.is_too_large(task_)) return true;
   return task_.purpose == Purpose::page &&
          (outcome_.next != 0 || outcome_.seen >= task_.search.count);
 }
@@ -229,7 +229,7 @@ void PartitionWalk::on_register(const wire::ApplyReply& applied) {
   while (!reply.empty()) keep(take_bulk(reply));
   if (cursor == 0) return go_on();
   if (task_.purpose == Purpose::list)
-    return outcome_.is_too_large() ? end() : list_register(cursor);
+    return outcome_.is_too_large(task_) ? end() : list_register(cursor);
   const std::uint64_t next = current_.stretch << register_cursor_bits | cursor;
   outcome_.next = outcome_.next == 0 ? next : std::min(outcome_.next, next);
   go_on();
@@ -249,8 +249,15 @@ void PartitionWalk::add_to_sample(std::size_t keys, BytesView expiring_page) {
 }
 
 void PartitionWalk::keep(BytesView key) {
-  outcome_.keys.emplace_back(key);
+  ++outcome_.found;
   outcome_.bytes += key.size();
+  if (task_.purpose != Purpose::list) {
+    outcome_.keys.emplace_back(key);
+    return;
+  }
+  // Encoding a million keys at the end would hold up the other clients.
+  outcome_.listed.append("$").append(std::to_string(key.size())).append("\r\n");
+  outcome_.listed.append(key).append("\r\n");
 }
 
 void PartitionWalk::end(Bytes failure) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/redis_limits.h"
 #include "node/redis/commands/server.h"
 #include "node/redis/server/context.h"
 
@@ -43,10 +44,15 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     bool is_sample = false;
     /// Only for Purpose::erase: in an eventual database, keys that were written later stay.
     std::uint64_t written_until_ms = 0;
+    /// The walk ends when it has found more than this.
+    std::size_t most_keys = limits::redis_keys;
+    std::size_t most_bytes = limits::redis_keys_bytes;
   };
   struct Outcome {
     std::vector<Bytes> keys;
-    std::size_t bytes = 0;  ///< the total size of `keys`
+    Bytes listed;           ///< for Purpose::list, this has the keys in RESP, and `keys` is empty
+    std::size_t found = 0;  ///< the number of these keys
+    std::size_t bytes = 0;  ///< their total size
     /// The number of keys visited, whether or not they match the search. For SCAN (Purpose::page),
     /// it is only an estimate of the work done.
     std::size_t seen = 0;
@@ -54,7 +60,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     std::uint64_t next = 0;    ///< the cursor at which SCAN continues; 0 at the partition's end
     Bytes failure;             ///< the error that ended the walk, in RESP; empty on success
 
-    [[nodiscard]] bool is_too_large() const;
+    [[nodiscard]] bool is_too_large(const Task& task) const;
   };
 
   /// Prepares a walk over the keys of `partition`. `ended` is called once when the walk is over,

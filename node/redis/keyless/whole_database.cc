@@ -10,6 +10,15 @@
 #include "base/redis_limits.h"
 
 namespace coterie::redis {
+namespace {
+
+Bytes refusal_of_list(const PartitionWalk::Task& task) {
+  return error_reply("ERR there are too many keys for one answer, which may have " +
+                     std::to_string(task.most_keys) + " keys or " +
+                     std::to_string(task.most_bytes) + " bytes; use SCAN");
+}
+
+}  // namespace
 
 bool WholeDatabase::execute(const Command& command, Words words, Caller& caller, Done& done) {
   static constexpr auto names =
@@ -73,7 +82,12 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
     return both;
   }
   task.search.count = limits::scan_page_records;
-  if (name == "keys") task.search.pattern = words[1];
+  if (name == "keys") {
+    task.search.pattern = words[1];
+    task.most_keys = limits::redis_listed_keys;
+    // A connection that buffers too much is closed, and a refusal is kinder than that.
+    task.most_bytes = std::min(limits::redis_listed_bytes, context_.memory.redis_bytes / 3);
+  }
   task.purpose = name == "keys" ? Purpose::list : Purpose::count;
   return std::vector{task};
 }
@@ -94,7 +108,11 @@ void WholeDatabase::begin_task(Tour& tour) {
 /// many are needed to fill a SCAN answer: one in a large database, but hundreds in a small one.
 void WholeDatabase::start_walks(Tour& tour) {
   const Task& task = tour.tasks.back();
-  const auto width = std::clamp<std::size_t>(2 * tour.walks.size(), 1, limits::redis_walks);
+  auto width = std::clamp<std::size_t>(2 * tour.walks.size(), 1, limits::redis_walks);
+  if (task.purpose == Purpose::list) {
+    const std::size_t page = std::min(tour.sum.seen / (tour.partition + 1) + 1, task.search.count);
+    width = std::min(width, limits::redis_listing_records / page);
+  }
   tour.walking = std::min<std::size_t>(width, partitions(task) - tour.partition);
   tour.walks.clear();
   const auto ended = [this, &tour] {
@@ -114,18 +132,27 @@ void WholeDatabase::on_walks_ended(Tour& tour) {
     PartitionWalk::Outcome& part = walk->outcome();
     if (!part.failure.empty()) return finish(tour, part.failure);
     std::ranges::move(part.keys, std::back_inserter(sum.keys));
+    if (sum.listed.empty()) sum.listed.swap(part.listed);
+    sum.listed += part.listed;
+    sum.found += part.found;
     sum.bytes += part.bytes;
     sum.seen += part.seen;
     sum.next = part.next;
-    if (task.purpose == Purpose::list && sum.is_too_large()) {
-      return finish(tour, error_reply(too_many_keys));
+    if (task.purpose == Purpose::list && sum.is_too_large(task)) {
+      return finish(tour, refusal_of_list(task));
     }
     if (sum.next != 0 || ++tour.partition == partitions(task)) return end_task(tour);
-    if (task.purpose == Purpose::page && (sum.seen >= task.search.count || sum.is_too_large())) {
+    if (task.purpose == Purpose::page &&
+        (sum.seen >= task.search.count || sum.is_too_large(task))) {
       sum.next = bounds_of(PartitionId{tour.partition}, partitions(task)).first.value >>
                  (64 - cursor_bits);
       return end_task(tour);
     }
+  }
+  std::size_t listed_bytes = 0;
+  for (const auto& [connection, each] : tours_) listed_bytes += each.sum.listed.size();
+  if (!sum.listed.empty() && listed_bytes > context_.memory.redis_bytes) {
+    return finish(tour, error_reply("TRYAGAIN too many KEYS commands are running; use SCAN"));
   }
   start_walks(tour);
 }
@@ -133,6 +160,10 @@ void WholeDatabase::on_walks_ended(Tour& tour) {
 void WholeDatabase::end_task(Tour& tour) {
   const std::vector<Bytes>& found = tour.sum.keys;
   const Purpose purpose = tour.tasks.back().purpose;
+  if (purpose == Purpose::list) {
+    tour.sum.listed.insert(0, '*' + std::to_string(tour.sum.found) + "\r\n");
+    return finish(tour, std::move(tour.sum.listed));
+  }
   if (purpose == Purpose::erase || (tour.draws_key && found.empty())) {
     tour.walks.clear();
     tour.tasks.back().search.cursor = tour.sum.next;
@@ -147,10 +178,8 @@ void WholeDatabase::end_task(Tour& tour) {
   } else if (tour.draws_key) {
     found.empty() ? reply.null() : reply.bulk(found[context_.random.below(found.size())]);
   } else {
-    if (purpose == Purpose::page) {
-      reply.array(2);
-      reply.bulk(std::to_string(tour.sum.next));
-    }
+    reply.array(2);
+    reply.bulk(std::to_string(tour.sum.next));
     reply.array(found.size());
     for (const Bytes& key : found) reply.bulk(key);
   }

@@ -167,8 +167,8 @@ struct Context {
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   OrderFlush order_flush = {};
-  Tracker* tracker = nullptr;                 ///< this shard's tracker; it sets this itself
-  feed::KeyJournal* journal = nullptr;        ///< the changes of this shard's copies
+  Tracker* tracker = nullptr;           ///< this shard's tracker; it sets this itself
+  feed::KeyJournal* journal = nullptr;  ///< the changes of this shard's copies
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};

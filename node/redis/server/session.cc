@@ -403,7 +403,12 @@ Done Session::await() {
 void Session::answer(Bytes bytes) {
   if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
   stopwatch_.end(bytes);
-  if (!caller_.is_muted || confirms_subscription(caller_, bytes)) output_ += bytes;
+  if (caller_.is_muted && !confirms_subscription(caller_, bytes)) return;
+  if (output_.empty() && bytes.size() > limits::redis_window_bytes) {
+    output_ = std::move(bytes);
+  } else {
+    output_ += bytes;
+  }
 }
 
 void Session::end_input() {

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/redis_limits.h"
+#include "node/redis/keyless/whole_database.h"
 #include "tests/unit/redis/server/rig.h"
 
 using namespace coterie;
@@ -152,4 +153,17 @@ TEST_CASE("large commands take turns while a shard has little memory") {
   CHECK(paused_after(20ms) == "1");
   rig.server->on_closed(ConnectionId{3});
   CHECK(paused_after(10ms).empty());
+}
+
+TEST_CASE("KEYS lists what a connection can buffer, and refuses more") {
+  Rig rig(nullptr, {}, {.redis_bytes = 30'000}, [](redis::Context& context) {
+    redis::Extensions out;
+    out.push_back(std::make_unique<redis::WholeDatabase>(context));
+    return out;
+  });
+  rig("SELECT 1\nSET short 1\n");
+  for (char last = 'a'; last <= 'k'; ++last) rig("SET " + Bytes(999, 'x') + last + " 1\n");
+  CHECK(rig("KEYS s*\nKEYS none\n") == "*1 $5 short *0 ");
+  CHECK(rig("KEYS *[a-j]\n").starts_with("*10 $1000 x"));
+  CHECK(rig("KEYS *\n").ends_with("2000000 keys or 10000 bytes; use SCAN "));
 }
