@@ -1,5 +1,6 @@
 storage_sources = files(
   'file_names.cc', 'key_check.cc',
+  'counts/shard_counts.cc', 'counts/weight.cc', 'engine/recounter.cc',
   'engine/checkpoint_parts.cc', 'engine/checkpoint_schedule.cc', 'engine/checkpointer.cc',
   'engine/compactor.cc', 'engine/damaged_partitions.cc', 'engine/log_store.cc', 'engine/merger.cc',
   'engine/partition_sizes.cc', 'engine/shard_data.cc', 'engine/size_sample.cc', 'engine/snapshots.cc',

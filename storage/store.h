@@ -21,6 +21,7 @@
 #include "base/policy.h"
 #include "base/spare_buffers.h"
 #include "storage/records/merkle_tree.h"
+#include "storage/records/record_counts.h"
 
 namespace coterie {
 
@@ -66,6 +67,9 @@ struct Write {
   /// True if a read or a delete needs the write, although it may take space. A full store accepts
   /// it until the space that is reserved for deletes is nearly spent.
   bool uses_reserve = false;
+  /// The weight of the old record (storage/counts/weight.h). Without it, the store reads that
+  /// record again.
+  std::optional<Weight> old_weight = {};
 };
 
 inline bool needs_room(const Write& write) {
@@ -77,6 +81,7 @@ inline bool needs_room(const Write& write) {
 enum class Detail : std::uint8_t { whole, outline, key };
 
 class PinnedTable;
+class ShardCounts;
 class StoreSnapshot;
 
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
@@ -293,6 +298,9 @@ class Store {
   /// the partitions. Empty ones are left out. The call reads no data, but begins to measure the
   /// partitions that have changed. So call it regularly.
   [[nodiscard]] virtual std::vector<PartitionBytes> partition_bytes() { return {}; }
+  /// Returns the keys and bytes of each bucket (storage/counts/shard_counts.h). Each append updates
+  /// them. Returns null if this store does not count.
+  [[nodiscard]] virtual ShardCounts* counts() { return nullptr; }
   /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
   /// called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;

@@ -150,7 +150,10 @@ class Draft {
   void set_shown_ms(std::uint64_t time_ms) { shown_ms_ = time_ms; }
   /// Adds up to `most` pages that the draft lacks to Pages::missing().
   void want_pages(std::size_t most) { tree_.probe_all(pages_.missing().size() + most); }
-  void set_large_changes(bool has) { has_large_changes_ = has; }
+  void set_large_changes(bool has) {
+    has_large_changes_ = has;
+    if (has) pages_.allow_counts();
+  }
   void set_contested(bool was) { was_contested_ = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes. That of a large
   /// change is cut off somewhere above limits::large_change_journal_bytes.

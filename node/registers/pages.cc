@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "node/registers/large_change_limits.h"
+#include "storage/counts/weight.h"
 
 namespace coterie::registers {
 namespace {
@@ -41,13 +42,40 @@ Pages::Pages(Register& from, Options options)
       dropped_(std::move(from.dropped)),
       version_(std::max(from.page_counter, options_.floor) + 1),
       last_number_(version_),
+      may_count_(from.is_counted),
       finished_drops_(dropped_.size()) {
   std::erase_if(
       held_, [this](const HeldPage& held) { return held.page.version <= options_.stored_through; });
   for (const HeldPage& held : held_) held_bytes_ += held.record.size();
 }
 
+/// Updates the counts in the links to changed pages, and returns the counts of the whole subtree.
+RecordCounts Pages::count_records(Page& page) {
+  RecordCounts sum;
+  for (const RegisterEntry& entry : page.entries) sum += counts_of(entry, options_.key);
+  for (PageLink& link : page.links) {
+    const auto child = slots_.find(link.page.number);
+    if (child != slots_.end() && child->second.is_changed) {
+      link.counts = count_records(child->second.page);
+    }
+    sum += link.counts;
+  }
+  return sum;
+}
+
+RecordCounts Pages::count_changes() {
+  for (auto& [number, each] : slots_) {
+    if (each.is_changed) each.page.is_counted = may_count_ && records_in(each.page) > 0;
+  }
+  root_.page.is_counted = may_count_ && root_.page.height > 0;
+  return root_.page.is_counted ? count_records(root_.page) : RecordCounts();
+}
+
 void Pages::move_into(Register& to) {
+  const RecordCounts counts = count_changes();
+  to.is_counted = root_.page.is_counted;
+  to.redis_keys.reset();
+  if (to.is_counted && counts.records == records_in(root_.page)) to.redis_keys = counts.redis_keys;
   std::erase_if(held_, [this](const HeldPage& held) {
     const auto found = slots_.find(held.page.number);
     return found != slots_.end() && found->second.is_changed;
@@ -72,10 +100,12 @@ HeldPage Pages::hold(const PageName& name, Page& page) {
 }
 
 Register Pages::snapshot() {
+  count_changes();
   Register out{.entries = root().entries,
                .height = root().height,
                .links = root().links,
-               .page_counter = last_number_};
+               .page_counter = last_number_,
+               .is_counted = root().is_counted};
   std::map<std::uint64_t, HeldPage> shown;
   for (const HeldPage& held : held_) shown[held.page.number] = held;
   for (auto& [number, each] : slots_) {

@@ -49,6 +49,11 @@ class Pages {
   Pages(Register& from, Options options);
   /// Moves the B-tree into `to`, with the changed pages in `to.held`. Call nothing else afterwards.
   void move_into(Register& to);
+  /// Says that all members can read PageLink::counts.
+  void allow_counts() { may_count_ = true; }
+  /// Updates the counts in the links to changed pages, if they are allowed. Call this before such
+  /// pages are encoded. Returns the counts of the whole tree, if it has pages.
+  RecordCounts count_changes();
 
   [[nodiscard]] const Page& root() const { return root_.page; }
   /// Returns the page, loading it if necessary. If loading fails, returns null and is_stuck()
@@ -128,6 +133,7 @@ class Pages {
   [[nodiscard]] Slot& slot(std::uint64_t number) { return number == 0 ? root_ : slots_[number]; }
   [[nodiscard]] BytesView record_of(const PageName& name);
   [[nodiscard]] HeldPage hold(const PageName& name, Page& page);
+  RecordCounts count_records(Page& page);
 
   Options options_;
   Slot root_;
@@ -137,6 +143,7 @@ class Pages {
   std::vector<DroppedPage> dropped_;
   std::uint64_t version_;
   std::uint64_t last_number_;
+  bool may_count_;
   std::forward_list<Bytes> kept_;
   std::vector<std::pair<Slot*, Slot>> saved_;
   // The number of pages in dropped_ before the current change. undo() shortens the list to this

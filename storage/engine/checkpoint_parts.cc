@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "storage/counts/shard_counts.h"
 
 namespace coterie {
 
@@ -46,6 +47,7 @@ void CheckpointParts::begin() {
   if (values_->is_allowed()) choose_kept();
   next_.record = frozen_->overlay.entries(Space::records).begin();
   leaves_ = sorted(frozen_->leaves);
+  next_.counts = frozen_->counts.begin();
   next_.other = frozen_->overlay.entries(other_spaces.front()).begin();
 }
 
@@ -95,6 +97,11 @@ void CheckpointParts::add_partition(Part& part) {
   if (const auto* next = next_.record.entry()) partition = partition_of(next->key());
   if (next_.leaf < leaves_.size())
     partition = std::min(partition, leaves_[next_.leaf].partition.value);
+  if (next_.counts != frozen_->counts.end() && next_.counts->first.value <= partition) {
+    partition = next_.counts->first.value;
+    part.counts.push_back({ShardCounts::meta_key(next_.counts->first), next_.counts->second});
+    ++next_.counts;
+  }
   for (; const auto* entry = next_.record.entry(); next_.record.advance()) {
     if (partition_of(entry->key()) != partition) break;
     add(part, {.space = Space::records, .key = entry->key(), .value = entry->value()});
@@ -135,7 +142,8 @@ Result<void> CheckpointParts::commit_next() {
   const Place from = next_;
   Part part;
   const auto has_more = [&] {
-    return next_.record.entry() != nullptr || next_.leaf < leaves_.size();
+    return next_.record.entry() != nullptr || next_.leaf < leaves_.size() ||
+           next_.counts != frozen_->counts.end();
   };
   const bool has_records = has_more();
   if (!has_records && !left_out_) return left_out_;
@@ -146,6 +154,10 @@ Result<void> CheckpointParts::commit_next() {
     add(part, {.space = Space::trees, .key = leaf.key, .value = leaf.value});
   }
   if (!has_more() && left_out_) add_others(part);
+  // ValueFiles::commit() sorts the entries of Space::meta.
+  for (const auto& counts : part.counts) {
+    add(part, {.space = Space::meta, .key = counts.key, .value = counts.value});
+  }
   const bool is_last = !has_more() && next_.other_space == other_spaces.size();
   auto done =
       values_->commit({.entries = part.entries,

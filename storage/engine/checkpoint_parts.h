@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -23,11 +24,13 @@ struct Frozen {
   // The changed leaves of the Merkle trees, as they were at the checkpoint's log position.
   std::vector<StoredLeaf> leaves;
   LogPosition position;
+  // The stored form of the changed counts at that position. nullopt erases a partition's counts.
+  std::map<PartitionId, std::optional<Bytes>> counts = {};
 };
 
 /// Commits a checkpoint's overlay to the table in key order, in several commits called parts. A
 /// part needs little memory, and writers are paced by the parts that are done.
-/// The records of a partition and the leaves of its tree go into the same part.
+/// The records of a partition, the leaves of its tree and its counts go into the same part.
 ///
 /// Only the last part stores the new log position. If a crash comes between two parts, the next
 /// start replays the log from the old position over the table. The result is right, because the log
@@ -72,6 +75,7 @@ class CheckpointParts {
   struct Part {
     std::vector<Table::Entry> entries;
     std::vector<LeafBytes> leaves;
+    std::vector<LeafBytes> counts;
     std::size_t pieces = 0;  // the number of partitions, plus that of the other entries
     std::size_t bytes = 0;   // of the keys and values in `entries` that must be written
   };
@@ -99,6 +103,7 @@ class CheckpointParts {
     std::size_t moved = 0;  // the number of overlay records before this place
     EntryTree::Cursor record;
     std::size_t leaf = 0;
+    std::map<PartitionId, std::optional<Bytes>>::const_iterator counts;
     std::size_t other_space = 0;
     EntryTree::Cursor other;
   };

@@ -23,6 +23,7 @@ void Checkpointer::freeze(Frozen frozen) {
   }
   frozen_->overlay.merge(frozen.overlay);
   frozen_->leaves.insert(frozen_->leaves.end(), frozen.leaves.begin(), frozen.leaves.end());
+  for (auto& [partition, counts] : frozen.counts) frozen_->counts[partition] = std::move(counts);
 }
 
 bool Checkpointer::may_begin() const {

@@ -47,6 +47,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
           },
           parts.pages, parts.clock, parts.timers),
       sizes_(parts, data_, checkpointer_, value_upkeep_.files(), [this] { arm_turn_end(); }),
+      recounter_(parts, data_, [this] { on_recount_step(); }),
       health_(parts, data_, *value_upkeep_.files(), options_),
       snapshots_(snapshots_parts()),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
@@ -174,6 +175,7 @@ void LogStore::begin(RecoveredLog log) {
   // segments in use.
   freeze();
   deepening_.on_change();
+  recounter_.on_change();
   merger_.convert();
   arm_turn_end();
 }
@@ -247,7 +249,9 @@ Result<LogPosition> LogStore::append(std::span<Write> writes) {
 LogPosition LogStore::take(std::span<Write> writes) {
   const auto stored = values_.pack(writes);
   const auto position = committer_->add(stored, stored.data() != writes.data());
-  for (auto& write : stored) {
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    Write& write = stored[i];
+    data_.count(writes[i], false);
     snapshots_.on_write(write);
     sizes_.on_write(write);
     data_.apply(position, write);
@@ -255,6 +259,7 @@ LogPosition LogStore::take(std::span<Write> writes) {
   arm_turn_end();
   schedule_.on_write();
   deepening_.on_change();
+  recounter_.on_change();
   if (schedule_.is_full()) freeze();
   return position;
 }
@@ -285,7 +290,9 @@ const PartitionTree* LogStore::tree(PartitionId partition) const {
 bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                          const TreeCell& cell) {
   const bool is_mended = data_.trees().mend_leaf(partition, depth, leaf, cell);
+  if (is_mended) data_.counts().distrust(partition);
   deepening_.on_change();
+  recounter_.on_change();
   return is_mended;
 }
 
@@ -361,6 +368,14 @@ void LogStore::freeze() {
   request_sync();
 }
 
+void LogStore::on_recount_step() {
+  arm_turn_end();
+  if (data_.counts().wants_recount() || !data_.active().is_empty()) return;
+  // Only a checkpoint stores the new counts, and it needs a write. This key never exists.
+  Write nothing{.space = Space::meta, .key = Bytes(ShardCounts::meta_prefix)};
+  (void)append({&nothing, 1});
+}
+
 void LogStore::continue_checkpoint() {
   if (committer_->waits_for_room()) {
     checkpointer_.log_waits_for_room(synced());
@@ -389,12 +404,12 @@ void LogStore::on_progress() {
 
 /// Frees the part of the log that a checkpoint has moved to the table.
 void LogStore::recycle_log() {
-  if (checkpointer_.committed() <= recycled_) return;
-  recycled_ = checkpointer_.committed();
+  if (checkpointer_.committed() <= marks_.recycled) return;
+  marks_.recycled = checkpointer_.committed();
   room_.renew();
-  committer_->recycle(recycled_);
+  committer_->recycle(marks_.recycled);
   value_upkeep_.on_checkpoint();
-  if (recycled_ == last() && !closing_.has_begun) data_.memory().release(options_.at_rest);
+  if (marks_.recycled == last() && !closing_.has_begun) data_.memory().release(options_.at_rest);
 }
 
 void LogStore::update_health() {
@@ -408,7 +423,7 @@ void LogStore::update_health() {
 
 void LogStore::compact(const CompactionTurn& turn) {
   if (closing_.has_begun || compactor_.is_under_way()) return;
-  compact_from_ = last();
+  marks_.compact_from = last();
   compactor_.start(turn);
 }
 
@@ -419,7 +434,7 @@ bool LogStore::cancel_compaction() {
 /// Moves the latest deletes into the table, so that a compaction does not copy their records.
 /// Returns true once they are there, or if the table cannot take them.
 bool LogStore::prepare_compaction() {
-  if (checkpointer_.committed() >= compact_from_ || data_.overlay_records() == 0) return true;
+  if (checkpointer_.committed() >= marks_.compact_from || data_.overlay_records() == 0) return true;
   if (checkpointer_.full() || health_.state() == StoreState::stopped) return true;
   freeze();
   return false;
@@ -442,6 +457,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   compactor_.cancel();
   merger_.stop();
   sizes_.stop();
+  recounter_.stop();
   value_upkeep_.stop();
   snapshots_.give_up_all("it is stopping");
   closing_.done = std::move(done);

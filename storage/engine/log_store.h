@@ -14,6 +14,7 @@
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/merger.h"
 #include "storage/engine/partition_sizes.h"
+#include "storage/engine/recounter.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/snapshots.h"
 #include "storage/engine/store_health.h"
@@ -70,6 +71,7 @@ class LogStore final : public Store {
                                const TreeCell& cell) override;
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] std::vector<PartitionBytes> partition_bytes() override { return sizes_.report(); }
+  [[nodiscard]] ShardCounts* counts() override { return &data_.counts(); }
   [[nodiscard]] Backlog backlog() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void compact(const CompactionTurn& turn) override;
@@ -114,6 +116,7 @@ class LogStore final : public Store {
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }
   void freeze();
   void continue_checkpoint();
+  void on_recount_step();
   void on_progress();
   void recycle_log();
   void update_health();
@@ -126,6 +129,10 @@ class LogStore final : public Store {
   struct Recovery {
     std::string note;
     bool had_table_losses = false;
+  };
+  struct Marks {
+    LogPosition compact_from;  // a compaction begins when the table has the log up to here
+    LogPosition recycled;      // log segments were freed up to this position
   };
   /// The state of close().
   struct Closing {
@@ -155,18 +162,18 @@ class LogStore final : public Store {
   CheckpointSchedule schedule_;
   TreeDeepening deepening_;
   PartitionSizes sizes_;
+  Recounter recounter_;
   DamagedPartitions damaged_;
   StoreHealth health_;
   StoreSnapshots snapshots_;
   TableRoom room_;
   Compactor compactor_;
   Merger merger_;
-  LogPosition compact_from_;  // a compaction begins when the table has the log up to here
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   Recovery recovery_;
   std::function<void()> handler_;
-  News told_;             // the store's state when the progress handler was last called
-  LogPosition recycled_;  // log segments were freed up to this position
+  News told_;  // the store's state when the progress handler was last called
+  Marks marks_;
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;
   SingleTimer close_timer_;

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "storage/counts/weight.h"
+#include "storage/records/record.h"
+
 namespace coterie {
 
 ShardData::ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
@@ -11,7 +14,8 @@ ShardData::ShardData(const Table& table, const Checkpointer& checkpointer, Worke
       values_(values),
       memory_(worker),
       active_(memory_.make_overlay()),
-      trees_(partitions) {}
+      trees_(partitions),
+      counts_(partitions) {}
 
 const OverlayEntry* ShardData::find(Space space, BytesView key) const {
   if (const auto* entry = active_->find(space, key)) return entry;
@@ -77,6 +81,66 @@ std::uint64_t ShardData::leaf_hash_of(const Write& write) const {
   return loaded ? stored_leaf_hash(write.key, loaded->value) : 0;
 }
 
+TreeCell ShardData::root_of(PartitionId partition) const {
+  const PartitionTree* tree = trees_.tree(partition);
+  return tree == nullptr ? TreeCell() : tree->root();
+}
+
+Result<void> ShardData::load_counts(std::uint32_t partitions) {
+  for (PartitionId partition; partition.value < partitions; ++partition.value) {
+    if (trees_.tree(partition) == nullptr) continue;
+    const auto stored = table_.get(Space::meta, ShardCounts::meta_key(partition));
+    if (!stored) return std::unexpected(stored.error());
+    counts_.restore(partition, root_of(partition), *stored);
+  }
+  return {};
+}
+
+/// Returns nullopt if the record is damaged, or if its weight needs values that may not be read.
+std::optional<Weight> ShardData::weigh_stored(BytesView key, BytesView stored,
+                                              bool may_read_values) const {
+  ShardValues::Buffers buffers;
+  const auto load = [&](Detail detail) {
+    return values_.load({.space = Space::records, .key = key}, stored, ShardValues::Source::table,
+                        detail, buffers);
+  };
+  auto loaded = load(Detail::outline);
+  if (loaded && loaded->is_outline && !loaded->value_bytes) {
+    if (!may_read_values) return std::nullopt;
+    loaded = load(Detail::whole);
+  }
+  if (!loaded || !open_record(key, loaded->value)) return std::nullopt;
+  Weight weight = weigh(key, loaded->value);
+  if (!weight.is_empty()) weight.counts.bytes += loaded->value_bytes.value_or(0);
+  return weight;
+}
+
+std::optional<Weight> ShardData::weight_before(const Write& write) const {
+  if (write.replaces_damaged) return std::nullopt;
+  if (write.old_weight) return write.old_weight;
+  if (write.value && write.old_leaf_hash == 0) return Weight();
+  const auto* entry = find(Space::records, write.key);
+  const auto stored = entry != nullptr ? Result<std::optional<BytesView>>(entry->value())
+                                       : table_.get(Space::records, write.key);
+  if (!stored) return std::nullopt;
+  // Erasures come in large batches, which must not wait for large values.
+  return *stored ? weigh_stored(write.key, **stored, write.value.has_value()) : Weight();
+}
+
+void ShardData::count(const Write& write, bool is_packed) {
+  if (write.space != Space::records) return;
+  const bool is_same_version = write.old_leaf_hash == write.new_leaf_hash;
+  if (write.value && is_same_version && !write.replaces_damaged) return;
+  const std::optional<Weight> before = weight_before(write);
+  std::optional<Weight> after = Weight();
+  if (write.value) {
+    after =
+        is_packed ? weigh_stored(write.key, *write.value, true) : weigh(write.key, *write.value);
+  }
+  if (before && after) return counts_.change(write.key, *before, *after);
+  counts_.distrust(counts_.partition_of(write.key));
+}
+
 void ShardData::apply(LogPosition position, Write& write) {
   const bool is_damaged = write.space == Space::records && write.replaces_damaged;
   if (write.space == Space::records && !is_damaged) {
@@ -98,6 +162,9 @@ void ShardData::recount(BytesView key) {
 Frozen ShardData::freeze(LogPosition position) {
   Frozen frozen{
       .overlay = std::move(*active_), .leaves = trees_.take_changed(), .position = position};
+  for (const PartitionId partition : counts_.take_changed()) {
+    frozen.counts[partition] = counts_.encode(partition, root_of(partition));
+  }
   active_ = memory_.make_overlay();
   return frozen;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "storage/counts/shard_counts.h"
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/shard_trees.h"
 #include "storage/engine/shard_values.h"
@@ -56,6 +57,11 @@ class ShardData {
   /// Returns the leaf hash of a record that the log has in its stored form.
   [[nodiscard]] std::uint64_t leaf_hash_of(const Write& write) const;
 
+  /// Loads the counts that the last checkpoint stored. The trees must be loaded already.
+  [[nodiscard]] Result<void> load_counts(std::uint32_t partitions);
+  /// Updates the counts for a write. Call this just before apply(). `is_packed` says that the value
+  /// has its stored form.
+  void count(const Write& write, bool is_packed);
   /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
   /// position of its append in the log. May move the value out of `write`.
   void apply(LogPosition position, Write& write);
@@ -65,6 +71,7 @@ class ShardData {
 
   [[nodiscard]] ShardTrees& trees() { return trees_; }
   [[nodiscard]] const ShardTrees& trees() const { return trees_; }
+  [[nodiscard]] ShardCounts& counts() { return counts_; }
   [[nodiscard]] const Overlay& active() const { return *active_; }
   [[nodiscard]] OverlayMemory& memory() { return memory_; }
   /// The combined size of the active overlay and the one that is being checkpointed.
@@ -74,6 +81,10 @@ class ShardData {
  private:
   [[nodiscard]] const OverlayEntry* find(Space space, BytesView key) const;
   void recount(BytesView key);
+  [[nodiscard]] std::optional<Weight> weigh_stored(BytesView key, BytesView stored,
+                                                   bool may_read_values) const;
+  [[nodiscard]] std::optional<Weight> weight_before(const Write& write) const;
+  [[nodiscard]] TreeCell root_of(PartitionId partition) const;
 
   const Table& table_;
   const Checkpointer& checkpointer_;
@@ -82,6 +93,7 @@ class ShardData {
   OverlayMemory memory_;
   std::unique_ptr<Overlay> active_;
   ShardTrees trees_;
+  ShardCounts counts_;
 };
 
 }  // namespace coterie

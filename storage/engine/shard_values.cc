@@ -77,10 +77,13 @@ Result<ShardValues::Loaded> ShardValues::load(ValueName name, BytesView stored, 
                                   ? reference->outline
                                   : packer_.stored_outline(name, stored, true, buffers.from_file);
     // If the outline is damaged, the whole value may still be good.
+    std::optional<std::uint32_t> left_out;
     const auto value = outline.empty()
                            ? std::nullopt
-                           : packer_.unpack_outline(name.key, outline, buffers.unpacked);
-    if (value && peek_digest(name.key, *value)) return Loaded{.value = *value, .is_outline = true};
+                           : packer_.unpack_outline(name.key, outline, buffers.unpacked, &left_out);
+    if (value && peek_digest(name.key, *value)) {
+      return Loaded{.value = *value, .is_outline = true, .value_bytes = left_out};
+    }
   }
   if (reference) {
     const auto read = reader_.read(*reference, buffers.from_file);

@@ -25,6 +25,8 @@ class ShardValues {
   struct Loaded {
     BytesView value;
     bool is_outline = false;
+    /// The size of the values that an outline leaves out, if the outline says so.
+    std::optional<std::uint32_t> value_bytes = {};
   };
   enum class Source : std::uint8_t { memory, table };
 

@@ -175,6 +175,7 @@ Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> wri
       write.new_leaf_hash = data.leaf_hash_of(write);
       write.replaces_damaged = old->value.has_value() && write.old_leaf_hash == 0;
     }
+    data.count(write, true);
     data.apply(position, write);
   }
   return {};
@@ -201,6 +202,9 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   if (!table) return std::unexpected(std::move(table).error());
   const auto losses = TableLosses::take(parts.table, data, options);
   if (!losses) return std::unexpected(losses.error());
+  if (auto done = data.load_counts(options.partitions); !done) {
+    return std::unexpected(std::move(done).error());
+  }
   if (auto done = make_directories(parts.files, options.directory); !done) {
     return std::unexpected(std::move(done).error());
   }

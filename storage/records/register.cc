@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "storage/records/record.h"
+#include "storage/records/register_skim.h"
 
 namespace coterie {
 namespace {
@@ -152,7 +153,7 @@ bool has_marks(const Register& value) {
 }
 
 bool has_redis_numbers(const Register& value) {
-  return value.flushes != 0 || value.redis_keys;
+  return value.flushes != 0 || value.redis_keys || value.is_counted;
 }
 
 void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
@@ -199,12 +200,49 @@ bool read_marks(ByteReader& reader, TransactionMarks& marks) {
   return true;
 }
 
+void write_link_counts(ByteWriter& writer, const Register& value) {
+  writer.u8(1);
+  for (const PageLink& link : value.links) {
+    writer.varint(link.counts.records);
+    writer.varint(link.counts.expiring_records);
+    writer.varint(link.counts.redis_keys);
+    writer.varint(link.counts.expiring_redis_keys);
+    writer.varint(link.counts.bytes);
+  }
+}
+
+bool read_link_counts(ByteReader& reader, Register& value) {
+  value.is_counted = reader.u8() == 1;
+  for (PageLink& link : value.links) {
+    link.counts = {.records = reader.varint(),
+                   .expiring_records = reader.varint(),
+                   .redis_keys = reader.varint(),
+                   .expiring_redis_keys = reader.varint(),
+                   .bytes = reader.varint()};
+  }
+  return value.is_counted;
+}
+
+void skip_clients(ByteReader& reader) {
+  for (std::uint64_t clients = reader.varint(); reader.ok() && clients > 0; --clients) {
+    (void)reader.u64();
+    (void)reader.varint();
+    (void)reader.varint();
+    for (std::uint64_t outcomes = reader.varint(); reader.ok() && outcomes > 0; --outcomes) {
+      (void)reader.varint();
+      (void)reader.varint();
+      (void)reader.sized();
+    }
+  }
+}
+
 /// A register ends as early as it can, so that releases without the later parts can read it.
 void write_optional_parts(ByteWriter& writer, const Register& value) {
   if (has_marks(value) || has_redis_numbers(value)) write_marks(writer, value.marks);
   if (!has_redis_numbers(value)) return;
   writer.varint(value.flushes);
   writer.varint(value.redis_keys ? *value.redis_keys + 1 : 0);
+  if (value.is_counted) write_link_counts(writer, value);
 }
 
 bool read_optional_parts(ByteReader& reader, Register& value) {
@@ -213,6 +251,7 @@ bool read_optional_parts(ByteReader& reader, Register& value) {
   if (reader.left() == 0) return has_marks(value);
   value.flushes = reader.varint();
   if (const std::uint64_t keys = reader.varint(); keys != 0) value.redis_keys = keys - 1;
+  if (reader.left() != 0) return read_link_counts(reader, value);
   return has_redis_numbers(value);
 }
 
@@ -304,6 +343,30 @@ Result<Register> decode_register(BytesView key, BytesView bytes) {
       !read_clients(reader, out->clients) || !read_pages(reader, *out) ||
       !read_optional_parts(reader, *out) || !reader.finished()) {
     return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
+  }
+  return out;
+}
+
+std::optional<Register> skim_register(BytesView bytes,
+                                      const std::function<void(const RegisterEntry&)>& visit) {
+  std::optional<Register> out;
+  if (!is_register(bytes)) return out;
+  ByteReader reader(bytes.substr(2, bytes.size() - 2 - sizeof(std::uint64_t)));
+  Register& value = out.emplace();
+  const bool has_ballots = read_optional(reader.sized(), value.accepted) &&
+                           read_optional(reader.sized(), value.promised);
+  value.revision = reader.varint();
+  for (std::uint64_t left = reader.varint(); reader.ok() && left > 0; --left) {
+    visit({.sort_key = reader.sized(),
+           .revision = reader.varint(),
+           .expires_ms = reader.varint(),
+           .value = reader.sized(),
+           .owns = reader.sized()});
+  }
+  skip_clients(reader);
+  if (!has_ballots || !read_pages(reader, value) || !read_optional_parts(reader, value) ||
+      !reader.finished()) {
+    out.reset();
   }
   return out;
 }

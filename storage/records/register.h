@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "storage/records/record_counts.h"
 
 namespace coterie {
 
@@ -61,6 +62,8 @@ struct PageLink {
   PageName page;
   std::uint64_t records = 0;
   std::uint64_t expires_ms = 0;  ///< earliest expiry in the child's subtree; 0 if nothing expires
+  /// The counts of the subtree. Pages without Register::is_counted are left out.
+  RecordCounts counts = {};
 
   bool operator==(const PageLink&) const = default;
 };
@@ -175,6 +178,8 @@ struct Register {
   std::uint64_t flushes = 0;  ///< Bucket::flushes at the register's last change
   /// The number of Redis keys, if `height` is not 0 and they have been counted.
   std::optional<std::uint64_t> redis_keys = {};
+  /// True if `links` have their counts. In a page, it also says that the link above counts it.
+  bool is_counted = false;
 
   bool operator==(const Register&) const = default;
 };

@@ -3,11 +3,43 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/packing/compression.h"
 #include "storage/records/record.h"
 
 namespace coterie {
+namespace {
+
+constexpr std::uint64_t outline_size_seed = 0x636f746572696533;
+
+/// Adds the size of the values that an outline leaves out. An outline cannot tell a delete from a
+/// part of a counter, so a record with either gets no size.
+void append_value_bytes(BytesView record, Bytes& outline) {
+  const auto decoded = decode_checked_record(record);
+  if (!decoded) return;
+  std::size_t bytes = 0;
+  for (const Sibling& sibling : decoded->siblings) {
+    if (sibling.is_delete) return;
+    bytes += sibling.value.size();
+  }
+  ByteWriter writer(outline);
+  writer.u32(static_cast<std::uint32_t>(bytes));
+  writer.u64(hash64(outline, outline_size_seed));
+}
+
+std::optional<std::uint32_t> take_value_bytes(BytesView& outline) {
+  constexpr std::size_t added_bytes = sizeof(std::uint32_t) + sizeof(std::uint64_t);
+  if (outline.size() < added_bytes) return std::nullopt;
+  ByteReader reader(outline.substr(outline.size() - added_bytes));
+  const std::uint32_t bytes = reader.u32();
+  const BytesView covered = outline.substr(0, outline.size() - reader.left());
+  if (reader.u64() != hash64(covered, outline_size_seed)) return std::nullopt;
+  outline.remove_suffix(added_bytes);
+  return bytes;
+}
+
+}  // namespace
 
 /// The parts of a packed value (docs/reference/storage-formats.md).
 struct Packer::Envelope {
@@ -118,8 +150,12 @@ std::optional<BytesView> Packer::unpack(ValueName name, BytesView stored, Bytes&
   return unwrap(name, stored, false, buffer);
 }
 
-std::optional<BytesView> Packer::unpack_outline(BytesView key, BytesView stored, Bytes& buffer) {
-  return unwrap({.space = Space::records, .key = key}, stored, true, buffer);
+std::optional<BytesView> Packer::unpack_outline(BytesView key, BytesView stored, Bytes& buffer,
+                                                std::optional<std::uint32_t>* value_bytes) {
+  auto outline = unwrap({.space = Space::records, .key = key}, stored, true, buffer);
+  const auto left_out = outline ? take_value_bytes(*outline) : std::nullopt;
+  if (value_bytes != nullptr) *value_bytes = left_out;
+  return outline;
 }
 
 bool Packer::reseal(ValueName name, BytesView stored, Bytes& out) {
@@ -141,6 +177,7 @@ BytesView Packer::stored_outline(ValueName name, BytesView stored, bool is_trust
   // An outline gets a checksum of its own, which must not vouch for a damaged record.
   if (stored.size() < large_bytes_ || (!is_trusted && !open_record(name.key, stored))) return {};
   buffer = outline_of(name.key, stored);
+  append_value_bytes(stored, buffer);
   return buffer;
 }
 

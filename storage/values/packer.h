@@ -45,9 +45,11 @@ class Packer {
   [[nodiscard]] bool pack(ValueName name, BytesView value, Compression compression, Bytes& out);
   /// Returns the value, which points into `stored` or `buffer`, or nullopt if it is damaged.
   [[nodiscard]] std::optional<BytesView> unpack(ValueName name, BytesView stored, Bytes& buffer);
-  /// Like unpack(), for what stored_outline() has returned.
-  [[nodiscard]] std::optional<BytesView> unpack_outline(BytesView key, BytesView stored,
-                                                        Bytes& buffer);
+  /// Like unpack(), for what stored_outline() has returned. `value_bytes` gets the size of the
+  /// values that the outline leaves out, or nullopt if the outline does not have it.
+  [[nodiscard]] std::optional<BytesView> unpack_outline(
+      BytesView key, BytesView stored, Bytes& buffer,
+      std::optional<std::uint32_t>* value_bytes = nullptr);
   /// Replaces `out` by the same value under the newest key. Returns false if the value has this key
   /// already, if it cannot be decrypted, or if there is no key.
   [[nodiscard]] bool reseal(ValueName name, BytesView stored, Bytes& out);

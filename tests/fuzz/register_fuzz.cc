@@ -4,7 +4,10 @@
 
 #include "base/check.h"
 #include "node/registers/calls.h"
+#include "storage/counts/shard_counts.h"
+#include "storage/counts/weight.h"
 #include "storage/records/record.h"
+#include "storage/records/register_skim.h"
 
 using namespace coterie;
 
@@ -18,6 +21,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const Bytes again = encode_register("key", *decoded);
     check(decode_register("key", again) == *decoded, "a register comes back from its bytes");
   }
+  check(skim_register(sealed, [](const RegisterEntry&) {}) || !decode_register("key", sealed),
+        "each register can be skimmed");
+  (void)weigh(Bytes(13, '\0') + "\1k", sealed);
+  ShardCounts(1).restore(PartitionId{0}, {.hash = 1, .records = 1}, input);
   if (auto sight = registers::read_sight(input)) (void)registers::read_pages(input, *sight);
 
   const auto run = [input](const registers::Function& function, bool is_locked) {

@@ -5,12 +5,14 @@ BASE = ("base", "base/text", "base/wire")
 SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their implementations
 MACHINE = (*BASE, "base/env/*")
 RING = (*BASE, "ring/*")
-STORE = ("storage", "storage/records")  # the interface of a store, without the engine
+# The interface of a store, without the engine.
+STORE = ("storage", "storage/records", "storage/counts")
 NODE = (*SEAMS, "ring/*", "redis_formats", *STORE, "node/common")
 SHARD = (*NODE, "node/coordinator/*", "node/peers")
 CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
-         "node/control/*", "node/process", "node/service/activity", "node/shard", "node/transfer/*")
+         "node/control/*", "node/process", "node/service/activity", "node/shard",
+         "node/shard/sizes", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
 REST = (*NODE, "node/accounts", "node/config", "node/http", "node/rest/*", "node/service")
@@ -46,6 +48,7 @@ ARROWS = {
     "storage": (*SEAMS, "storage/records"),
     "storage/records": BASE,
     "storage/merging": (*BASE, "storage/records"),
+    "storage/counts": (*BASE, "storage/records", "storage/merging", "redis_formats"),
     "storage/log": (*SEAMS, *STORE),
     "storage/table": (*SEAMS, *STORE),
     "storage/runs": (*SEAMS, *STORE, "storage/table"),
@@ -77,7 +80,7 @@ ARROWS = {
     "node/coordinator": (*RING, "storage/records", "node/coordinator/*"),
     "node/coordinator/common": (*RING, "storage/records", "storage/merging", "node/registers/*"),
     "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
-                                      "node/registers", "node/replica"),
+                                      "node/registers", "node/replica", "redis_formats"),
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
@@ -97,13 +100,14 @@ ARROWS = {
     "node/redis/commands/streams": (*RING, "node/redis/commands", "node/redis/formats",
                                     "redis_formats"),
     "node/redis/formats": (*RING, "storage/records", "node/registers", "redis_formats/*"),
-    "node/redis/keyless": (*REDIS, "base/env/posix", "node/service/activity"),
+    "node/redis/keyless": (*REDIS, "base/env/posix", "node/service/activity", "node/shard/sizes"),
     "node/redis/lua": (*BASE, "redis_formats", "redis_formats/dump", "node/redis/commands",
                        "node/redis/formats"),
     "node/redis/merging": (*RING, "node/redis/commands", "node/redis/formats", "node/registers"),
     "node/redis/server": REDIS,
     "node/redis/tracking": (*REDIS, "node/feed"),
-    "node/registers": (*RING, "redis_formats", "storage/records", "node/registers/transactions"),
+    "node/registers": (*RING, "redis_formats", "storage/records", "storage/counts",
+                       "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records", "storage/merging"),
     "node/rest": (*REST, "base/env/posix", "node/shard"),
@@ -125,10 +129,11 @@ ARROWS = {
     "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
                           "node/coordinator/reads", "node/feed", "node/transfer/hinted_handoff",
                           "node/transfer/purge"),
+    "node/shard/sizes": (*SHARD, "storage/merging", "node/shard/copies"),
     "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",
                              "node/shard/copies"),
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
-                          "node/transfer/*"),
+                          "node/shard/sizes", "node/transfer/*"),
     "node/transfer": SEAMS,
     "node/transfer/anti_entropy": (*TRANSFER, "node/transfer/hinted_handoff"),
     "node/transfer/hinted_handoff": TRANSFER,
@@ -192,14 +197,15 @@ ONLY_HEADERS = {
 TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
-PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging",
+PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "storage/counts",
                 "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
                 "node/redis/merging", "node/rest/formats",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
-              "node/shard/snapshots/register_read", "node/http/message", "node/http/text")
+              "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
+              "node/http/message", "node/http/text")
 
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800

@@ -10,6 +10,8 @@ namespace coterie::registers {
 Graft::Graft(Pages& pages, std::size_t part_bytes) {
   Page& root = pages.change(0);
   root.dropped = pages.replaced();
+  pages.allow_counts();
+  pages.count_changes();
   // The order is by level, from the root down.
   std::vector<Page*> order = {&root};
   for (std::size_t index = 0; index < order.size(); ++index) {

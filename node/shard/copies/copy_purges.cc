@@ -131,7 +131,8 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
                 .key = Bytes(entry.key),
                 .old_leaf_hash = done->old_leaf_hash,
                 .new_leaf_hash = done->new_leaf_hash,
-                .frees_room = true};
+                .frees_room = true,
+                .old_weight = weight_of(entry.key, {.value = *stored})};
     if (!is_erased) write.value = std::move(done->record);
     if (auto appended = held_.writer().write(std::span(&write, 1)); !appended) {
       return std::unexpected(appended.error());

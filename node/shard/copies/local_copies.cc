@@ -44,7 +44,8 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     const auto appended = held_.writer().replace({.key = put.key,
                                                   .record = minted_,
                                                   .old_leaf_hash = minted->old_leaf_hash,
-                                                  .new_leaf_hash = minted->new_leaf_hash});
+                                                  .new_leaf_hash = minted->new_leaf_hash,
+                                                  .old_weight = weight_of(put.key, *stored)});
     if (!appended) {
       held_.redraw(copy);
       return std::unexpected(appended.error());
@@ -124,6 +125,7 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
   }
+  const auto old_weight = weight_of(key, *stored);
   if (merged->replaced_damaged && is_register(record)) {
     if (auto noted = held_.note_mute_register(copy); !noted) return std::unexpected(noted.error());
   }
@@ -139,7 +141,8 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .record = is_theirs ? record : merged->record,
                                  .old_leaf_hash = merged->old_leaf_hash,
                                  .new_leaf_hash = merged->new_leaf_hash,
-                                 .replaces_damaged = merged->replaced_damaged});
+                                 .replaces_damaged = merged->replaced_damaged,
+                                 .old_weight = old_weight});
 }
 
 Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "storage/counts/weight.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 
@@ -24,6 +25,11 @@ bool holds_no_data(BytesView key, BytesView record) {
 
 }  // namespace
 
+std::optional<Weight> weight_of(BytesView key, const Store::Stored& stored) {
+  if (!stored.value || stored.is_outline) return std::nullopt;
+  return weigh(key, *stored.value);
+}
+
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   Write* write = writes_.data();
   write->key.assign(replacement.key);
@@ -32,6 +38,7 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write->old_leaf_hash = replacement.old_leaf_hash;
   write->new_leaf_hash = replacement.new_leaf_hash;
   write->replaces_damaged = replacement.replaces_damaged;
+  write->old_weight = replacement.old_weight;
   auto position = write_with_notes();
   if (!position && position.error().code == ErrorCode::read_only) {
     write = writes_.data();

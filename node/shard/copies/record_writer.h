@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -11,6 +12,10 @@
 #include "storage/store.h"
 
 namespace coterie {
+
+/// Returns the Write::old_weight for a record whose checksum was verified. Call this before the
+/// store is used again.
+[[nodiscard]] std::optional<Weight> weight_of(BytesView key, const Store::Stored& stored);
 
 /// Writes the records of a shard's copies to the store. Puts, merges, repairs,
 /// streams, votes, purges and erasures all end in write(). Used by one thread.
@@ -24,6 +29,7 @@ class RecordWriter {
     std::uint64_t new_leaf_hash = 0;
     bool replaces_damaged = false;
     bool uses_reserve = false;
+    std::optional<Weight> old_weight = {};
   };
 
   explicit RecordWriter(Store& store) : store_(store) {}

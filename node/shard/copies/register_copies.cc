@@ -78,7 +78,8 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
                               .record = is_theirs ? message.record : taken->record,
                               .old_leaf_hash = taken->old_leaf_hash,
                               .new_leaf_hash = taken->new_leaf_hash,
-                              .uses_reserve = message.uses_reserve});
+                              .uses_reserve = message.uses_reserve,
+                              .old_weight = weight_of(message.key, *stored)});
   if (!appended) return std::unexpected(appended.error());
   rests.position = *appended;
   if (on_changed_) on_changed_(message.key);

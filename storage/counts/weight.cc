@@ -1,0 +1,136 @@
+#include "storage/counts/weight.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/codec.h"
+#include "base/hash.h"
+#include "redis_formats/partition_key.h"
+#include "redis_formats/records.h"
+#include "storage/merging/draft.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+#include "storage/records/register_skim.h"
+
+namespace coterie {
+namespace {
+
+/// Agrees with redis::head_in(), but needs no memory.
+bool is_redis_head(const RegisterEntry& entry) {
+  const BytesView key = entry.sort_key;
+  return key.size() >= redis::head_prefix_bytes && key[0] == redis::key_mark &&
+         !entry.value.empty() &&
+         ByteReader(key.substr(1)).u64_sorted() == hash64(key.substr(redis::head_prefix_bytes));
+}
+
+bool is_redis_element(const RegisterEntry& entry) {
+  const BytesView key = entry.sort_key;
+  return key.size() >= 2 && key[0] == redis::element_mark &&
+         static_cast<std::uint8_t>(key[1]) <= sizeof(std::uint64_t);
+}
+
+bool has_living_value(const Record& record) {
+  const auto& all = record.siblings;
+  if (!std::ranges::all_of(all, &Sibling::is_delete)) return true;
+  // The parts of counters have `is_delete`, too. Unlike a delete, they have a value.
+  if (std::ranges::all_of(all, [](const Sibling& each) { return each.value.empty(); }))
+    return false;
+  const auto is_share = [](const Sibling& each) { return each.timestamp != Timestamp{}; };
+  return std::ranges::all_of(all, is_share) || merging::Draft(record).type().has_value();
+}
+
+Weight weigh_versions(const KeyParts& key, BytesView encoded) {
+  const auto record = decode_checked_record(encoded);
+  if (!record || !has_living_value(*record)) return {};
+  Weight out;
+  out.counts.bytes = key_weight_bytes + key.partition_key.size() + key.sort_key.size();
+  for (const Sibling& sibling : record->siblings) {
+    out.counts.bytes += sibling.value.size();
+    out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, sibling.expires_ms);
+  }
+  out.counts.records = 1;
+  out.counts.expiring_records = out.first_expiry_ms != 0 ? 1 : 0;
+  out.counts.redis_keys = key.sort_key.empty() ? 1 : 0;
+  out.counts.expiring_redis_keys = out.counts.redis_keys * out.counts.expiring_records;
+  return out;
+}
+
+/// Adds the leaves of a register that has never stored a page, and whose links have no counts.
+void add_held_leaves(const Register& root, BytesView key, RecordCounts& counts) {
+  const auto is_held = [&root](const PageLink& link) {
+    return std::ranges::find(root.held, link.page, &HeldPage::page) != root.held.end();
+  };
+  if (root.is_counted || root.height != 1 || !std::ranges::all_of(root.links, is_held)) return;
+  for (const HeldPage& held : root.held) {
+    (void)skim_register(held.record,
+                        [&](const RegisterEntry& entry) { counts += counts_of(entry, key); });
+  }
+}
+
+Weight weigh_register(BytesView key, const KeyParts& parts, BytesView encoded) {
+  Weight out;
+  bool has_elements = false;
+  const auto add = [&](const RegisterEntry& entry) {
+    out.counts += counts_of(entry, key);
+    out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, entry.expires_ms);
+    has_elements = has_elements || is_redis_element(entry);
+  };
+  const auto value = skim_register(encoded, std::cref(add));
+  if (!value || (is_page(*value) && value->is_counted)) return {};
+  if (is_page(*value)) {
+    out.counts.records = 0;  // the root knows this number
+    if (has_elements || out.counts.redis_keys != 0) out.flushes = 0;
+    // The root may hold a newer version of this page, or have dropped it.
+    out.estimates = out.counts.redis_keys != 0 ? 1 : 0;
+    return out;
+  }
+  for (const PageLink& link : value->links) out.counts += link.counts;
+  if (value->height > 0) {
+    out.first_expiry_ms = first_expiry_ms(*value);
+    out.estimates = out.counts.records != records_in(*value) ? 1 : 0;
+    add_held_leaves(*value, key, out.counts);
+    out.counts.records = records_in(*value);
+  }
+  out.locks = value->marks.lock ? 1 : 0;
+  if (parts.partition_key == redis::catalog_partition_key) {
+    out.counts.redis_keys = out.counts.expiring_redis_keys = out.estimates = 0;
+  }
+  if (out.counts.redis_keys == 0 && out.estimates == 0) return out;
+  out.flushes = value->flushes;
+  // Commands do not find these keys if the bucket has the layout `tags`.
+  if (parts.partition_key == redis::atomic_partition_key) out.estimates = 1;
+  return out;
+}
+
+}  // namespace
+
+RecordCounts counts_of(const RegisterEntry& entry, BytesView key) {
+  RecordCounts out{.records = 1,
+                   .expiring_records = entry.expires_ms != 0 ? 1U : 0U,
+                   .bytes = entry.sort_key.size() + entry.value.size()};
+  if (is_redis_head(entry)) {
+    out.redis_keys = 1;
+    out.expiring_redis_keys = out.expiring_records;
+    // Users see neither the hash before the name nor the type before the value.
+    out.bytes += key_weight_bytes - redis::head_prefix_bytes - 1;
+  } else if (is_redis_element(entry)) {
+    out.bytes += element_weight_bytes;
+  } else {
+    ByteReader reader(key);
+    (void)reader.raw(key_overhead_bytes - sizeof(std::uint16_t));
+    out.bytes += key_weight_bytes + reader.u16_sorted();
+  }
+  return out;
+}
+
+Weight weigh(BytesView key, BytesView record) {
+  const auto parts = decode_key(key);
+  if (!parts) return {};
+  Weight out =
+      is_register(record) ? weigh_register(key, *parts, record) : weigh_versions(*parts, record);
+  if (out.is_empty()) return {};
+  out.hash = leaf_hash(key, digest_of_encoded(record));
+  return out;
+}
+
+}  // namespace coterie

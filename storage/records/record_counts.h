@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+
+namespace coterie {
+
+/// The numbers of some living records (docs/internals/sizes.md).
+struct RecordCounts {
+  std::uint64_t records = 0;
+  std::uint64_t expiring_records = 0;
+  std::uint64_t redis_keys = 0;
+  std::uint64_t expiring_redis_keys = 0;
+  std::uint64_t bytes = 0;
+
+  RecordCounts& operator+=(const RecordCounts& other) {
+    records += other.records;
+    expiring_records += other.expiring_records;
+    redis_keys += other.redis_keys;
+    expiring_redis_keys += other.expiring_redis_keys;
+    bytes += other.bytes;
+    return *this;
+  }
+  bool operator==(const RecordCounts&) const = default;
+};
+
+/// The Weight::flushes of data that FLUSHDB does not remove.
+inline constexpr std::uint64_t never_flushed = UINT64_MAX;
+
+/// What one stored record adds to the counts of its bucket, or the sum for several records.
+struct Weight {
+  RecordCounts counts = {};
+  std::uint64_t locks = 0;  ///< registers that a transaction has locked
+  /// Registers whose Redis keys are only estimated, for example with pages of an earlier release.
+  std::uint64_t estimates = 0;
+  /// The sum of the leaf hashes of all records that have any weight. Copies with equal sums hold
+  /// the same living data.
+  std::uint64_t hash = 0;
+  /// No record expires before this time. 0 if none expires.
+  std::uint64_t first_expiry_ms = 0;
+  /// The data no longer exists if Bucket::flushes is higher.
+  std::uint64_t flushes = never_flushed;
+
+  [[nodiscard]] bool is_empty() const {
+    return counts == RecordCounts() && locks == 0 && estimates == 0;
+  }
+  bool operator==(const Weight&) const = default;
+};
+
+}  // namespace coterie
