@@ -116,6 +116,7 @@ Result<Epoch> first_epoch(BirthInput input) {
       .stages = std::vector(input.partitions, Stage::stable),
       .sites = std::move(input.sites),
   };
+  first.has_large_changes = std::ranges::any_of(first.buckets, &Bucket::is_limited_or_flushed);
   carry_feeds({}, first);
   return Epoch::make(std::move(first));
 }

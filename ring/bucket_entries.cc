@@ -7,6 +7,7 @@
 
 #include "base/backup_limits.h"
 #include "base/limits.h"
+#include "base/text/byte_sizes.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_check.h"
 #include "ring/file_store.h"
@@ -14,6 +15,10 @@
 
 namespace coterie {
 namespace {
+
+/// The range of a bucket's size limit. A smaller one would be less than a few writes in flight.
+constexpr std::uint64_t bucket_bytes_least = 64'000;
+constexpr std::uint64_t bucket_bytes_most = 1'000'000'000'000'000;
 
 auto find_bucket(EpochContents& contents, std::string_view name) {
   return std::ranges::find(contents.buckets, name, &Bucket::name);
@@ -156,8 +161,30 @@ void complete_quorums(Bucket& bucket, bool states_r, bool states_w) {
   other = stated == SiteQuorum::none ? stated : std::max(other, SiteQuorum::local);
 }
 
+Result<void> check_size_limit(const Bucket& bucket) {
+  const auto wrong = [&bucket](const std::string& why) {
+    return fail(ErrorCode::invalid_argument, "bucket " + bucket.name + ": " + why);
+  };
+  if (bucket.max_bytes == 0) {
+    if (bucket.eviction == Eviction::none) return {};
+    return wrong("eviction needs a size limit; state one with --max-size (max_bytes)");
+  }
+  if (bucket.name == file_index_name || bucket.name == file_blocks_name) {
+    return wrong("it holds the files of the S3 port, and a size limit would leave them incomplete");
+  }
+  if (bucket.is_system() || bucket.name == cursor_bucket_name) {
+    return wrong("the cluster itself needs this bucket, so it cannot have a size limit");
+  }
+  if (bucket.max_bytes >= bucket_bytes_least && bucket.max_bytes <= bucket_bytes_most) {
+    return {};
+  }
+  return wrong("the size limit must be between " + size_text(bucket_bytes_least) + " and " +
+               size_text(bucket_bytes_most) + ", not " + size_text(bucket.max_bytes));
+}
+
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   if (auto fine = check_bucket(bucket, next.replicas); !fine) return fine;
+  if (auto fine = check_size_limit(bucket); !fine) return fine;
   if (find_bucket(next, bucket.name) != next.buckets.end()) {
     return fail(ErrorCode::refused, "there is a bucket " + bucket.name + " already");
   }
@@ -187,6 +214,10 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
   changed.compression = settings.compression.value_or(changed.compression);
   changed.feed.keep = settings.feed_keep.value_or(changed.feed.keep);
+  changed.max_bytes = settings.max_bytes.value_or(changed.max_bytes);
+  changed.eviction =
+      settings.eviction.value_or(changed.max_bytes == 0 ? Eviction::none : changed.eviction);
+  if (auto fine = check_size_limit(changed); !fine) return fine;
   if (auto fine = set_site_quorums(next, settings, changed); !fine) return fine;
   if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
   if (found->holds_files() && !changed.holds_files()) {

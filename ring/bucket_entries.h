@@ -15,6 +15,9 @@
 /// draft of the next epoch that was created by transition::following().
 namespace coterie {
 
+/// Checks Bucket::max_bytes and Bucket::eviction. Errors: `invalid_argument`.
+[[nodiscard]] Result<void> check_size_limit(const Bucket& bucket);
+
 /// Adds a bucket and assigns it an id. Errors: `refused` if the name or the Redis database is
 /// taken, or there are too many buckets; `invalid_argument` if the name or a numeric setting is
 /// invalid.
@@ -35,6 +38,8 @@ struct BucketSettings {
   // If `r` or `w` is set, these may replace its number.
   SiteQuorum r_sites = SiteQuorum::none;
   SiteQuorum w_sites = SiteQuorum::none;
+  std::optional<std::uint64_t> max_bytes = {};  ///< 0 takes the limit and the eviction away
+  std::optional<Eviction> eviction = {};
 };
 
 /// Lets the one of R and W that was not stated follow the other. Beside `local` or `each`, a number

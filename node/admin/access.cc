@@ -32,9 +32,9 @@ using Json = nlohmann::ordered_json;
 /// Users with the role `monitor` may GET these paths. The responses show a record's key only if
 /// HttpRequest::may_read allows it.
 constexpr std::string_view monitor_paths[] = {
-    "/metrics",    "/v1/activity", "/v1/changes",   "/v1/compact",  "/v1/config",
-    "/v1/handoff", "/v1/keys",     "/v1/members",   "/v1/repair",   "/v1/ring",
-    "/v1/scrub",   "/v1/status",   "/v1/transfers", "/v1/autopilot"};
+    "/metrics",    "/v1/activity", "/v1/changes",   "/v1/compact",   "/v1/config",
+    "/v1/handoff", "/v1/keys",     "/v1/members",   "/v1/repair",    "/v1/ring",
+    "/v1/scrub",   "/v1/status",   "/v1/transfers", "/v1/autopilot", "/v1/buckets"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
@@ -70,7 +70,9 @@ constexpr std::string_view shown_fields[] = {"action",
                                              "redis_database",
                                              "redis_layout",
                                              "compression",
-                                             "feed_s"};
+                                             "feed_s",
+                                             "max_bytes",
+                                             "evict"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post &&

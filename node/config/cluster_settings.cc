@@ -21,6 +21,8 @@ std::string how_to_set(std::string_view key, const Bucket& wanted, const std::st
   if (key == "time_to_live_s") return set + " --time-to-live " + value;
   if (key == "compression") return set + " --compression " + value;
   if (key == "feed_s") return set + " --feed " + value;
+  if (key == "max_bytes") return set + " --max-size " + value;
+  if (key == "evict") return set + " --evict " + value;
   return "it cannot be changed after the bucket was created";
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/byte_sizes.h"
 #include "node/config/first_start_rows.h"
 #include "node/config/setting_rows.h"
 
@@ -555,6 +556,37 @@ Result<void> set_feed(Bucket& bucket, const SettingValue& value) {
   return {};
 }
 
+Result<void> set_max_bytes(Bucket& bucket, const SettingValue& value) {
+  std::optional<std::uint64_t> bytes;
+  if (const auto* text = std::get_if<std::string>(&value)) {
+    bytes = *text == "none" ? 0 : size_in(*text);
+  } else if (const auto number = integer(value, 0, INT64_MAX)) {
+    bytes = static_cast<std::uint64_t>(*number);
+  }
+  if (!bytes) return should_be("a number of bytes, a size such as 500MB or 2GiB, or none");
+  bucket.max_bytes = *bytes;
+  return {};
+}
+
+BucketSetting max_bytes_row() {
+  return {
+      "max_bytes", "bytes",
+      "The limit for the size of the bucket's keys and values, as a number or as a text such as "
+      "\"1GB\". With 0, there is none.",
+      set_max_bytes, [](const Bucket& b) { return std::to_string(b.max_bytes); }};
+}
+
+BucketSetting evict_row() {
+  return {
+      "evict", "",
+      "What the bucket does at its limit. \"none\" refuses further data, \"lru\" deletes the keys "
+      "that were used longest ago, and \"volatile\" does so only among the keys that expire.",
+      choose<Eviction>(
+          {{"none", Eviction::none}, {"lru", Eviction::lru}, {"volatile", Eviction::expiring}},
+          &Bucket::eviction),
+      [](const Bucket& b) { return quoted(std::string(name_of(b.eviction))); }};
+}
+
 Result<void> set_sloppy(Bucket& bucket, const SettingValue& value) {
   const auto flag = truth(value);
   if (!flag) return std::unexpected(flag.error());
@@ -660,6 +692,8 @@ const std::vector<BucketSetting>& bucket_settings() {
       {"feed_s", "seconds",
        "How long the bucket's change feed keeps changes. With 0, the bucket has no feed.", set_feed,
        [](const Bucket& b) { return std::to_string(b.feed.keep.count()); }},
+      max_bytes_row(),
+      evict_row(),
   };
   return settings;
 }

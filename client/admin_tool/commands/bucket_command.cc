@@ -11,6 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/byte_sizes.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/views/fields.h"
@@ -36,6 +37,38 @@ std::string redis_cell(const Json& bucket) {
   if (database.is_null() && layout.is_null()) return {};
   return (database.is_null() ? "-" : plain(database)) +
          (layout.is_null() ? "" : " (" + plain(layout) + ")");
+}
+
+/// Nodes of earlier versions do not count. A count that lacks partitions gets a ">".
+std::string count_cell(const Json& bucket, const char* name, std::string (*text)(std::uint64_t)) {
+  if (!bucket.contains(name)) return {};
+  return (bucket.value("is_complete", true) ? "" : ">") +
+         text(bucket.at(name).get<std::uint64_t>());
+}
+
+std::string limit_cell(const Json& bucket) {
+  const auto bytes = bucket.value("max_bytes", std::uint64_t{0});
+  const std::string evict = bucket.value("evict", "none");
+  if (bytes == 0) return {};
+  return size_text(bytes) + (evict == "none" ? "" : " (" + evict + ")");
+}
+
+/// Adds the keys and bytes of each bucket to the document of the ring, if the node can tell them.
+std::string with_sizes(const Options& options, const std::string& document) {
+  const auto door = Address::parse(options.node);
+  if (!door) return document;
+  const auto asked = fetch(options.access, *door, "/v1/buckets");
+  if (!asked) return document;
+  const auto join = [&document](const Json& sizes) {
+    Json ring = Json::parse(document);
+    for (auto& bucket : ring.at("buckets")) {
+      for (const auto& size : sizes.at("buckets")) {
+        if (size.at("id") == bucket.at("id")) bucket.update(size);
+      }
+    }
+    return ring.dump(2) + "\n";
+  };
+  return read_document<Json>(asked->body, join).value_or(document);
 }
 
 }  // namespace
@@ -82,7 +115,10 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {"expires after", true},
                  {"Redis database"},
                  {"compression"},
-                 {"feed keeps", true}});
+                 {"feed keeps", true},
+                 {"keys", true},
+                 {"size", true},
+                 {"limit"}});
     for (const auto& bucket : ring.at("buckets")) {
       const std::string compression = bucket.value("compression", "none");
       const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
@@ -98,7 +134,10 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {seconds == 0 ? "never" : seconds_text(seconds)},
                  {redis_cell(bucket)},
                  {compression == "none" ? "" : compression},
-                 {feed == 0 ? "" : seconds_text(feed)}});
+                 {feed == 0 ? "" : seconds_text(feed)},
+                 {count_cell(bucket, "keys", with_commas)},
+                 {count_cell(bucket, "bytes", bytes_text)},
+                 {limit_cell(bucket)}});
     }
     return Rendered{.text = table.text(use_color)};
   });
@@ -119,6 +158,8 @@ struct BucketOptions {
   std::string redis_layout;
   std::string compression;
   std::string feed;
+  std::string max_size;
+  std::string evict;
   bool is_sloppy = false;
   bool is_sure = false;
 };
@@ -147,6 +188,8 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("redis_layout", own.redis_layout);
   add("compression", own.compression);
   add("feed_s", own.feed);
+  add("max_bytes", own.max_size);
+  add("evict", own.evict);
   if (own.is_sloppy) order["sloppy"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
@@ -221,16 +264,16 @@ int run_bucket(const Options& options, const BucketOptions& own) {
   // `partition=0` keeps the answer short: it describes only one partition, but still lists all
   // buckets.
   const auto asked = ask(options, "/v1/ring?partition=0");
-  return asked ? show(options, asked->body, buckets_view) : asked.error();
+  return asked ? show(options, with_sizes(options, asked->body), buckets_view) : asked.error();
 }
 
 void declare_bucket(OptionList& list, BucketOptions& own) {
-  list.add(
-      "ACTION", own.action,
-      "list: show all buckets; create: make one; set: change R, W, the time to live, the "
-      "compression, the feed or the Redis database of one; delete: erase one with all its data; "
-      "fence: forget that buckets had a lower R, and let refilled copies vote",
-      {.choices = {"list", "create", "set", "delete", "fence"}});
+  list.add("ACTION", own.action,
+           "list: show all buckets; create: make one; set: change R, W, the time to live, the "
+           "compression, the feed, the size limit or the Redis database of one; delete: erase one "
+           "with all its data; "
+           "fence: forget that buckets had a lower R, and let refilled copies vote",
+           {.choices = {"list", "create", "set", "delete", "fence"}});
   list.add("NAME", own.name, "name of the bucket to create, set or delete");
   list.add("--r", own.r, "number of owners that must answer a read, or local or each");
   list.add("--w", own.w,
@@ -261,6 +304,12 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
                            "keep the bucket's changes for this time, so that `coterie changes` can "
                            "read them: 10m, 24h, 7d; 0 turns the feed off"),
                   {.unit = std::chrono::seconds(1)});
+  list.add("--max-size", own.max_size,
+           "limit for the size of the bucket's keys and values: 500MB, 1GB, 2GiB, or none");
+  list.add("--evict", own.evict,
+           "what happens at that limit: none (further data is refused), lru (the keys that were "
+           "used longest ago are deleted) or volatile (the same, but only keys that expire)",
+           {.choices = {"none", "lru", "volatile"}});
   list.add("--redis-database", own.redis_database,
            "the number with which Redis clients select the bucket, or none");
   list.add("--redis-layout", own.redis_layout,
@@ -285,6 +334,8 @@ Command bucket_command() {
                                               for locks, counters and conditional writes
   cluster-admin bucket create events --feed 24h
                                               programs can follow its changes
+  cluster-admin bucket set cache --max-size 1GB --evict lru
+                                              keeps the keys that were used last
   cluster-admin bucket delete pages           asks before it erases the data)"},
       declare_bucket, run_bucket);
 }

@@ -275,7 +275,8 @@ class RestoreSteps {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
       // from the restored keys.
-      for (const char* setting : {"redis_database", "redis_layout", "compression", "feed_s"}) {
+      for (const char* setting :
+           {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict"}) {
         const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
         if (is_known) order[setting] = buckets_[i].value(setting, Json());
       }
@@ -308,6 +309,7 @@ class RestoreSteps {
       const std::string staged = std::string(staging_prefix) + run_ + std::to_string(i);
       const std::string compression = buckets_[i].value("compression", "none");
       const int feed = buckets_[i].value("feed_s", 0);
+      const auto max_bytes = buckets_[i].value("max_bytes", std::uint64_t{0});
       const auto warn = [&](const std::string& what, const std::string& option) {
         std::string text = "not all members know " + what;
         text.append(". After their upgrade, run: cluster-admin bucket set ").append(names_[i]);
@@ -319,6 +321,10 @@ class RestoreSteps {
           warn("compression", " --compression " + compression);
         }
         if (bucket.value("feed_s", 0) != feed) warn("feeds", " --feed " + std::to_string(feed));
+        if (bucket.value("max_bytes", std::uint64_t{0}) != max_bytes) {
+          warn("size limits", " --max-size " + std::to_string(max_bytes) + " --evict " +
+                                  buckets_[i].value("evict", "none"));
+        }
       }
     }
     return exit_well;

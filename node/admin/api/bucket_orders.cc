@@ -72,9 +72,9 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   const auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
   if (field(order, "action") == "create_bucket") return topology::CreateBucket{.bucket = *bucket};
-  constexpr std::array<std::string_view, 9> may_change = {
-      "action",       "name",           "r",           "w",     "time_to_live_s",
-      "redis_layout", "redis_database", "compression", "feed_s"};
+  constexpr std::array<std::string_view, 11> may_change = {
+      "action",         "name",        "r",      "w",         "time_to_live_s", "redis_layout",
+      "redis_database", "compression", "feed_s", "max_bytes", "evict"};
   for (const auto& [key, text] : order) {
     if (std::ranges::find(may_change, key) != may_change.end()) continue;
     return wrong("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
@@ -88,6 +88,8 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   if (order.contains("redis_layout")) out.settings.redis_layout = bucket->redis_layout;
   if (order.contains("compression")) out.settings.compression = bucket->compression;
   if (order.contains("feed_s")) out.settings.feed_keep = bucket->feed.keep;
+  if (order.contains("max_bytes")) out.settings.max_bytes = bucket->max_bytes;
+  if (order.contains("evict")) out.settings.eviction = bucket->eviction;
   out.settings.redis_database = bucket->redis_database;
   out.settings.leaves_redis = field(order, "redis_database") == "none";
   return out;

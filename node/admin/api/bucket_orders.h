@@ -10,7 +10,7 @@ namespace coterie::admin {
 /// - "create_bucket" takes the settings of a [[bucket]] in a configuration file. "r" and "w"
 ///   default to a majority of the copies.
 /// - "set_bucket" can change only "r", "w", "time_to_live_s", "compression", "feed_s",
-/// "redis_database" and "redis_layout". Errors: invalid_argument.
+///   "max_bytes", "evict", "redis_database" and "redis_layout". Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
 
 /// Parses the order "delete_bucket". Its fields are "name" and "confirmed"; the latter must be

@@ -36,6 +36,10 @@ std::uint64_t hash_of(const Config& config) {
     // Builds that do not know these settings must get the same hash for a file without them.
     if (bucket.compression != Compression::none) writer.u8(std::to_underlying(bucket.compression));
     if (bucket.has_feed()) writer.u64(static_cast<std::uint64_t>(bucket.feed.keep.count()));
+    if (bucket.max_bytes != 0) {
+      writer.u64(bucket.max_bytes);
+      writer.u8(std::to_underlying(bucket.eviction));
+    }
     if (!bucket.has_site_quorums()) continue;
     writer.u8(std::to_underlying(bucket.r_sites));
     writer.u8(std::to_underlying(bucket.w_sites));
@@ -173,7 +177,7 @@ Result<Epoch> Birth::with_settings(const Epoch& bare) const {
   const auto is_new = [](const auto& member) {
     return (member.second & wire::large_changes_feature) != 0;
   };
-  first.has_large_changes = lacks_large_changes(first) && std::ranges::all_of(features_, is_new);
+  first.has_large_changes |= lacks_large_changes(first) && std::ranges::all_of(features_, is_new);
   return Epoch::make(std::move(first));
 }
 

@@ -77,6 +77,12 @@ Result<void> check_if(bool is_wanted, const RingView& view, std::uint64_t featur
   return is_wanted ? check_may_use(view, feature) : Result<void>();
 }
 
+Result<void> allow_size_limit(EpochContents& next, const RingView& view, std::uint64_t max_bytes) {
+  auto fine = check_if(max_bytes != 0, view, wire::large_changes_feature);
+  if (fine && max_bytes != 0) next.has_large_changes = true;
+  return fine;
+}
+
 Result<void> check_feed_support(EpochContents trial, const RingView& view,
                                 std::chrono::seconds keep) {
   if (keep.count() == 0 || has_feeds(trial.buckets)) return {};
@@ -242,6 +248,11 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!bucket.is_staging()) return fine;
         bucket.feed = {};
       }
+      if (auto fine = allow_size_limit(next, *view, bucket.max_bytes); !fine) {
+        if (!bucket.is_staging()) return fine;
+        bucket.max_bytes = 0;
+        bucket.eviction = Eviction::none;
+      }
       return create_with_redis(next, std::move(bucket), *view);
     };
     propose_entry(create, std::move(then));
@@ -263,6 +274,8 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
     if (auto fine = check_feed_support(next, *view, keep); !fine) return fine;
     const bool sites = std::max(order.settings.r_sites, order.settings.w_sites) != SiteQuorum::none;
     if (auto fine = check_if(sites, *view, wire::sites_feature); !fine) return fine;
+    const std::uint64_t max_bytes = order.settings.max_bytes.value_or(0);
+    if (auto fine = allow_size_limit(next, *view, max_bytes); !fine) return fine;
     return set_with_redis(next, order, *view);
   };
   propose_entry(change, std::move(done));
