@@ -427,7 +427,7 @@ components:
         | 413, 431 | `too_large` |
         | 503 | `unavailable`, `overloaded`, `expired`: nothing was executed; try another node |
         | 504 | `unknown_outcome`: the write may have been executed |
-        | 507 | `read_only`, `hints_full` |
+        | 507 | `read_only`, `hints_full`, `refused` (the bucket is at its size limit) |
         | 500 | any other |
       content:
         application/json: {schema: {$ref: "#/components/schemas/Failure"}}

@@ -347,6 +347,10 @@ void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, service:
       });
 }
 
+bool Lifecycle::run_on(ShardIndex to, std::function<void(Shard&)> task) {
+  return post(to, std::move(task));
+}
+
 void Lifecycle::seek_epoch(NodeId from) {
   (void)parts_.mailbox.post([this, from] {
     if (!is_stopping_) control_.seek_epoch(from);

@@ -133,6 +133,7 @@ Orders Proposer::decide(Basis basis) {
 /// must happen before the calls can be answered. `base` is the decoded base_.
 Orders Proposer::decide(Basis basis, Register base) {
   basis_ = basis;
+  const auto& no_room = situation_.no_room ? situation_.no_room : situation_.bucket_full;
   Draft draft(std::move(base), {.now = situation_.now,
                                 .floor = situation_.floor,
                                 .default_time_to_live_ms = calls_.default_time_to_live_ms(),
@@ -140,7 +141,7 @@ Orders Proposer::decide(Basis basis, Register base) {
                                 .key = key_,
                                 .stored_through = stored_through_,
                                 .source = [this](const PageName& name) { return page(name); },
-                                .no_room = situation_.no_room ? &*situation_.no_room : nullptr,
+                                .no_room = no_room ? &*no_room : nullptr,
                                 .flush = situation_.flush});
   const Calls::Next next = calls_.run(draft);
   if (next == Calls::Next::again) return decide(basis);

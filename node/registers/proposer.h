@@ -40,6 +40,8 @@ struct Situation {
   std::uint64_t lead = 0;
   /// If set, the owners' disks are full. Calls that would add data then fail with this error.
   std::optional<Error> no_room{};
+  /// If set, the bucket is at its size limit, and such calls fail with this error.
+  std::optional<Error> bucket_full{};
   FlushState flush = {};  ///< its step must be even
 };
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/account_limits.h"
+#include "base/wire/bucket_full.h"
 #include "node/common/memory_brake.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/limits.h"
@@ -190,7 +191,7 @@ void Exchange::refuse(const Error& error, std::string_view lines, int status) {
     connection_.send(failure_document(error));
     return end();
   }
-  if (status == 0) status = status_of(error.code);
+  if (status == 0) status = is_bucket_full(error) ? 507 : status_of(error.code);
   Bytes all = head().append(lines);
   if (status == 401) all += "WWW-Authenticate: Basic realm=\"Coterie\", charset=\"UTF-8\"\r\n";
   respond(status, all, failure_document(error));

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "base/ids.h"
@@ -11,6 +12,8 @@
 #include "node/service/client_protocol.h"
 
 namespace coterie {
+
+class Shard;
 
 /// A client's request that one shard has received and passes on to another shard, which holds the
 /// partition. `client` is the handle that the first shard gave to the request.
@@ -37,6 +40,10 @@ class Mesh {
   /// Sends an answer back to the shard that received the client's request. If that shard's mailbox
   /// is full, the answer is lost, and the request ends at its deadline.
   virtual void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) = 0;
+  /// Runs a task on the shard `to`. Returns false if that shard's mailbox is full.
+  [[nodiscard]] virtual bool run_on(ShardIndex /*to*/, std::function<void(Shard&)> /*task*/) {
+    return false;
+  }
   /// Tells the control loop that the node `from` knows a later epoch than this shard. The control
   /// loop then fetches that epoch.
   virtual void seek_epoch(NodeId from) = 0;

@@ -191,6 +191,9 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
     const Detail detail = needs_values ? Detail::whole : Detail::outline;
     return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
+  if (place->bucket->max_bytes != 0 && parts_.check_room) {
+    if (auto room = parts_.check_room(*key, put); !room) return fail(*client, room.error());
+  }
   ++counters_.puts;
   parts_.coordinator.put({.client = *client,
                           .deadline = deadline_of(in.call),

@@ -50,6 +50,8 @@ class Service {
     /// shard's timer. The service uses it after handling a request that had to wait or came from
     /// another shard.
     std::function<void()> settle;
+    /// Refuses a put that would make a full bucket grow. May be empty.
+    std::function<Result<void>(BytesView key, const wire::Put& put)> check_room = {};
   };
   struct Options {
     NodeId node;

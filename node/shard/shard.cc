@@ -110,7 +110,9 @@ service::Service::Parts Shard::service_parts() {
           .placements = placements_,
           .coordinator = coordinator_,
           .log = env_.log,
-          .settle = [this] { settle(); }};
+          .settle = [this] { settle(); },
+          .check_room = [this](BytesView key,
+                               const wire::Put& put) { return sizes().check_put(key, put); }};
 }
 
 service::Service::Options Shard::service_options() const {
@@ -171,17 +173,22 @@ Upkeep::Parts Shard::upkeep_parts() {
           .parked = parked_,
           .admission = service_.admission(),
           .on_evidence = env_.on_evidence,
-          .settle = [this](PartitionId partition, BytesView key) {
-            coordinator_.repair(partition, key, now());
-          }};
+          .settle = [this](PartitionId partition,
+                           BytesView key) { coordinator_.repair(partition, key, now()); },
+          .post =
+              [this](ShardIndex to, sizes::Surveys::Task task) {
+                return env_.mesh.run_on(
+                    to, [run = std::move(task)](Shard& there) { run(there.sizes().surveys()); });
+              }};
 }
 
-coordinator::Options Shard::coordinator_options() const {
+coordinator::Options Shard::coordinator_options() {
   coordinator::Options out = options_.coordinator;
   out.run = options_.run;
   out.running_now = [this] { return clock_.running_now(); };
   out.is_short_of_memory = options_.is_short_of_memory;
   out.has_room_for = options_.has_room_for;
+  out.bucket_refusal = [this](BucketId bucket) { return sizes().refusal(bucket); };
   return out;
 }
 
@@ -341,11 +348,12 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
   settle();
 }
 
-/// A node without a Redis port serves its journal too, because it may own the keys.
+/// A node without a Redis port serves its journal and its counts too, because it may own the keys.
 void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body) {
   const auto send = [this, connection](Bytes frame) {
     connections_.send(connection, std::move(frame));
   };
+  if (auto reply = sizes().surveys().reply_to(request_id, body)) return send(*std::move(reply));
   const auto message = wire::decode<wire::Broadcast>(body);
   if (message && message->topic == feed::journal_topic && message->words.size() == 1) {
     journal().ask(message->words[0], [send, request_id](BytesView page) {
@@ -567,6 +575,7 @@ ShardStatus Shard::status() const {
   out.unconfirmed_since = unconfirmed_since();
   out.are_owners_new = upkeep_.repair().anti_entropy().unchecked().are_owners_new(clock_.now());
   out.unreached = links_.unreached();
+  out.full_buckets = upkeep_.sizes().full_buckets();
   return out;
 }
 

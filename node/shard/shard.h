@@ -122,6 +122,7 @@ class Shard final : public TransportHandler {
 
   /// Returns the purge component, so that admin commands can start, pause or resume it.
   [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }
+  [[nodiscard]] sizes::BucketSizes& sizes() { return upkeep_.sizes(); }
   /// Returns the store, so that admin commands can compact it.
   [[nodiscard]] Store& store() { return env_.store; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
@@ -209,7 +210,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
   [[nodiscard]] snapshots::Requests::Parts snapshots_parts();
-  [[nodiscard]] coordinator::Options coordinator_options() const;
+  [[nodiscard]] coordinator::Options coordinator_options();
 
   ClampedClock clock_;
   // The shard's Environment. Its clock is replaced by clock_, which keeps the wall time close to

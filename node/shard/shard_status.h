@@ -59,6 +59,7 @@ struct ShardStatus {
   std::optional<WallTime> unconfirmed_since;  ///< see Shard::unconfirmed_since()
   bool are_owners_new = false;                ///< see UncheckedCopies::are_owners_new()
   std::vector<Unreached> unreached;           ///< see PeerLinks::unreached()
+  std::vector<BucketId> full_buckets;         ///< the buckets that refuse data at their size limit
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;

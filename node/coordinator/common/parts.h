@@ -37,6 +37,8 @@ struct Options {
   std::function<Instant()> running_now = {};
   std::function<bool()> is_short_of_memory = {};             ///< may be empty
   std::function<bool(std::size_t bytes)> has_room_for = {};  ///< may be empty
+  /// Returns the error for growth of a bucket that is at its size limit. May be empty.
+  std::function<std::optional<Error>(BucketId)> bucket_refusal = {};
 };
 
 /// Event counts since the coordinator was created, for metrics.

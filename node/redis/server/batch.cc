@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/redis_limits.h"
 #include "base/wire/batch.h"
+#include "base/wire/bucket_full.h"
 #include "node/redis/server/eventual.h"
 #include "node/redis/server/merging_requests.h"
 
@@ -296,7 +297,8 @@ void Batch::send_fold(Lane& lane) {
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
-  const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
+  const bool lacks_room =
+      !answer && (answer.error().code == ErrorCode::read_only || is_bucket_full(answer.error()));
   const std::uint64_t spared_home = std::exchange(lane.spared_home, 0);
   if (spared_home != 0 && answer) {
     context_.shared_homes.note(spared_home, answer->was_contested, context_.clock.now());
@@ -319,7 +321,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
       answer_first(lane, answer->replies[i]);
     }
   } else if (!answer && lane.sent > 1 &&
-             (answer.error().code == ErrorCode::too_large || is_disk_full)) {
+             (answer.error().code == ErrorCode::too_large || lacks_room)) {
     // The request was too large, for a limit or for the disk, and nothing was executed. So retry
     // with half as many commands.
     lane.most = lane.sent / 2;
@@ -328,7 +330,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   } else if (answer || answer.error().code != ErrorCode::too_large || !split_first(lane)) {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
-    if (!answer && retryable(answer.error().code) && !is_disk_full) give_up(lane);
+    if (!answer && retryable(answer.error().code) && !lacks_room) give_up(lane);
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wire/bucket_full.h"
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "redis_formats/partition_key.h"
@@ -127,6 +128,9 @@ Bytes error_reply(const Error& error) {
   // if the command certainly had no effect.
   if (executed(error.code) == Executed::unknown) {
     return error_reply("ERR the command may or may not have been executed: " + error.message);
+  }
+  if (is_bucket_full(error)) {
+    return error_reply("OOM command not allowed when used memory > 'maxmemory': " + error.message);
   }
   switch (error.code) {
     case ErrorCode::unavailable:

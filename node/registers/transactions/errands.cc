@@ -7,9 +7,27 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
+#include "base/wire/bucket_full.h"
 #include "node/registers/transactions/large_errands.h"
 
 namespace coterie::registers {
+namespace {
+
+void write_room(ByteWriter& writer, const Error* no_room) {
+  if (no_room == nullptr || !is_bucket_full(*no_room)) return writer.u8(no_room != nullptr ? 1 : 0);
+  writer.u8(2);
+  writer.sized(no_room->message);
+}
+
+std::optional<Error> read_room(ByteReader& reader) {
+  const std::uint8_t cause = reader.u8();
+  if (cause == 0) return std::nullopt;
+  if (cause == 2) return Error{.code = ErrorCode::refused, .message = Bytes(reader.sized())};
+  return Error{.code = ErrorCode::read_only,
+               .message = "the disks of a partition key's owners are full"};
+}
+
+}  // namespace
 
 std::unexpected<Error> malformed_errand() {
   return fail(ErrorCode::invalid_argument, "the arguments of a transaction's step are malformed");
@@ -20,7 +38,7 @@ Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records) {
   ByteWriter writer(out);
   writer.varint(draft.revision());
   writer.varint(next_revision);
-  writer.u8(draft.no_room() != nullptr ? 1 : 0);
+  write_room(writer, draft.no_room());
   const BytesView key = has_records ? draft.pages().key() : BytesView();
   writer.sized(key);
   if (!has_records) return out;
@@ -214,7 +232,7 @@ std::optional<Sight> read_sight(BytesView answer) {
   ByteReader reader(answer);
   Sight sight{.revision = reader.varint(),
               .next_revision = reader.varint(),
-              .is_full = reader.u8() != 0,
+              .no_room = read_room(reader),
               .key = Bytes(reader.sized()),
               .record = Bytes(reader.raw(reader.left()))};
   if (!reader.ok() || sight.next_revision == 0) return std::nullopt;

@@ -44,7 +44,8 @@ using Errands = std::vector<Errand>;
 struct Sight {
   std::uint64_t revision = 0;
   std::uint64_t next_revision = 0;  ///< the revision of the transaction's first write
-  bool is_full = false;             ///< true if the owners' disks are full
+  /// Set if the register must not grow: its owners' disks are full, or its bucket is.
+  std::optional<Error> no_room = {};
   Bytes key;                        ///< the register's stored key
   Bytes record;                     ///< the encoded root, with some pages
   std::map<PageName, Bytes> pages;  ///< the pages that were fetched later

@@ -11,9 +11,7 @@
 namespace coterie::registers {
 
 std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options) {
-  static const Error full{.code = ErrorCode::read_only,
-                          .message = "the disks of a partition key's owners are full"};
-  if (sight.is_full) options.no_room = &full;
+  if (sight.no_room) options.no_room = &*sight.no_room;
   options.key = sight.key;
   options.source = [&sight](const PageName& name) -> Result<Bytes> {
     const auto page = sight.pages.find(name);

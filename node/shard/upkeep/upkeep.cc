@@ -20,6 +20,19 @@ BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& ha
           .handoff = handoff};
 }
 
+sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, ShardIndex shard,
+                                   std::uint16_t shards) {
+  return {.self = self,
+          .shard = shard,
+          .shards = shards,
+          .clock = parts.clock,
+          .timers = parts.timers,
+          .store = parts.store,
+          .held = parts.replicas.held(),
+          .calls = parts.calls,
+          .post = parts.post};
+}
+
 }  // namespace
 
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
@@ -88,7 +101,8 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .bytes_a_second = options.stream_bytes_a_second},
                random.fork()),
       tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
-      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }) {}
+      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
+      sizes_(survey_parts(parts, self, shard, shards)) {}
 
 void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
@@ -96,6 +110,7 @@ void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   handoff_performer_.set_view(view);
   handoff_.on_view(view->epoch);
   purge_performer_.set_view(view);
+  sizes_.set_view(view);
   if (has_new_epoch) purge_.set_epoch(view->epoch);
   if (has_new_epoch) sweep_.set_epoch(view->epoch);
 }

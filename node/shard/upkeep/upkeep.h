@@ -10,6 +10,7 @@
 #include "node/common/ring_view.h"
 #include "node/shard/copies/copy_tender.h"
 #include "node/shard/copies/local_replicas.h"
+#include "node/shard/sizes/bucket_sizes.h"
 #include "node/shard/upkeep/bucket_sweep.h"
 #include "node/shard/upkeep/handoff_performer.h"
 #include "node/shard/upkeep/purge_performer.h"
@@ -40,6 +41,7 @@ class Upkeep {
     /// Repairs a register by having its owners vote on it again. Used when simply copying the
     /// record fails, because the receiving owner has promised a higher ballot.
     ShardCopies::Settle settle;
+    std::function<bool(ShardIndex, sizes::Surveys::Task)> post;  ///< see Surveys::Parts
   };
   struct PurgeOptions {
     bool is_enabled = true;
@@ -62,7 +64,7 @@ class Upkeep {
   Upkeep(const Upkeep&) = delete;
   Upkeep& operator=(const Upkeep&) = delete;
 
-  /// Passes a new view of the cluster to the background tasks handoff, purge and sweep.
+  /// Passes a new view of the cluster to the background tasks handoff, purge, sweep and sizes.
   /// Parts::replicas must already have the view's epoch.
   void set_view(const std::shared_ptr<const RingView>& view);
   /// Passes the current view to anti-entropy, scrub and streams. Call this as soon as the shard can
@@ -78,6 +80,8 @@ class Upkeep {
   [[nodiscard]] const transfer::Purge& purge() const { return purge_; }
   [[nodiscard]] ShardRepair& repair() { return repair_; }
   [[nodiscard]] const ShardRepair& repair() const { return repair_; }
+  [[nodiscard]] sizes::BucketSizes& sizes() { return sizes_; }
+  [[nodiscard]] const sizes::BucketSizes& sizes() const { return sizes_; }
   [[nodiscard]] ShardStreams& streams() { return streams_; }
   [[nodiscard]] const ShardStreams& streams() const { return streams_; }
 
@@ -97,6 +101,7 @@ class Upkeep {
   ShardStreams streams_;
   CopyTender tender_;
   BucketSweep sweep_;
+  sizes::BucketSizes sizes_;
 };
 
 }  // namespace coterie

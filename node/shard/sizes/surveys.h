@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/lifeline.h"
+#include "node/common/ring_view.h"
+#include "node/peers/peer_calls.h"
+#include "node/shard/copies/held_copies.h"
+#include "node/shard/sizes/survey_sheet.h"
+
+namespace coterie::sizes {
+
+/// Asks all shards of the cluster for the counts of their copies, and answers their questions. Used
+/// by one shard's thread.
+class Surveys {
+ public:
+  using Task = std::function<void(Surveys&)>;
+  struct Parts {
+    NodeId self;
+    ShardIndex shard;
+    std::uint16_t shards = 1;
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    const HeldCopies& held;
+    PeerCalls& calls;
+    /// Runs a task on a shard of this node. Returns false if the task was dropped.
+    std::function<bool(ShardIndex, Task)> post;
+  };
+  using Done = std::move_only_function<void(std::vector<BucketCount>)>;
+
+  explicit Surveys(Parts parts) : parts_(std::move(parts)) {}
+  Surveys(const Surveys&) = delete;
+  Surveys& operator=(const Surveys&) = delete;
+  ~Surveys();
+
+  void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
+  /// Begins a survey. `done` gets the counts in the order of the bucket ids, within
+  /// limits::survey_patience and never during this call. It lacks the unknown buckets.
+  void ask(std::span<const BucketId> buckets, Done done);
+  /// Returns the reply to a wire::Broadcast frame, or nullopt if it has another topic.
+  [[nodiscard]] std::optional<Bytes> reply_to(std::uint64_t request_id, BytesView body);
+  /// Returns how many shards a survey asks at most.
+  [[nodiscard]] std::size_t shards_in_cluster() const;
+
+ private:
+  struct Running {
+    SurveySheet sheet;
+    Done done;
+    std::size_t awaited = 1;
+    bool is_ending = false;
+    TimerId timer = {};
+  };
+
+  [[nodiscard]] Bytes answer(BytesView question);
+  [[nodiscard]] std::size_t ask_nodes(std::uint64_t id, BytesView question);
+  [[nodiscard]] std::size_t ask_shards(std::uint64_t id, const Bytes& question);
+  void take(std::uint64_t id, NodeId from, BytesView answer);
+  void end_after(std::uint64_t id, Duration time);
+
+  Parts parts_;
+  std::shared_ptr<const RingView> view_;
+  std::map<std::uint64_t, Running> running_;
+  std::uint64_t last_id_ = 0;
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::sizes
