@@ -61,7 +61,8 @@ Source Asker::source() {
                          Deadline deadline) { return read(reads, deadline); },
           .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
                            Deadline deadline) { return unread(shard, std::move(asked), deadline); },
-          .advise = [this] { return advise(); }};
+          .advise = [this] { return advise(); },
+          .count_buckets = [this] { return count_buckets(); }};
 }
 
 template <class T>
@@ -128,6 +129,21 @@ Result<Autopilot::Advice> Asker::advise() {
   }
   auto answer = wait_for(slot, limits::admin_order_patience);
   return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+}
+
+Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
+  using Counts = std::vector<sizes::BucketCount>;
+  auto slot = std::make_shared<Slot<Counts>>(Slot<Counts>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Counts>::Promise>(slot);
+    (void)node_.post_to(PartitionId{0}, [promise](Shard& shard) {
+      std::vector<BucketId> all;
+      for (const Bucket& bucket : shard.view().epoch->buckets()) all.push_back(bucket.id);
+      shard.sizes().surveys().ask(all,
+                                  [promise](Counts counts) { promise->set(std::move(counts)); });
+    });
+  }
+  return wait_for(slot);
 }
 
 Result<KeyReport> Asker::order_keys(const KeyOrder& what) {

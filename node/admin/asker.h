@@ -44,6 +44,7 @@ class Asker {
   [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardTask& task);
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
   [[nodiscard]] Result<Autopilot::Advice> advise();
+  [[nodiscard]] Result<std::vector<sizes::BucketCount>> count_buckets();
   [[nodiscard]] Result<KeyReport> order_keys(const KeyOrder& what);
   [[nodiscard]] std::vector<Result<RecordPage>> read(const std::vector<PageRead>& reads,
                                                      Deadline deadline);

@@ -20,6 +20,7 @@
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/console.h"
+#include "node/admin/health/bucket_reports.h"
 #include "node/admin/health/facts.h"
 #include "node/admin/health/readiness.h"
 #include "node/admin/health/verdict.h"
@@ -105,8 +106,10 @@ HttpAnswer readiness(const NodeStatus& status, const HttpRequest&, const Source&
 
 HttpAnswer metrics(const NodeStatus& status, const HttpRequest&, const Source& source) {
   const auto feeds = report_feeds(status, source, wall_now());
-  return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
-          .body = metrics_text(status, judge(facts_of(status)), feeds)};
+  return {
+      .content_type = "text/plain; version=0.0.4; charset=utf-8",
+      .body = metrics_text(status, judge(facts_of(status)), feeds,
+                           report_buckets(status, source).value_or(std::vector<BucketReport>()))};
 }
 
 HttpAnswer status(const NodeStatus& status, const HttpRequest&, const Source& source) {
@@ -130,6 +133,13 @@ HttpAnswer ring(const NodeStatus& status, const HttpRequest& request, const Sour
          .message = "partition should be a number from 0 to " + std::to_string(partitions - 1)});
   }
   return {.body = ring_document(status, PartitionId{*number})};
+}
+
+HttpAnswer bucket_sizes(const NodeStatus& status, const HttpRequest&, const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  const auto reports = report_buckets(status, source);
+  if (!reports) return refusal(reports.error());
+  return {.body = buckets_document(*reports)};
 }
 
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
@@ -270,6 +280,8 @@ constexpr Route all_routes[] = {
      all_activity},
     {"/v1/members", "the nodes", members},
     {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition", ring},
+    {"/v1/buckets", "the keys, bytes and size limit of each bucket in the whole cluster",
+     bucket_sizes},
     {"/v1/explain",
      "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=", explain},
     {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},

@@ -11,6 +11,7 @@
 #include "node/control/orders/topology.h"
 #include "node/process/node.h"
 #include "node/shard/inspections.h"
+#include "node/shard/sizes/survey_sheet.h"
 
 namespace coterie::admin {
 
@@ -44,6 +45,8 @@ struct Source {
   std::function<Result<std::vector<Unread>>(ShardIndex, std::vector<wire::Notes>, Deadline)> unread;
   /// Asks all nodes, and returns what the autopilot would do now (Control::advise()).
   std::function<Result<Autopilot::Advice>()> advise = {};
+  /// Asks all nodes for the keys and bytes of each bucket.
+  std::function<Result<std::vector<sizes::BucketCount>>()> count_buckets = {};
 };
 
 }  // namespace coterie::admin

@@ -15,12 +15,13 @@ import {showHotKeys, showHotPartitions, showSlowRequests} from "./requests.js";
 import {clearChart, isChartPage, updateChart} from "./results.js";
 import {showRing} from "./ring.js";
 import {showSites} from "./sites.js";
+import {showSizes} from "./sizes.js";
 import {showVerdict} from "./verdict.js";
 import {showChanges, showWork} from "./work.js";
 
 const PANELS = [showHeader, showVerdict, showSites, showRing, showChanges, showNodes, showCharts,
   showAutopilot, showFiles, showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests,
-  showBuckets];
+  showBuckets, showSizes];
 const PAUSE_LEAST_MS = 2000;
 // Each update asks all nodes, so the page asks less often in a large cluster.
 const PAUSE_PER_NODE_MS = 100;
@@ -64,16 +65,17 @@ async function fetchView(previous) {
   const knownRing = previous?.ring;
   const status = await get("v1/status");
   const {epoch} = status.cluster;
-  const [account, activity, ring] = await Promise.all([
+  const [account, activity, ring, sizes] = await Promise.all([
     get("v1/whoami"),
     // The verdict is still worth showing if the node is too busy to collect the reports.
     epoch ? get("v1/activity").catch(() => ({nodes: []})) : {nodes: []},
     epoch && (epoch.hash === knownRing?.cluster.epoch.hash ? knownRing : get("v1/ring")),
+    epoch && get("v1/buckets").catch(() => null),
   ]);
   const timeMs = Date.now();
   history.add(activity, timeMs / 1000);
   return {
-    status, account, ring, timeMs,
+    status, account, ring, sizes, timeMs,
     advice: latestAdvice(status),
     points: history.points,
     self: status.nodes.find(node => node.self),

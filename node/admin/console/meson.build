@@ -12,7 +12,7 @@ console_files = custom_target('console files',
           'dialogs.js', 'dom.js',
           'explain.js', 'feeds.js', 'files.js', 'format.js', 'history.js', 'main.js', 'nodes.js',
           'requests.js', 'result_lines.js', 'results.js', 'ring.js', 'sites.js', 'verdict.js',
-          'work.js', uplot],
+          'sizes.js', 'work.js', uplot],
   output: 'console_files.cc',
   command: [find_program('embed'), '@OUTPUT@', '@INPUT@'])
 

@@ -73,6 +73,9 @@ Facts facts_of(const NodeStatus& status) {
   out.view = status.view;
   out.are_owners_new = std::ranges::any_of(status.shards, &ShardStatus::are_owners_new);
   out.unfinished = unfinished_of(status);
+  for (const auto& shard : status.shards) {
+    out.full_buckets.insert(shard.full_buckets.begin(), shard.full_buckets.end());
+  }
   for (const BrokenLink& link : status.view->broken_links()) {
     out.broken_links.push_back(
         {link.from->node, link.to->node, link.to->meta.peer.text(), link.is_silent});

@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "base/text/byte_sizes.h"
 #include "node/admin/health/broken_links.h"
 #include "node/admin/health/settings_facts.h"
 #include "node/admin/health/tls_facts.h"
@@ -327,6 +328,19 @@ void judge_self(const Facts& facts, std::vector<Problem>& out) {
   }
 }
 
+void judge_buckets(const Facts& facts, std::vector<Problem>& out) {
+  for (const Bucket& bucket : facts.epoch->buckets()) {
+    if (!facts.full_buckets.contains(bucket.id)) continue;
+    out.push_back({Level::degraded,
+                   "bucket_full",
+                   "bucket " + bucket.name + " has reached its limit of " +
+                       size_text(bucket.max_bytes) +
+                       " and refuses further data; delete data, or run `cluster-admin bucket set " +
+                       bucket.name + "` with a higher --max-size or with --evict lru",
+                   {}});
+  }
+}
+
 void judge_clock(const Facts& facts, std::vector<Problem>& out) {
   const auto& clock = facts.clock;
   const std::string who = "node " + short_name(facts.self);
@@ -465,6 +479,7 @@ Verdict judge(const Facts& facts) {
   judge_settings(facts, out.problems);
   judge_lagging(facts, out.problems);
   judge_unfinished(facts, out.problems);
+  judge_buckets(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
   say_once(impact.text, out.problems);
   if (out.problems.empty()) {

@@ -102,6 +102,7 @@ struct Facts {
   WallTime now = {};
   std::shared_ptr<const RingView> view = {};  // has the settings of the members; may be null
   bool are_owners_new = false;                // as in ShardStatus
+  std::set<BucketId> full_buckets = {};       // the buckets that refuse data at their size limit
 
   [[nodiscard]] std::set<NodeId> reachable() const;
 };

@@ -8,6 +8,7 @@
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/metrics/activity_metrics.h"
 #include "node/admin/metrics/autopilot_metrics.h"
+#include "node/admin/metrics/bucket_metrics.h"
 #include "node/admin/metrics/feed_metrics.h"
 #include "node/admin/metrics/file_metrics.h"
 #include "node/admin/metrics/metrics_page.h"
@@ -211,7 +212,7 @@ void write_clock(Page& page, const NodeStatus& status) {
 }  // namespace
 
 std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
-                         std::span<const FeedReport> feeds) {
+                         std::span<const FeedReport> feeds, std::span<const BucketReport> buckets) {
   Page page;
   write_node(page, status);
   write_cluster(page, status, verdict);
@@ -223,6 +224,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   write_tls(page, status.tls);
   write_files(page, status.files);
   write_feeds(page, feeds);
+  write_buckets(page, buckets);
   write_autopilot(page, status, SystemClock().wall_now());
   return page.take();
 }

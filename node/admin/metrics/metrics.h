@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/admin/api/feed_reports.h"
+#include "node/admin/health/bucket_reports.h"
 #include "node/admin/health/verdict.h"
 #include "node/process/node.h"
 
@@ -12,6 +13,7 @@ namespace coterie::admin {
 /// Returns a node's metrics in the text format of Prometheus, version 0.0.4. Their names begin with
 /// `coterie_`, except for the standard `process_` metrics.
 [[nodiscard]] std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
-                                       std::span<const FeedReport> feeds = {});
+                                       std::span<const FeedReport> feeds = {},
+                                       std::span<const BucketReport> buckets = {});
 
 }  // namespace coterie::admin

@@ -88,8 +88,10 @@ TEST_CASE("docs/reference/metrics.md lists the metrics of the code") {
   status.autopilot_holds = {{"budget", "", true}};
   const FeedReport feeds[] = {
       {.bucket = "events", .readers = {{.name = "index", .lag = std::chrono::seconds(1)}}}};
-  const std::string wanted = page.substr(0, page.find(head)) + head +
-                             metrics_table(metrics_text(status, judge(facts_of(status)), feeds));
+  const BucketReport buckets[] = {{.bucket = {.name = "cache"}}};
+  const std::string wanted =
+      page.substr(0, page.find(head)) + head +
+      metrics_table(metrics_text(status, judge(facts_of(status)), feeds, buckets));
   if (std::getenv("COTERIE_WRITE_DOCS") != nullptr) {
     std::ofstream(COTERIE_METRICS_DOCUMENT) << wanted;
   } else if (page != wanted) {

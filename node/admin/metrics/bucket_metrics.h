@@ -1,0 +1,12 @@
+#pragma once
+
+#include <span>
+
+#include "node/admin/health/bucket_reports.h"
+#include "node/admin/metrics/metrics_page.h"
+
+namespace coterie::admin {
+
+void write_buckets(Page& page, std::span<const BucketReport> buckets);
+
+}  // namespace coterie::admin
