@@ -171,15 +171,10 @@ inline constexpr std::size_t redis_monitor_word_bytes = 1024;
 inline constexpr std::size_t redis_monitor_bytes = 16U << 20;
 /// How long INFO, CLIENT LIST and CLIENT KILL wait for the other shards of their node.
 inline constexpr auto redis_shards_patience = std::chrono::seconds(10);
-/// INFO reads two pages of this many records in a partition, and estimates the keys of the rest.
-inline constexpr std::size_t redis_census_records = 256;
-/// How long INFO waits for a new count of keys if it names the section, and if it does not.
-inline constexpr auto redis_census_patience = std::chrono::seconds(5);
-inline constexpr auto redis_census_short_patience = std::chrono::milliseconds(100);
-/// After a count, the node rests for this many times as long. An INFO that names the section ends
-/// the rest if the count took less than redis_census_quick.
-inline constexpr unsigned redis_census_rest = 10;
-inline constexpr auto redis_census_quick = std::chrono::seconds(1);
+/// How long an INFO without a section waits for a new count of keys.
+inline constexpr auto redis_info_patience = std::chrono::milliseconds(100);
+/// Such an INFO shows the last count for this many times as long as that count took.
+inline constexpr unsigned redis_info_rest = 10;
 
 /// How often a shard looks whether its clients, or those of another node, must fail over.
 inline constexpr auto redis_failover_look = std::chrono::milliseconds(250);

@@ -72,6 +72,7 @@ foreach name, options : {
   'setup': {'sanitize': false},
   'site_links': {},
   'sites': {'priority': 50},
+  'sizes': {'suites': ['asan']},
   'snapshots': {},
   'soak': {'needs': load, 'priority': 50},
   'surroundings': {'needs': coterie_bench},

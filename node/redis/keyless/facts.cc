@@ -34,12 +34,23 @@ void write_role(Standing standing, Reply& reply) {
 
 }  // namespace
 
+const Bucket& selected_bucket(const Context& context, const Caller& caller) {
+  static const Bucket none;
+  const auto database = context.database(caller.database);
+  return database ? *context.view().epoch->bucket(database->bucket) : none;
+}
+
+BytesView policy_of(const Bucket& bucket) {
+  if (bucket.eviction == Eviction::none) return "noeviction";
+  return bucket.eviction == Eviction::lru ? "allkeys-lru" : "volatile-lru";
+}
+
 bool Facts::execute(const Command& command, Words words, Caller& caller, Done& done) {
   Reply reply(caller.version);
   if (command.name == "role") {
     write_role(context_.standing(), reply);
   } else if (command.name == "config") {
-    config(command, words, reply);
+    config(command, words, caller, reply);
   } else if (command.name == "command") {
     describe_commands(command, words, reply);
   } else if (command.name == "cluster") {
@@ -58,10 +69,17 @@ bool Facts::execute(const Command& command, Words words, Caller& caller, Done& d
   return true;
 }
 
-void Facts::config(const Command& command, Words words, Reply& reply) const {
+void Facts::config(const Command& command, Words words, const Caller& caller, Reply& reply) const {
   const auto chosen = choose_subcommand(command, words, {{"get", -3}, {"set", -4}});
   if (!chosen) return reply.append(chosen.error());
+  const Bucket& bucket = selected_bucket(context_, caller);
   if (*chosen == "set") {
+    if (is_word(words[2], "maxmemory") || is_word(words[2], "maxmemory-policy")) {
+      return reply.error(
+          "ERR CONFIG SET failed: each database has its own limit; set it with: "
+          "cluster-admin bucket set " +
+          bucket.name + " --max-size SIZE --evict lru|volatile|none");
+    }
     return reply.error("ERR CONFIG SET failed: a node takes its settings from its file");
   }
   const std::uint64_t slow_ms = context_.config.log.slow_ms;
@@ -69,8 +87,8 @@ void Facts::config(const Command& command, Words words, Reply& reply) const {
       {"appendonly", "yes"},
       {"cluster-require-full-coverage", "no"},
       {"databases", std::to_string(context_.database_names().size())},
-      {"maxmemory", "0"},
-      {"maxmemory-policy", "noeviction"},
+      {"maxmemory", std::to_string(bucket.max_bytes)},
+      {"maxmemory-policy", Bytes(policy_of(bucket))},
       {"notify-keyspace-events", context_.event_setting},
       {"save", ""},
       {"slowlog-log-slower-than", slow_ms == 0 ? "-1" : std::to_string(slow_ms * 1000)},

@@ -13,7 +13,7 @@ class Facts final : public Extension {
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
 
  private:
-  void config(const Command& command, Words words, Reply& reply) const;
+  void config(const Command& command, Words words, const Caller& caller, Reply& reply) const;
   void wait(Words words, const Caller& caller, Reply& reply) const;
 
   Context& context_;
@@ -23,6 +23,11 @@ class Facts final : public Extension {
 [[nodiscard]] inline Bytes cluster_name_of(NodeId node) {
   return to_hex(node) + "00000000";
 }
+
+/// Returns the bucket of the caller's database, or an empty one if there is none.
+[[nodiscard]] const Bucket& selected_bucket(const Context& context, const Caller& caller);
+/// Returns the value of Redis' setting maxmemory-policy.
+[[nodiscard]] BytesView policy_of(const Bucket& bucket);
 
 /// Implements the Redis command COMMAND. Defined in command_facts.cc.
 void describe_commands(const Command& command, Words words, Reply& reply);

@@ -11,16 +11,18 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
+#include "base/redis_limits.h"
 #include "node/accounts/user.h"
 #include "node/redis/keyless/catalog_copy.h"
+#include "node/redis/keyless/facts.h"
 #include "node/redis/server/observer.h"
 #include "node/service/activity/process_use.h"
+#include "node/shard/sizes/limits.h"
 
 namespace coterie::redis {
 namespace info_text {
 namespace {
 
-constexpr auto census_look = std::chrono::milliseconds(5);
 constexpr auto expired_look = std::chrono::seconds(1);
 
 enum Section : std::uint8_t {
@@ -98,8 +100,7 @@ Bytes memory_fields() {
   return size_fields("used_memory", use.anonymous_bytes) +
          size_fields("used_memory_rss", resident) +
          size_fields("used_memory_peak", std::max(peak, resident)) +
-         size_fields("total_system_memory", use.memory_limit_bytes) + size_fields("maxmemory", 0) +
-         field("maxmemory_policy", "noeviction");
+         size_fields("total_system_memory", use.memory_limit_bytes);
 }
 
 Bytes cpu_fields() {
@@ -182,10 +183,11 @@ void answer_with_commands(Observer& own, Version version, Bytes text, Done done)
 }  // namespace
 }  // namespace info_text
 
-Info::Info(Context& context, std::shared_ptr<Census::Shared> counts, const std::uint64_t& expired)
+Info::Info(Context& context, sizes::Surveys& surveys, const std::uint64_t& expired)
     : context_(context),
       started_(context.clock.now()),
-      census_(context, std::move(counts)),
+      surveys_(surveys),
+      next_survey_(context.clock, context.timers, [this] { begin_survey(); }),
       alarm_(context.clock, context.timers, [this] { answer_due(); }),
       expired_(expired),
       expired_alarm_(context.clock, context.timers, [this] { share_expired(); }) {
@@ -207,27 +209,75 @@ bool Info::execute(const Command& command, Words words, Caller& caller, Done& do
   // Many clients send a bare INFO on each new connection, so that form must be quick.
   const bool is_bare = words.size() == 1;
   if (is_bare) question.sections = info_text::default_sections;
-  const bool has_keys = (question.sections >> info_text::keyspace & 1) != 0;
-  const Duration patience = has_keys ? census_.refresh(!is_bare) : Duration();
-  if (patience == Duration()) {
+  constexpr unsigned counted = 1U << info_text::keyspace | 1U << info_text::memory;
+  const Instant now = context_.clock.now();
+  if ((question.sections & counted) == 0 || (is_bare && now < counts_.rests_until)) {
     answer(std::move(question));
     return true;
   }
-  question.due = context_.clock.now() + patience;
+  question.due = is_bare ? now + limits::redis_info_patience : Instant::max();
+  question.survey = counts_.surveys + 1;
+  question.tries = is_bare ? 1 : limits::info_surveys;
+  if (is_bare) alarm_.set(question.due);
   waiting_[caller.connection] = std::move(question);
-  alarm_.set(context_.clock.now() + info_text::census_look);
+  begin_survey();
   return true;
 }
 
-/// Polls the count, because it may run on another shard.
+void Info::begin_survey() {
+  if (waiting_.empty() || std::exchange(counts_.is_running, true)) return;
+  ++counts_.surveys;
+  std::vector<BucketId> buckets;
+  for (std::size_t number = context_.database_names().size(); number-- > 0;) {
+    if (const auto database = context_.database(number)) buckets.push_back(database->bucket);
+  }
+  surveys_.ask(
+      buckets,
+      lifeline_.guard([this, began = context_.clock.now()](std::vector<sizes::BucketCount> counts) {
+        on_survey(std::move(counts), began);
+      }));
+}
+
+void Info::on_survey(std::vector<sizes::BucketCount> buckets, Instant began) {
+  const Instant now = context_.clock.now();
+  Places changing;
+  for (const sizes::BucketCount& count : buckets) {
+    for (std::size_t i = 0; count.is_changing && i < count.partitions.size(); ++i) {
+      const sizes::Doubt doubt = count.partitions[i].doubt;
+      if (doubt == sizes::Doubt::passing || doubt == sizes::Doubt::flush)
+        changing.emplace_back(count.bucket, i);
+    }
+  }
+  counts_.buckets = std::move(buckets);
+  counts_.began = began;
+  counts_.is_running = false;
+  counts_.rests_until =
+      now + std::min<Duration>((now - began) * limits::redis_info_rest, limits::survey_pause);
+  for (auto& [connection, question] : waiting_) {
+    if (question.survey > counts_.surveys) continue;
+    // A partition that was calm once shows all writes from before the question.
+    if (!question.changing) question.changing = changing;
+    std::erase_if(*question.changing,
+                  [&](const auto& place) { return !std::ranges::binary_search(changing, place); });
+    if (question.changing->empty() || --question.tries == 0) question.due = now;
+  }
+  next_survey_.set(changing.empty() ? now : now + limits::survey_first_retry);
+  answer_due();
+}
+
 void Info::answer_due() {
   const Instant now = context_.clock.now();
-  const bool is_running = census_.state().is_running;
-  for (auto at = waiting_.begin(); at != waiting_.end();) {
-    const auto each = at++;
-    if (!is_running || each->second.due <= now) answer(std::move(waiting_.extract(each).mapped()));
+  std::vector<ConnectionId> due;
+  for (const auto& [connection, question] : waiting_) {
+    if (question.due <= now) {
+      due.push_back(connection);
+    } else if (question.due != Instant::max()) {
+      alarm_.set(question.due);
+    }
   }
-  if (!waiting_.empty()) alarm_.set(now + info_text::census_look);
+  for (const ConnectionId connection : due) {
+    if (auto found = waiting_.extract(connection)) answer(std::move(found.mapped()));
+  }
 }
 
 void Info::answer(Question question) {
@@ -245,7 +295,7 @@ void Info::answer(Question question) {
                     field("blocked_clients", info_text::total(context_, &Counters::blocked)) +
                     field("tracking_clients", info_text::total(context_, &Counters::tracking)));
   }
-  if (wants(memory)) add_section(text, memory, info_text::memory_fields());
+  if (wants(memory)) add_section(text, memory, info_text::memory_fields() + limit_fields(caller));
   if (wants(persistence)) {
     add_section(text, persistence,
                 field("loading", "0") + field("rdb_bgsave_in_progress", "0") +
@@ -289,7 +339,7 @@ Bytes Info::stats_fields() const {
   const auto sum = [this](BytesView name, std::atomic<std::uint64_t> Counters::*counter) {
     return field(name, info_text::total(context_, counter));
   };
-  const auto counted_at = census_.state().counted_at;
+  const auto counted_at = counts_.began;
   const std::int64_t age =
       counted_at ? (context_.clock.now() - *counted_at) / std::chrono::seconds(1) : -1;
   return sum("total_connections_received", &Counters::accepted) +
@@ -302,22 +352,38 @@ Bytes Info::stats_fields() const {
          field("coterie_keyspace_age_seconds", std::to_string(age));
 }
 
-Bytes Info::keyspace_fields(const Caller& caller) const {
-  const std::map<BucketId, Census::Count> counts = census_.state().counts;
-  const std::vector<std::string> buckets = context_.database_names();
+/// Returns null if the database is not counted, or if the user must not know its size.
+const sizes::BucketCount* Info::count_of(const Caller& caller, std::size_t database) const {
+  const auto selected = context_.database(database);
+  if (!selected) return nullptr;
   const accounts::User* user = caller.account;
+  const std::string& name = context_.view().epoch->bucket(selected->bucket)->name;
+  if (user != nullptr && !user->may({.role = accounts::Role::monitor}) &&
+      !user->may({accounts::Role::read, accounts::Scope::bucket, name})) {
+    return nullptr;
+  }
+  const auto found =
+      std::ranges::find(counts_.buckets, selected->bucket, &sizes::BucketCount::bucket);
+  return found == counts_.buckets.end() ? nullptr : &*found;
+}
+
+Bytes Info::limit_fields(const Caller& caller) const {
+  const Bucket& bucket = selected_bucket(context_, caller);
+  const sizes::BucketCount* count = count_of(caller, caller.database);
+  return info_text::field("used_memory_dataset", count == nullptr ? 0 : count->bytes) +
+         info_text::size_fields("maxmemory", bucket.max_bytes) +
+         info_text::field("maxmemory_policy", policy_of(bucket));
+}
+
+Bytes Info::keyspace_fields(const Caller& caller) const {
+  const std::size_t databases = context_.database_names().size();
   Bytes text;
-  for (std::size_t number = 0; number < buckets.size(); ++number) {
-    const auto database = context_.database(number);
-    const auto found = database ? counts.find(database->bucket) : counts.end();
-    if (found == counts.end() || found->second.keys == 0) continue;
-    if (user != nullptr && !user->may({.role = accounts::Role::monitor}) &&
-        !user->may({accounts::Role::read, accounts::Scope::bucket, buckets[number]})) {
-      continue;
-    }
+  for (std::size_t number = 0; number < databases; ++number) {
+    const sizes::BucketCount* count = count_of(caller, number);
+    if (count == nullptr || count->keys == 0) continue;
     text += info_text::field("db" + std::to_string(number),
-                             "keys=" + std::to_string(found->second.keys) + ",expires=" +
-                                 std::to_string(found->second.expiring) + ",avg_ttl=0");
+                             "keys=" + std::to_string(count->keys) +
+                                 ",expires=" + std::to_string(count->expiring) + ",avg_ttl=0");
   }
   return text;
 }

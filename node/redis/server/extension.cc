@@ -5,6 +5,7 @@
 #include "node/redis/keyless/facts.h"
 #include "node/redis/keyless/flush.h"
 #include "node/redis/keyless/info.h"
+#include "node/redis/keyless/key_count.h"
 #include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
 #include "node/redis/keyless/sentinel.h"
@@ -16,9 +17,8 @@
 namespace coterie::redis {
 
 MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>& numbers) {
-  return [numbers, shards = std::make_shared<Broadcasts::Shards>(),
-          counts = std::make_shared<Census::Shared>()](Context& context, Shard& shard,
-                                                       const std::shared_ptr<Mailbox>& mailbox) {
+  return [numbers, shards = std::make_shared<Broadcasts::Shards>()](
+             Context& context, Shard& shard, const std::shared_ptr<Mailbox>& mailbox) {
     const auto broadcasts = std::make_shared<Broadcasts>(context, shard.calls(), shards);
     broadcasts->join(mailbox);
     shard.set_broadcast_handler(std::bind_front(&Broadcasts::on_frame, broadcasts.get()));
@@ -32,11 +32,13 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     out.push_back(std::make_unique<Sentinel>(context, *channels));
     out.push_back(std::move(channels));
     out.push_back(std::move(catalog));
+    out.push_back(std::make_unique<KeyCount>(context, shard.sizes().surveys()));
     auto walks = std::make_unique<WholeDatabase>(context);
     out.push_back(std::make_unique<Flush>(context, *walks));
     out.push_back(std::move(walks));
     out.push_back(std::make_unique<Facts>(context));
-    out.push_back(std::make_unique<Info>(context, counts, shard.counters().expired_records));
+    out.push_back(
+        std::make_unique<Info>(context, shard.sizes().surveys(), shard.counters().expired_records));
     context.journal = &shard.journal();
     out.push_back(std::make_unique<Tracker>(context, journal_calls(context, shard.calls())));
     return out;
