@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cmath>
 #include <string>
 #include <utility>
 
@@ -80,7 +79,6 @@ void PartitionWalk::go_on() {
       continue;
     }
     ++outcome_.seen;
-    if (current_.expires) ++outcome_.expiring;
     if (task_.purpose != Purpose::count && task_.search.wants(current_.key, current_.type)) {
       keep(current_.key);
     }
@@ -100,7 +98,7 @@ bool PartitionWalk::stops_before(std::uint64_t stretch) const {
 }
 
 void PartitionWalk::read_page() {
-  if (!task_.is_sample) page_records_ = std::min(2 * page_records_, limits::scan_page_records);
+  page_records_ = std::min(2 * page_records_, limits::scan_page_records);
   context_.requests.scan({.bucket = task_.database.bucket,
                           .partition = partition_,
                           .cursor = *page_cursor_,
@@ -131,7 +129,6 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     } else {
       continue;
     }
-    sight.expires = !entry.siblings.empty() && entry.siblings[0].expires_ms != 0;
     ahead_.push_back(std::move(sight));
   }
   page_cursor_.reset();
@@ -142,7 +139,6 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     if (ahead_.empty() && task_.purpose == Purpose::page) outcome_.seen += page_records_ / 100;
     ahead_.push_back({.kind = Sight::Kind::end_of_page,
                       .stretch = stretch_of(coordinator::token_at(page.cursor))});
-    if (task_.is_sample) plan_sample(coordinator::token_at(page.cursor));
   }
   go_on();
 }
@@ -159,24 +155,6 @@ bool PartitionWalk::is_spared(const wire::ScanEntry& entry) const {
   });
 }
 
-/// Decides where a sample goes on after a page that has ended at `reached`.
-void PartitionWalk::plan_sample(Token reached) {
-  const std::uint32_t partitions = context_.view().epoch->partitions();
-  const auto [first, last] = bounds_of(partition_, partitions);
-  const std::uint64_t stretch = stretch_of(reached);
-  if (stretch == stretch_of(last)) {
-    page_cursor_.reset();
-  } else if (std::exchange(sample_.stretch, stretch) == stretch) {
-    // The whole page belonged to one large register, perhaps of another bucket. Skip its rest.
-    page_cursor_ = coordinator::cursor_at(range_of(partition_, partitions),
-                                          Token{(stretch + 1) << (64 - stretch_bits)});
-  } else if (++sample_.pages == 2) {
-    page_cursor_.reset();
-    sample_.share = static_cast<double>(stretch + 1 - stretch_of(first)) /
-                    static_cast<double>(stretch_of(last) + 1 - stretch_of(first));
-  }
-}
-
 /// Sends the request that erases, counts or lists the Redis keys under the current partition key.
 void PartitionWalk::visit() {
   if (!task_.database.is_linearizable) {
@@ -187,10 +165,6 @@ void PartitionWalk::visit() {
         then(&PartitionWalk::on_erased));
   }
   if (task_.purpose == Purpose::erase) return call_register({{"flushdb"}});
-  if (task_.is_sample) {
-    const Bytes count = std::to_string(task_.search.count);
-    return call_register({{"dbsize"}, {"scan", "0", "count", count, "type", expiring_type}});
-  }
   if (task_.purpose == Purpose::count) return call_register({{"dbsize"}});
   const std::uint64_t begin = current_.stretch << register_cursor_bits;
   list_register(std::max(task_.search.cursor, begin) - begin);
@@ -222,7 +196,6 @@ void PartitionWalk::on_register(const wire::ApplyReply& applied) {
   if (reply.starts_with('-')) return end(Bytes(reply));
   const std::size_t head = take_head(reply);
   if (task_.purpose == Purpose::count) outcome_.seen += head;
-  if (task_.is_sample) add_to_sample(head, reply);
   if (task_.purpose == Purpose::count || task_.purpose == Purpose::erase) return go_on();
   const auto cursor = static_cast<std::uint64_t>(read_integer(take_bulk(reply)).value_or(0));
   outcome_.seen += std::max<std::size_t>(take_head(reply), 1);
@@ -233,19 +206,6 @@ void PartitionWalk::on_register(const wire::ApplyReply& applied) {
   const std::uint64_t next = current_.stretch << register_cursor_bits | cursor;
   outcome_.next = outcome_.next == 0 ? next : std::min(outcome_.next, next);
   go_on();
-}
-
-/// Takes a register's number of keys, and the reply to a SCAN for those of its first keys that
-/// expire.
-void PartitionWalk::add_to_sample(std::size_t keys, BytesView expiring_page) {
-  take_head(expiring_page);
-  take_bulk(expiring_page);
-  const std::size_t looked_at = std::clamp<std::size_t>(keys, 1, task_.search.count);
-  const std::size_t expiring = std::min(take_head(expiring_page), looked_at) * keys / looked_at;
-  outcome_.expiring += expiring;
-  if (keys < task_.search.count) return;
-  sample_.large_keys += keys;
-  sample_.large_expiring += expiring;
 }
 
 void PartitionWalk::keep(BytesView key) {
@@ -262,14 +222,6 @@ void PartitionWalk::keep(BytesView key) {
 
 void PartitionWalk::end(Bytes failure) {
   outcome_.failure = std::move(failure);
-  if (task_.is_sample) {
-    const auto scaled = [this](std::size_t all, std::size_t large) {
-      const double small = static_cast<double>(all - large) / sample_.share;
-      return large + static_cast<std::size_t>(std::llround(small));
-    };
-    outcome_.seen = scaled(outcome_.seen, sample_.large_keys);
-    outcome_.expiring = scaled(outcome_.expiring, sample_.large_expiring);
-  }
   ended_();
 }
 

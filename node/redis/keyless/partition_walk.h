@@ -39,9 +39,6 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     Purpose purpose{};
     Database database = {};
     KeySearch search = {};
-    /// Only for Purpose::count: reads two pages of `search.count` records, estimates the rest of
-    /// the partition, and also counts the keys that expire.
-    bool is_sample = false;
     /// Only for Purpose::erase: in an eventual database, keys that were written later stay.
     std::uint64_t written_until_ms = 0;
     /// The walk ends when it has found more than this.
@@ -56,9 +53,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     /// The number of keys visited, whether or not they match the search. For SCAN (Purpose::page),
     /// it is only an estimate of the work done.
     std::size_t seen = 0;
-    std::size_t expiring = 0;  ///< only for a sample: how many of the keys expire
-    std::uint64_t next = 0;    ///< the cursor at which SCAN continues; 0 at the partition's end
-    Bytes failure;             ///< the error that ended the walk, in RESP; empty on success
+    std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
+    Bytes failure;           ///< the error that ended the walk, in RESP; empty on success
 
     [[nodiscard]] bool is_too_large(const Task& task) const;
   };
@@ -83,15 +79,6 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     Bytes key = {};
     Type type = Type::string;
     Bytes context = {};
-    bool expires = false;
-  };
-  struct Sample {
-    unsigned pages = 0;
-    std::optional<std::uint64_t> stretch;  // where the last page ended
-    double share = 1;                      // the part of the partition that was read
-    // The keys of large registers. Such registers are too rare to say anything about the rest.
-    std::size_t large_keys = 0;
-    std::size_t large_expiring = 0;
   };
 
   void go_on();
@@ -99,11 +86,9 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   void read_page();
   void on_page(const wire::ScanReply& page);
   [[nodiscard]] bool is_spared(const wire::ScanEntry& entry) const;
-  void plan_sample(Token reached);
   void visit();
   void list_register(std::uint64_t cursor);
   void call_register(std::vector<std::vector<BytesView>> commands);
-  void add_to_sample(std::size_t keys, BytesView expiring_page);
   void on_register(const wire::ApplyReply& applied);
   void on_erased(const wire::PutReply& /*reply*/) { go_on(); }
   void keep(BytesView key);
@@ -120,7 +105,6 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   std::size_t page_records_ = 0;
   std::deque<Sight> ahead_;
   Sight current_;
-  Sample sample_;
   Outcome outcome_;
 };
 
