@@ -78,7 +78,7 @@ inline constexpr std::size_t redis_combined_bytes = 64U << 20;
 inline constexpr std::size_t redis_delivered_entries = 5000;
 inline constexpr std::size_t redis_delivered_bytes = 2U << 20;
 /// The memory that the value of one RESTORE may take when it is unpacked.
-inline constexpr std::size_t redis_restored_bytes = 64U << 20;
+inline constexpr std::size_t redis_restored_bytes = redis_large_command_bytes;
 /// The memory that one value may take in `coterie import` and `coterie export`.
 inline constexpr std::size_t redis_moved_bytes = std::size_t{4} << 30;
 /// Those commands write a collection in parts of this size, and send at most this much at once.

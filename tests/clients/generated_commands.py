@@ -249,6 +249,6 @@ def is_comparable(words: list[str]) -> bool:
     if name.endswith("SCAN") and len(words) > 2:
         return words[2] in ("0", "", "x", " 1", "1.5", str(2**64))
     if name.startswith("BITFIELD") and any(re.fullmatch(r"\d{8,10}", word) for word in words):
-        return False  # as an offset, this makes a string beyond our limit
+        return False  # as an offset, this makes a string that is too long to compare
     # The arithmetic of these commands overflows in Redis.
     return name not in ("LPOS", "LREM", "BITFIELD") or not {LEAST, MOST} & set(words)

@@ -107,6 +107,15 @@ class LongStrings(FeedCase):
         self.same(self.strings(self.client(node=1)), expected)
         self.assertGreater(self.db.ttl("copied"), 0)
 
+    def test_a_string_of_64_mib_is_written_and_read_whole(self):
+        text = bytearray(noise(MIB) * 64)
+        self.db.set("huge", bytes(text))
+        self.db.setbit("huge", 8 * 50 * MIB, 1)
+        text[50 * MIB] |= 0x80
+        other = self.client(node=1)
+        self.assertEqual(other.bitcount("huge"), int.from_bytes(text).bit_count())
+        self.assertTrue(other.get("huge") == text)
+
     def test_get_and_explain_show_one_string(self):
         for key, text in self.fill().items():
             found = json.loads(self.output("get", "-b", "redis", "--json", key))

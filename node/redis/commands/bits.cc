@@ -135,9 +135,9 @@ void bitcount(Invocation& call) {
       start < 0 && start > stop ? Slice{} : bits_of(text, start, stop, read_unit(call, 4));
   if (call.has_failed) return;
   std::int64_t ones = 0;
-  for (auto pieces = pieces_of(text, bits); const auto piece = pieces.next();) {
-    ones += count_ones(*piece, bits);
-  }
+  auto pieces = pieces_of(text, bits);
+  pieces.want_all();
+  while (const auto piece = pieces.next()) ones += count_ones(*piece, bits);
   call.reply.integer(ones);
 }
 

@@ -33,6 +33,10 @@ StoredString::Pieces::Pieces(const StoredString& text, std::size_t first, std::s
   end_record_ = draft_->position(chunk_key(text.object_, (end_ - 1) / chunk_bytes) + '\0');
 }
 
+void StoredString::Pieces::want_all() const {
+  if (record_ < end_record_) draft_->want(record_, end_record_ - record_, 0);
+}
+
 std::optional<StoredString::Piece> StoredString::Pieces::next() {
   if (draft_ == nullptr) {
     if (first_ == end_) return std::nullopt;
@@ -65,6 +69,7 @@ Bytes StoredString::read(std::size_t first, std::size_t count) const {
   draft_->pages().count_work(count);
   Bytes out;
   Pieces stored = pieces(first, count);
+  stored.want_all();
   if (!draft_->is_stuck()) out.reserve(count);
   while (const auto piece = stored.next()) {
     out.resize(piece->offset - first);
@@ -78,7 +83,9 @@ void StoredString::copy_chunks(registers::Draft& to, BytesView key,
                                std::uint64_t expires_ms) const {
   // The new id is the highest, so the new records do not shift those that are still to be read.
   const std::uint64_t object = next_object(to);
-  for (Pieces stored = pieces(0, size_); const auto piece = stored.next();) {
+  Pieces stored = pieces(0, size_);
+  stored.want_all();
+  while (const auto piece = stored.next()) {
     to.put(chunk_key(object, piece->offset / chunk_bytes), piece->bytes, 0);
   }
   put_chunked_head(to, key, object, size_, expires_ms);

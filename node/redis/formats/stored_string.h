@@ -24,6 +24,8 @@ class StoredString {
   /// Walks over the stored pieces of a range, in order. The bytes between them are zeros.
   class Pieces {
    public:
+    /// Says that the walk will not end early, so that all its pages are fetched together.
+    void want_all() const;
     [[nodiscard]] std::optional<Piece> next();
 
    private:
