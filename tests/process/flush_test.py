@@ -168,7 +168,7 @@ class Surroundings(WithFlushes):
 
         client.flushdb()
         self.assertIn("plain", self.tool("get", "-b", "redis", "old:1", "--sort-key", "kind"))
-        self.admin("restore", backups, "--replace", "--bucket", "redis", "--yes")
+        self.admin("restore", backups, "--replace", "--bucket", "redis")
         wait_until(lambda: client.get("new") == "1", "the restored key")
         self.assert_keys(0, "new")
         self.assertIn("plain", self.tool("get", "-b", "redis", "old:1", "--sort-key", "kind"))
