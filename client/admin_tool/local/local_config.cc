@@ -33,7 +33,7 @@ constexpr std::size_t ports_between_nodes = 10;
 constexpr std::size_t free_port_least = 10'000;
 constexpr std::size_t free_port_most = 32'767;
 constexpr int free_port_tries = 1000;
-// Programs expect the 16 databases of a Redis server. FLUSHALL reads each partition for each
+// Programs expect the 16 databases of a Redis server. SCAN reads each partition, even of an empty
 // database, so a local cluster has fewer partitions than the default.
 constexpr int local_databases = 16;
 constexpr int local_partitions = 128;
