@@ -97,6 +97,17 @@ class Sizes(unittest.TestCase):
         client.ltrim("list", 0, 0)
         wait_until(lambda: self.size(PLAIN) == (1, 4 + 1 + 64 + element), "the trimmed size")
 
+    def test_large_changes_and_flushes_keep_the_counts(self):
+        client = self.client()
+        for _ in range(10):
+            client.rpush("list", *["x" * 100] * 1000)
+        size = 4 + 1 + 64 + 10_000 * 118
+        self.assertTrue(client.copy("list", "copy"))
+        wait_until(lambda: self.size(PLAIN) == (2, 2 * size), "the size of both lists")
+        client.flushdb()
+        self.assertEqual([self.client(node=node).dbsize() for node in range(4)], [0] * 4)
+        wait_until(lambda: self.size(PLAIN) == (0, 0), "an empty database")
+
     def test_a_full_bucket_refuses_only_growth(self):
         self.limit(PLAIN)
         client = self.client()
