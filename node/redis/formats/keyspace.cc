@@ -178,7 +178,7 @@ std::optional<Value> Keyspace::find(BytesView key) const {
   if (value.fields) {
     // The record of an imported head may expire a moment after the time that the head states.
     const std::uint64_t key_ms = value.fields->key_ms;
-    value.expires_ms = key_ms == 0 ? 0 : std::max(key_ms, entry->expires_ms);
+    value.expires_ms = key_ms == 0 ? 0 : std::max(key_ms, draft_.now_ms() + 1);
   }
   return value;
 }
