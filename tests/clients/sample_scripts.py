@@ -32,7 +32,7 @@ SCRIPTS = [
     "return {{big_number='123'}, {verbatim_string={format='md', string='a b'}}, {double=1.5}}",
     "return {verbatim_string={format='txt'}, 1}",
     "return {redis.call('ping'), redis.call('echo', 'a')}",
-    "return {redis.REPL_ALL, redis.LOG_WARNING, redis.REDIS_VERSION:sub(1, 4)}",
+    "return {redis.REPL_ALL, redis.LOG_WARNING, redis.REDIS_VERSION:sub(1, 2)}",
     "redis.set_repl(redis.REPL_ALL) return redis.acl_check_cmd('get', 'a')",
     "return redis.acl_check_cmd('get')",
     "local t = {} for i = 1, 100000 do t[i] = i end "

@@ -123,17 +123,16 @@ std::vector<BytesView> read_sources(Invocation& call) {
 }
 
 void bitcount(Invocation& call) {
+  const std::size_t words = call.words.size();
+  if (words > 5) return call.fail(syntax_error);
+  const std::int64_t start = words > 2 ? call.integer(2) : 0;
+  const std::int64_t stop = words > 3 ? call.integer(3) : -1;
+  const std::size_t unit = read_unit(call, 4);
   const auto present = call.string(call.words[1]);
   if (call.has_failed) return;
   if (!present) return call.reply.integer(0);
-  const std::size_t words = call.words.size();
-  if (words == 3 || words > 5) return call.fail(syntax_error);
-  const std::int64_t start = words > 2 ? call.integer(2) : 0;
-  const std::int64_t stop = words > 2 ? call.integer(3) : -1;
   const StoredString& text = present->text;
-  const Slice bits =
-      start < 0 && start > stop ? Slice{} : bits_of(text, start, stop, read_unit(call, 4));
-  if (call.has_failed) return;
+  const Slice bits = start < 0 && start > stop ? Slice{} : bits_of(text, start, stop, unit);
   std::int64_t ones = 0;
   auto pieces = pieces_of(text, bits);
   pieces.want_all();
@@ -144,16 +143,16 @@ void bitcount(Invocation& call) {
 void bitpos(Invocation& call) {
   const std::int64_t bit = call.integer(2);
   if (bit != 0 && bit != 1) call.fail("ERR The bit argument must be 1 or 0.");
-  const auto present = call.string(call.words[1]);
-  if (call.has_failed) return;
-  if (!present) return call.reply.integer(bit == 1 ? -1 : 0);
   const std::size_t words = call.words.size();
   if (words > 6) return call.fail(syntax_error);
   const std::int64_t start = words > 3 ? call.integer(3) : 0;
   const std::size_t unit = read_unit(call, 5);
   const bool has_stop = words > 4;
-  const Slice bits = bits_of(present->text, start, has_stop ? call.integer(4) : -1, unit);
+  const std::int64_t stop = has_stop ? call.integer(4) : -1;
+  const auto present = call.string(call.words[1]);
   if (call.has_failed) return;
+  if (!present) return call.reply.integer(bit == 1 ? -1 : 0);
+  const Slice bits = bits_of(present->text, start, stop, unit);
   if (const auto found = find_bit(present->text, bits, bit == 1)) return call.reply.count(*found);
   // If the command gives no end position, treat the string as padded with zero bits on the right.
   bit == 0 && !has_stop && bits.count != 0 ? call.reply.count(bits.end()) : call.reply.integer(-1);

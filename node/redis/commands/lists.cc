@@ -241,7 +241,7 @@ void lpos(Invocation& call) {
   for (const std::size_t index : found) call.reply.count(index);
 }
 
-constexpr std::uint32_t waits = write | blocking | noscript;
+constexpr std::uint32_t waits = write | blocking;
 
 constexpr std::array commands = {
     data_row("lpush", -3, write | fast, push<End::front>, "Adds elements at the front of a list."),

@@ -202,6 +202,8 @@ Group server_commands() {
       local_row("command", -1, 0, "Describes the commands: COUNT, INFO, DOCS, GETKEYS, LIST."),
       local_row("wait", 3, awaits_database,
                 "Returns how many further nodes hold every acknowledged write."),
+      local_row("waitaof", 4, awaits_database,
+                "Returns 1, and how many further nodes have every acknowledged write on disk."),
       local_row("cluster", -2, 0,
                 "Describes the cluster: SLOTS, SHARDS, NODES, KEYSLOT, INFO, MYID."),
       local_row("sentinel", -2, 0,

@@ -180,7 +180,7 @@ void mpop(Invocation& call) {
 
 using enum Combination;
 using enum Delivery;
-constexpr std::uint32_t waits = write | fast | blocking | noscript;
+constexpr std::uint32_t waits = write | fast | blocking;
 constexpr Keys sources{.counted_at = 1};
 constexpr Keys destination_and_sources{.first = 1, .last = 1, .counted_at = 2};
 

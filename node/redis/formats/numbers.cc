@@ -25,6 +25,21 @@ std::optional<Number> read_strictly(BytesView text, Number (*convert)(const char
   return value;
 }
 
+/// Writes a positive number such as "1.25" times ten to the power of `exponent`. Like Redis, it
+/// uses an exponent only if the number would otherwise have many zeros or decimal places.
+Bytes lay_out(BytesView mantissa, int exponent) {
+  Bytes digits(mantissa);
+  std::erase(digits, '.');
+  const auto count = static_cast<int>(digits.size());
+  const int places = count - 1 - exponent;  // behind the point
+  if (places <= 0 && places > -8) return digits.append(static_cast<std::size_t>(-places), '0');
+  if (places > 0 && (places < 7 || std::abs(exponent) < 4)) {
+    if (exponent < 0) return "0." + Bytes(static_cast<std::size_t>(-exponent - 1), '0') + digits;
+    return digits.insert(static_cast<std::size_t>(exponent) + 1, ".");
+  }
+  return Bytes(mantissa) + (exponent < 0 ? "e" : "e+") + std::to_string(exponent);
+}
+
 }  // namespace
 
 std::optional<std::int64_t> read_integer(BytesView text) {
@@ -64,13 +79,19 @@ Bytes print_long_number(long double value) {
 
 Bytes print_number(double value) {
   if (std::isinf(value)) return value > 0 ? "inf" : "-inf";
+  if (std::isnan(value)) return "nan";
   if (value == 0 && std::signbit(value)) return "-0";
-  if (value == std::trunc(value) && std::abs(value) < 1e17) {
+  if (value == std::trunc(value) && std::abs(value) <= 0x1p62) {
     return std::to_string(static_cast<std::int64_t>(value));
   }
-  char text[32];
-  const auto end = std::to_chars(text, text + sizeof text, value, std::chars_format::general, 17);
-  return {text, end.ptr};
+  char buffer[32];
+  const auto end =
+      std::to_chars(buffer, buffer + sizeof buffer, std::abs(value), std::chars_format::scientific);
+  const BytesView text(buffer, end.ptr);
+  const BytesView mantissa = text.substr(0, text.find('e'));
+  int exponent = 0;
+  std::from_chars(buffer + text.find_last_of("e+") + 1, end.ptr, exponent);
+  return (value < 0 ? "-" : "") + lay_out(mantissa, exponent);
 }
 
 }  // namespace coterie::redis

@@ -23,6 +23,7 @@ namespace coterie::redis {
 /// and "1e999", as Redis does.
 [[nodiscard]] std::optional<double> read_lax_number(BytesView text);
 
+/// Formats a number with the fewest digits that give the same number when they are read.
 [[nodiscard]] Bytes print_number(double value);
 /// Formats a finite number in fixed-point notation, with at most 17 decimal places.
 [[nodiscard]] Bytes print_long_number(long double value);

@@ -55,7 +55,7 @@ bool Facts::execute(const Command& command, Words words, Caller& caller, Done& d
     describe_commands(command, words, reply);
   } else if (command.name == "cluster") {
     describe_cluster(command, words, context_, caller, reply);
-  } else if (command.name == "wait") {
+  } else if (command.name == "wait" || command.name == "waitaof") {
     wait(words, caller, reply);
   } else if (command.name == "time") {
     const std::chrono::milliseconds now = context_.clock.wall_now().time_since_epoch();
@@ -106,16 +106,22 @@ void Facts::config(const Command& command, Words words, const Caller& caller, Re
   }
 }
 
-/// WAIT never blocks, because every write reaches a quorum before it is acknowledged.
+/// WAIT and WAITAOF never block, because every write reaches a quorum before it is acknowledged.
 void Facts::wait(Words words, const Caller& caller, Reply& reply) const {
-  if (!read_integer(words[1])) return reply.error(not_an_integer);
-  const auto timeout = read_integer(words[2]);
+  for (const BytesView count : words.subspan(1, words.size() - 2)) {
+    if (!read_integer(count)) return reply.error(not_an_integer);
+  }
+  const auto timeout = read_integer(words.back());
   if (!timeout) return reply.error("ERR timeout is not an integer or out of range");
   if (*timeout < 0) return reply.error("ERR timeout is negative");
   const auto database = context_.database(caller.database);
   if (!database) return reply.error(database.error());
   const Epoch& epoch = *context_.view().epoch;
   const Bucket& bucket = *epoch.bucket(database->bucket);
+  if (is_word(words[0], "waitaof")) {
+    reply.array(2);
+    reply.integer(1);
+  }
   reply.integer((bucket.has_site_quorums() ? fewest_holders(epoch.contents(), bucket) : bucket.w) -
                 1);
 }

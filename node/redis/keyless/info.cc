@@ -324,7 +324,7 @@ Bytes Info::server_fields(const Caller& caller) const {
   const PeerView* own = context_.view().peer(context_.self);
   const MemberMeta meta = own != nullptr ? own->meta : MemberMeta();
   const Duration uptime = context_.clock.now() - started_;
-  return field("redis_version", "7.0.0") +
+  return field("redis_version", "7.4.0") +
          field("coterie_version", meta.build.substr(0, meta.build.find('+'))) +
          field("redis_mode", "standalone") + field("arch_bits", "64") +
          field("process_id", std::to_string(getpid())) +

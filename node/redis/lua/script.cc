@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <expected>
 #include <lua.hpp>
 #include <string>
@@ -15,6 +14,7 @@
 #include "base/text/text.h"
 #include "node/redis/commands/permits.h"
 #include "node/redis/formats/compiled_scripts.h"
+#include "node/redis/formats/numbers.h"
 #include "node/redis/lua/library.h"
 #include "node/redis/lua/registration.h"
 #include "node/redis/lua/values.h"
@@ -78,10 +78,7 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
   for (int i = 1; i <= lua_gettop(state); ++i) {
     if (lua_type(state, i) == LUA_TNUMBER) {
       // Format the number here, because Lua's own conversion keeps only 14 significant digits.
-      std::array<char, 32> digits{};
-      const auto printed = std::to_chars(digits.begin(), digits.end(), lua_tonumber(state, i),
-                                         std::chars_format::general, 17);
-      push_text(state, BytesView(digits.begin(), printed.ptr));
+      push_text(state, print_number(lua_tonumber(state, i)));
       lua_replace(state, i);
     } else if (lua_type(state, i) != LUA_TSTRING) {
       return reply.error("ERR Lua redis lib command arguments must be strings or integers");
@@ -247,12 +244,12 @@ void push_redis_table(lua_State* state) {
                                                   {"REPL_SLAVE", 2},
                                                   {"REPL_REPLICA", 2},
                                                   {"REPL_ALL", 3},
-                                                  {"REDIS_VERSION_NUM", 0x07'00'00}});
+                                                  {"REDIS_VERSION_NUM", 0x07'04'00}});
   for (const auto& [name, number] : numbers) {
     lua_pushinteger(state, number);
     lua_setfield(state, -2, name);
   }
-  push_text(state, "7.0.0");
+  push_text(state, "7.4.0");
   lua_setfield(state, -2, "REDIS_VERSION");
   lua_pushvalue(state, -1);
   lua_setglobal(state, "redis");

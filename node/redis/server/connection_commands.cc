@@ -102,9 +102,9 @@ void hello(Call& call) {
   call.caller.version = static_cast<Version>(*version);
   reply = Reply(call.caller.version);
   reply.map(7);
-  // Claim to be Redis 7.0.0, because clients decide by the server's name and version which commands
+  // Claim to be Redis 7.4.0, because clients decide by the server's name and version which commands
   // they can send.
-  for (const char* text : {"server", "redis", "version", "7.0.0", "proto"}) reply.bulk(text);
+  for (const char* text : {"server", "redis", "version", "7.4.0", "proto"}) reply.bulk(text);
   reply.integer(*version);
   reply.bulk("id");
   reply.integer(static_cast<std::int64_t>(call.caller.id));

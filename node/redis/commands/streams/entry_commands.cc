@@ -205,6 +205,7 @@ void xsetid(Invocation& call) {
   if (!stream) return;
   if (!stream->exists()) return call.fail(no_such_key);
   const Stream::State state = stream->state();
+  if (id < state.last_deleted) refuse("ID", "current max_deleted_entry_id");
   if (stream->size(ids_after(id)) != 0) refuse("ID", "the target stream top item");
   if (added && *added < stream->size()) refuse("entries_added", "the target stream length");
   if (call.has_failed) return;

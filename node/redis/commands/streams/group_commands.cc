@@ -141,6 +141,11 @@ struct Claim {
   }
 };
 
+/// XCLAIM and XAUTOCLAIM create their consumer even if they claim nothing.
+void create_consumer(Invocation& call, ConsumerGroup& group) {
+  if (!group.consumer(call.words[3])) meet_consumer(call, call.words[1], group, call.words[3]);
+}
+
 }  // namespace
 
 void xgroup(Invocation& call) {
@@ -247,6 +252,7 @@ void xclaim(Invocation& call) {
   if (const auto progress = group->progress(); claim.last > progress.last) {
     group->set_progress({.last = claim.last, .read = progress.read});
   }
+  create_consumer(call, *group);
   for (const StreamId id : ids) claim.take(call, *stream, *group, id);
   claim.answer(call, *stream);
 }
@@ -274,6 +280,7 @@ void xautoclaim(Invocation& call) {
     const auto found = group->pending_list(group->pending_in(range), 1);
     return found.empty() ? std::nullopt : std::optional(found[0].id);
   };
+  create_consumer(call, *group);
   auto next = first_of(ids);
   for (std::size_t looks = 0; next && looks < most * looks_a_claim; ++looks) {
     if (claim.claimed.size() + claim.deleted.size() == most) break;

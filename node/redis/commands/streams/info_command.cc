@@ -28,6 +28,11 @@ void describe_progress(Reply& reply, const Stream& stream, const ConsumerGroup& 
   const bool is_exact = added != 0 && progress.read >= 0 && !stream.has_gaps_from(progress.last);
   const std::int64_t read = is_exact ? progress.read : stream.added_through(progress.last);
   reply.bulk("lag");
+  // A group will never read the entries that were trimmed before it came to them.
+  const StreamId first = stream.first_id();
+  if (first == StreamId{} || (progress.last < first && stream.state().last_deleted < first)) {
+    return reply.count(stream.size());
+  }
   read < 0 ? reply.null() : reply.integer(added - read);
 }
 
@@ -78,9 +83,10 @@ void describe_fully(Reply& reply, const Stream& stream, std::size_t most) {
     reply.bulk("consumers");
     reply.array(consumers.size());
     for (const ConsumerGroup::Consumer& consumer : consumers) {
-      reply.map(4);
+      reply.map(5);
       named_text(reply, "name", consumer.name);
       named_count(reply, "seen-time", consumer.seen_ms);
+      named_count(reply, "active-time", consumer.seen_ms);
       describe_pending(reply, group, consumer.name, most);
     }
   }
@@ -128,10 +134,11 @@ void describe_consumers(Invocation& call, const Stream& stream) {
   const auto consumers = group->consumers();
   call.reply.array(consumers.size());
   for (const ConsumerGroup::Consumer& consumer : consumers) {
-    call.reply.map(3);
+    call.reply.map(4);
     named_text(call.reply, "name", consumer.name);
     named_count(call.reply, "pending", group->pending_in({}, consumer.name).count);
     named_count(call.reply, "idle", idle_ms(call, consumer.seen_ms));
+    named_count(call.reply, "inactive", idle_ms(call, consumer.seen_ms));
   }
 }
 

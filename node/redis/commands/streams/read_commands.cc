@@ -29,13 +29,9 @@ struct ReadOptions {
   Words ids;
 
   void read_block(Invocation& call, std::size_t index) {
-    if (call.is_in_script) {
-      call.fail("ERR " + Bytes(call.words[0]) +
-                " command is not allowed with BLOCK option from scripts");
-    }
     call.integer(index, "ERR timeout is not an integer or out of range");
     call.at_least(index, 0, "ERR timeout is negative");
-    blocks = true;
+    blocks = !call.is_in_script;
   }
 
   void read(Invocation& call) {
@@ -172,10 +168,13 @@ std::optional<std::vector<Stream::Entry>> read_stream(Invocation& call, const Re
   const std::uint64_t now_ms = call.data.now_ms();
   auto entries = after ? deliver_again(stream, *group, *after, options, now_ms)
                        : deliver_new(stream, *group, options, now_ms);
-  // A read that finds nothing must not write, or it would wake the other waiting clients.
-  if (!after && entries.empty()) return std::nullopt;
-  meet_consumer(call, key, *group, options.consumer);
-  return entries;
+  // A read that finds nothing writes only a new consumer. If it always wrote, the waiting clients
+  // would wake each other for ever.
+  const bool is_served = after || !entries.empty();
+  if (is_served || !group->consumer(options.consumer)) {
+    meet_consumer(call, key, *group, options.consumer);
+  }
+  return is_served ? std::optional(std::move(entries)) : std::nullopt;
 }
 
 /// Replaces each "$" and "+" with the stream's last id, for the later tries of a waiting XREAD.
