@@ -1,5 +1,7 @@
-"""Sends the same generated commands to Coterie and to redis-server 7.0, and compares the answers.
+"""Sends the same generated commands to Coterie and to another server, and compares the answers.
 
+That server is Debian's redis-server 7.0, the program that COTERIE_CURRENT_REDIS names, and Valkey,
+if valkey-server is on the PATH or COTERIE_VALKEY names it.
 COTERIE_SEED chooses other commands, and COTERIE_ROUNDS multiplies their number.
 """
 
@@ -11,9 +13,10 @@ import subprocess
 import sys
 import unittest
 
-from generated_commands import (ALL_FORMS, FORMS_OF_SEVERAL_KEYS, KEYS, MIXED_KEYS,
-                                SORT_BY_PATTERNS, Generator)
+from generated_commands import (FORMS_OF_SEVERAL_KEYS, KEYS, MIXED_KEYS, SORT_BY_PATTERNS,
+                                Generator)
 from merging_commands import MERGING_FORMS, MERGING_KEYS, MergingGenerator, OneKeyGenerator
+from other_servers import CurrentRedis, Redis70, Valkey, is_same_number, with_our_texts
 from sample_scripts import FUNCTION_COMMANDS, LIBRARIES, SCRIPTS
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
@@ -31,7 +34,8 @@ UNORDERED = {"HGETALL": 2, "HKEYS": 1, "HVALS": 1, "SMEMBERS": 1, "SUNION": 1, "
              "SDIFF": 1, "HSCAN": 2, "SSCAN": 1, "ZSCAN": 2}
 WITH_SUBCOMMANDS = {"OBJECT", "MEMORY", "XGROUP", "XINFO"}
 # For answers that depend on the clock: their units in a second.
-TIMED = {"TTL": 1, "EXPIRETIME": 1, "PTTL": 1000, "PEXPIRETIME": 1000}
+TIMED = {"TTL": 1, "EXPIRETIME": 1, "PTTL": 1000, "PEXPIRETIME": 1000,
+         "HTTL": 1, "HEXPIRETIME": 1, "HPTTL": 1000, "HPEXPIRETIME": 1000}
 # Runs the commands in ARGV[1], and declares none of their keys.
 RUN_ALL = """local answers = {}
 for at, words in ipairs(cjson.decode(ARGV[1])) do answers[at] = redis.pcall(unpack(words)) end
@@ -64,11 +68,11 @@ class Client:
     def read(self):
         line = self.file.readline().decode("latin-1")
         kind, rest = line[0], line[1:-2]
-        if kind not in "$*~%>":
+        if kind not in "$=*~%>":
             return kind, rest
         if rest == "-1":
             return kind, None
-        if kind == "$":
+        if kind in "$=":
             return kind, self.file.read(int(rest) + 2)[:-2].decode("latin-1")
         return kind, [self.read() for _ in range(int(rest) * (2 if kind == "%" else 1))]
 
@@ -128,12 +132,15 @@ def comparable(answer, words):
         is_sorted = {"ASC", "DESC", "COUNT", "count"} & set(words)
         return answer if is_sorted else (answer[0], sorted(answer[1]))
     if name in UNORDERED:
-        return answer[0], sorted(groups(answer[1], UNORDERED[name]))
+        has_only_names = name.endswith("SCAN") and {"NOVALUES", "NOSCORES"} & set(words[3:])
+        return answer[0], sorted(groups(answer[1], 1 if has_only_names else UNORDERED[name]))
     return mapped(answer, bool) if name in ("OBJECT", "MEMORY") else answer
 
 
-def beginning_with(prefix):
-    return [form for form in ALL_FORMS if form.startswith(prefix)]
+def is_same_time(ours, theirs, units):
+    if ours.isdigit() and theirs.isdigit():
+        return abs(int(ours) - int(theirs)) < PATIENCE * units
+    return False
 
 
 def can_be_grouped(form):
@@ -143,13 +150,15 @@ def can_be_grouped(form):
 
 
 class Comparison(unittest.TestCase):
+    server = Redis70()
+
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(with_merging())
         cls.cluster.start()
         cls.port, = free_ports(1)
         server = cls.enterClassContext(subprocess.Popen(
-            ["redis-server", "--bind", "127.0.0.1", "--port", str(cls.port), "--save", "",
+            [cls.server.program, "--bind", "127.0.0.1", "--port", str(cls.port), "--save", "",
              "--hz", "500", "--zset-max-listpack-entries", "0"],
             cwd=cls.cluster.directory, stdout=subprocess.DEVNULL,
             env={**os.environ, "LC_ALL": "C"}))
@@ -164,6 +173,12 @@ class Comparison(unittest.TestCase):
     def same(self, words, ours, theirs):
         if ours != theirs:
             self.fail(f"seed {SEED}: {words[:20]}\nCoterie: {ours!s:.600}\nRedis: {theirs!s:.600}")
+
+    def same_answer(self, words, ours, theirs, where=()):
+        self.same([*words[:17], *where], *self.server.aligned(words, ours, theirs))
+
+    def beginning_with(self, prefix):
+        return [form for form in self.server.forms if form.startswith(prefix)]
 
     def is_counter(self, key):
         return self.theirs("GETRANGE", key, "0", "3")[1] == "HYLL"
@@ -185,11 +200,14 @@ class Comparison(unittest.TestCase):
         if len(words) > 1 and (name == "ZLEXCOUNT" or any("BYLEX" in word for word in words)):
             if len(set(texts(self.theirs("ZRANGE", words[1], "0", "-1", "WITHSCORES"))[1::2])) > 1:
                 return None  # a range of names is not defined if scores differ
-        ours, theirs = ask(self.ours, words), ask(self.theirs, words)
-        if name in TIMED and ours[0] == theirs[0] == ":" and int(theirs[1]) > 0:
-            if abs(int(ours[1]) - int(theirs[1])) < PATIENCE * TIMED[name]:
-                return None
-        return self.same(words, ours, theirs)
+        if self.server.skips(words) or self.server.skips(words, ours := ask(self.ours, words)):
+            return None
+        if ours[0] != "-":
+            self.theirs.pipeline(self.server.preparations(words))
+        theirs = ask(self.theirs, words)
+        if name in TIMED:
+            theirs = with_our_texts(ours, theirs, lambda *both: is_same_time(*both, TIMED[name]))
+        return self.same_answer(words, ours, theirs)
 
     def compare_random(self, words):
         """The answers must have one shape, and ours must be a possible choice."""
@@ -204,7 +222,9 @@ class Comparison(unittest.TestCase):
             return
         stored = texts(self.theirs(*self.read_all(key)))
         if name == "ZRANDMEMBER":
-            stored = ["0" if text == "-0" else text for text in stored]
+            scores = {name: score for name, score, *_ in chosen} if width == 2 else {}
+            stored = [text for name, score in groups(stored, 2) for text in (name, with_our_texts(
+                scores.get(name), "0" if score == "-0" else score, is_same_number))]
         possible = {each[:width] for each in groups(stored, 1 if name[0] == "S" else 2)}
         self.same(words, set(chosen) - possible, set())
         if rest and int(rest[0]) > 0:
@@ -217,12 +237,17 @@ class Comparison(unittest.TestCase):
         for words in (self.read_all(key), ["PEXPIRETIME", key], *generator.refill(key)):
             self.compare(words)
 
+    def generator(self, seed, size, kind=Generator, **choices):
+        generator = kind(seed, size, **{"forms": self.server.forms, **choices})
+        generator.replacements = self.server.replacements
+        return generator
+
     def generated(self, version, database, count, size, kind=Generator, **choices):
         """Yields a generator `count` times, and meanwhile compares and refills its keys."""
         for client in (self.ours, self.theirs):
             self.assertNotEqual(client("HELLO", str(version))[0], "-")
             self.assertEqual(client("SELECT", str(database)), ("+", "OK"))
-        generator = kind(SEED * 10 + version, size, **choices)
+        generator = self.generator(SEED * 10 + version, size, kind, **choices)
         keys = generator.keys
         for key in keys:
             self.renew(generator, key)
@@ -237,9 +262,9 @@ class Comparison(unittest.TestCase):
         for generator in self.generated(version, database, count, size, **choices):
             self.compare(generator.command(wrong_share))
 
-    def run_groups(self, send, version, count, size, forms=ALL_FORMS):
+    def run_groups(self, send, version, count, size, forms=None):
         """Compares groups of commands on keys with mixed tags. `send` is a method of Client."""
-        forms = list(filter(can_be_grouped, forms))
+        forms = list(filter(can_be_grouped, forms or self.server.forms))
         # The counters are left out, because equal counters may have different bytes.
         keys = [key.replace("counter", "string") for key in MIXED_KEYS]
         self.compare_groups(send, self.generated(version, PLAIN, count, size, forms=forms,
@@ -247,11 +272,15 @@ class Comparison(unittest.TestCase):
 
     def compare_groups(self, send, generators):
         for generator in generators:
-            group = generator.group()
+            group = [each for words in generator.group()
+                     if self.server.can_group(words, is_script=send is Client.script)
+                     for each in (*self.server.preparations(words), words)]
+            if not group:
+                continue
             answers = [send(client, group) for client in (self.ours, self.theirs)]
             self.same(group, *map(len, answers))
             for words, *both in zip(group, *answers):
-                self.same([words, "in", group], *(comparable(each, words) for each in both))
+                self.same_answer(words, *(comparable(each, words) for each in both), ["in", group])
             key = generator.random.choice(generator.keys)
             self.compare(self.read_all(key))
 
@@ -324,7 +353,7 @@ class Comparison(unittest.TestCase):
         self.assertEqual(outcomes, {list, str})  # the answer, and the null of RESP3
 
     def test_sort_by_other_keys(self):
-        for words in Generator(SEED, 10).weights():
+        for words in self.generator(SEED, 10).weights():
             self.compare(words)
         self.run_commands(2, PLAIN, count=150, size=10, wrong_share=0, keys=MIXED_KEYS,
                           forms=[SORT_BY_PATTERNS])
@@ -352,11 +381,11 @@ class Comparison(unittest.TestCase):
     def test_streams(self):
         for version, database, keys in ((2, ATOMIC, KEYS), (3, PLAIN, MIXED_KEYS)):
             self.run_commands(version, database, count=2000, size=6, wrong_share=0.15, keys=keys,
-                              forms=beginning_with("X"))
+                              forms=self.beginning_with("X"))
 
     def test_places(self):
         self.run_commands(3, PLAIN, count=1200, size=40, wrong_share=0.1, keys=MIXED_KEYS,
-                          forms=beginning_with("GEO"))
+                          forms=self.beginning_with("GEO"))
 
     def test_counters_of_both_forms_are_merged_by_the_other_server(self):
         for size in (0, 1, 100, 1500, 3000, 60_000):
@@ -377,7 +406,7 @@ class Comparison(unittest.TestCase):
                    for step in (-1, 0)]
         for size, (source, target) in itertools.product(
                 (4, 600), ((self.ours, self.theirs), (self.theirs, self.ours))):
-            generator = Generator(SEED, size)
+            generator = self.generator(SEED, size)
             for key in KEYS[::2]:
                 for words in generator.refill(key):
                     source(*words)
@@ -399,10 +428,12 @@ class Comparison(unittest.TestCase):
             for client in (self.ours, self.theirs):
                 client("HELLO", version)
             for script in SCRIPTS:
+                if self.server.skips(["EVAL", script]):
+                    continue
                 ours, theirs = (client("EVAL", script, "0") for client in (self.ours, self.theirs))
                 if ours[0] == theirs[0] == "-" and not script.startswith("#!"):
                     continue  # the texts of Lua's errors differ
-                self.same([script], ours, theirs)
+                self.same_answer(["EVAL", script], ours, theirs)
 
     def test_functions(self):
         for version in "23":
@@ -444,7 +475,7 @@ class Comparison(unittest.TestCase):
             client("PUBLISH", "__key", "end")
             return list(iter(lambda: texts(listener.read())[2:], ["__key", "end"]))
 
-        generator = Generator(SEED, 4)
+        generator = self.generator(SEED, 4)
         for number in range(1000 * ROUNDS):
             refill = generator.refill(KEYS[number // 8 % len(KEYS)]) if number % 8 == 0 else []
             for words in (*refill, generator.command(0.05)):
@@ -458,19 +489,58 @@ class Comparison(unittest.TestCase):
     def test_ranges_of_names_in_small_sets_with_several_scores(self):
         self.addCleanup(self.theirs, "CONFIG", "SET", "zset-max-listpack-entries", "0")
         self.theirs("CONFIG", "SET", "zset-max-listpack-entries", "128")
-        generator = Generator(SEED, 5)
+        generator = self.generator(SEED, 5)
         for _ in range(200):
             form = "ZRANGEBYLEX|ZREVRANGEBYLEX|ZLEXCOUNT|ZREMRANGEBYLEX {t}zset0 edge edge"
             for words in (*generator.refill("{t}zset0"), generator.expand(form)):
                 self.same(words, self.ours(*words), self.theirs(*words))
 
     def test_arity_and_keys_in_the_table(self):
-        for name in sorted({form.split()[0] for form in ALL_FORMS} - WITH_SUBCOMMANDS):
+        for name in sorted({form.split()[0] for form in self.server.forms} - WITH_SUBCOMMANDS):
             ours, theirs = (client("COMMAND", "INFO", name)[1][0][1]
                             for client in (self.ours, self.theirs))
+            if name in ("ZRANK", "ZREVRANK") and isinstance(self.server, Redis70):
+                theirs[1] = (":", "-3")  # with WITHSCORE
             self.same([name], ours[:2] + ours[3:6], theirs[:2] + theirs[3:6])
-            self.same([name], set(texts(ours[2])), set(texts(theirs[2])) - {"denyoom"})
+            self.same([name], set(texts(ours[2])),
+                      self.server.flags_of(name, set(texts(theirs[2])) - {"denyoom"}))
 
+
+class NewerComparison(Comparison):
+    """The base of the comparisons with servers that let fields expire."""
+
+    server = None
+
+    @classmethod
+    def setUpClass(cls):
+        if not cls.server.program:
+            raise unittest.SkipTest("this server is not installed; conda-forge has it")
+        super().setUpClass()
+
+    def test_hashes_whose_fields_expire(self):
+        for version, database, size, count in ((2, ATOMIC, 3, 1500), (3, PLAIN, 300, 300)):
+            forms = self.beginning_with(("H", "RENAME", "COPY", "PERSIST", "PTTL", "PEXPIREAT"))
+            for generator in self.generated(version, database, count, size, forms=forms,
+                                            keys=MIXED_KEYS):
+                self.compare(generator.command(0.1))
+                self.compare(generator.expand("HPEXPIRETIME hash FIELDS 3 member member member"))
+
+    def test_scores_have_the_same_digits(self):
+        scores = [f"{digits}e{exponent}" for digits in ("1", "-2.5", "1.234567", "9.87654321012345")
+                  for exponent in (*range(-9, 27), -300, 300)]
+        self.compare(["ZADD", "scores", *(word for score in scores for word in (score, score))])
+        self.compare(["ZRANGE", "scores", "0", "-1", "WITHSCORES"])
+
+
+class WithCurrentRedis(NewerComparison):
+    server = CurrentRedis()
+
+
+class WithValkey(NewerComparison):
+    server = Valkey()
+
+
+del NewerComparison
 
 if __name__ == "__main__":
     unittest.main()

@@ -125,8 +125,40 @@ GEOSEARCHSTORE places places FROMLONLAT east north BYRADIUS length unit [COUNT c
 GEORADIUS|GEORADIUS_RO places east north length unit [WITHDIST] [COUNT count] [STORE places]
 GEORADIUSBYMEMBER|GEORADIUSBYMEMBER_RO places member length unit [WITHCOORD] [STORE places]
 """
-ALL_FORMS = [f"{name} {line.split(' ', 1)[1]}" for line in FORMS.strip().splitlines()
-             for name in line.split()[0].split("|")]
+# Current releases of both Redis and Valkey have these forms, but Redis 7.0 lacks them.
+NEWER_FORMS = """
+HEXPIRE|HPEXPIRE|HEXPIREAT|HPEXPIREAT hash moment [NX|XX|GT|LT] FIELDS 3 member member member
+HTTL|HPTTL|HEXPIRETIME|HPEXPIRETIME|HPERSIST|HGETDEL hash FIELDS 2 member member
+HGETEX hash [EX|PX|EXAT|PXAT moment] FIELDS 2 member member
+HGETEX hash PERSIST FIELDS 1 member
+HSETEX hash [FNX|FXX] [EX|PX|EXAT|PXAT moment] FIELDS 2 member value member value
+HSETEX hash [FXX] KEEPTTL FIELDS 1 member value
+HSCAN hash 0 [MATCH pattern] NOVALUES [COUNT count]
+SET string value IFEQ value [GET] [KEEPTTL]
+ZRANK|ZREVRANK zset member WITHSCORE
+XREAD [COUNT count] [BLOCK 2] STREAMS stream stream + +|id
+"""
+REDIS_FORMS = """
+SET string value IFNE value [GET] [PXAT time]
+SET string value IFDEQ|IFDNE digest [GET]
+DELEX string [IFEQ|IFNE value]
+DELEX string IFDEQ|IFDNE digest
+DIGEST string
+"""
+VALKEY_FORMS = """
+BITCOUNT string index
+DELIFEQ string value
+HSETEX hash NX|XX [FNX|FXX] FIELDS 1 member value
+ZSCAN zset 0 NOSCORES [COUNT count]
+"""
+
+
+def forms_in(text: str) -> list[str]:
+    return [f"{name} {line.split(' ', 1)[1]}" for line in text.strip().splitlines()
+            for name in line.split()[0].split("|")]
+
+
+ALL_FORMS = forms_in(FORMS)
 # All scores in `names` are equal.
 KINDS = ("string", "hash", "list", "set", "zset", "names", "stream", "counter", "places")
 NAMES = [f"{kind}{number}" for kind in KINDS for number in (0, 1)]
@@ -153,6 +185,7 @@ class Generator:
         self.keys = keys
         self.random = random.Random(seed)
         self.size = size
+        self.replacements: dict[str, str] = {}  # for words that a server cannot take
 
     def member(self) -> str:
         number = self.random.randrange(2 * self.size)
@@ -178,6 +211,8 @@ class Generator:
             "bound": lambda: choice(("", "(")) + self.word("score|score|score|-inf|inf"),
             "edge": lambda: choice(("-", "+", "[" + self.member(), "(" + self.member())),
             "time": lambda: str(choice((-1, 5, 6, 7, 8)) * 10**12 + between(0, 10**5) * 10**6),
+            "moment": lambda: str(choice((0, 5, 6, 7)) * choice((10**9, 10**12))),
+            "digest": lambda: choice(("1982e3a7bb241055", "65CD25028F98F158", "0" * 16)),  # 0, 1
             "offset": lambda: choice(("", "", "#")) + str(between(0, 20)),
             "width": lambda: choice("iu") + str(choice((1, 2, 7, 8, 33, 63, 64))),
             "id": lambda: str(between(0, self.size + 1)) + choice(("", "-0", "-0", "-1")),
@@ -192,7 +227,7 @@ class Generator:
             "pattern_of_keys": lambda: self.word("#|weight:*|row:*->name|row:*->none|row:*|no"),
             "pattern": lambda: "".join(self.random.choices("****?ab1[]^-\\", k=between(1, 4))),
         }
-        return makers[name]() if name in makers else name
+        return makers[name]() if name in makers else self.replacements.get(name, name)
 
     def expand(self, form: str) -> list[str]:
         form = re.sub(r"\[(.*?)\]", lambda part: self.random.choice((part[1], "")), form)
@@ -244,6 +279,9 @@ def is_comparable(words: list[str]) -> bool:
                    if word == "BLOCK")
     if name == "XADD" and "*" in words:
         return False
+    if "FIELDS" in words:
+        times = [after for word, after in zip(words, words[1:]) if word in ("EX", "PX")]
+        return not {"1", "2", "3"} & {*times, *words[2:3]}
     if name.endswith(("EXPIRE", "SETEX")) or {"EX", "PX"} & set(words):
         return not any(re.fullmatch(r"[1-9]\d{0,6}", word) for word in words)
     if name.endswith("SCAN") and len(words) > 2:
