@@ -53,6 +53,7 @@ foreach name, options : {
   'merging_tools': {'needs': merging_example},
   'monitoring': {},
   'moving': {},
+  'field_expiry': {},
   'outages': {},
   'owners': {},
   'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false},

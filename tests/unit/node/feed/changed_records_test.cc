@@ -136,6 +136,17 @@ TEST_CASE_FIXTURE(RegisterCopy,
   CHECK(grow(6U << 20) == 0);
 }
 
+TEST_CASE_FIXTURE(RegisterCopy, "the expiry of a field does not renew its whole hash") {
+  const Bytes head = redis::head_key("name");
+  const Bytes lasting = redis::collection_head(redis::Type::hash, 1);
+  const Bytes ending = redis::hash_head(1, {.first_ms = 700, .last_ms = 900});
+  const Bytes expiring = redis::hash_head(1, {.key_ms = 950, .first_ms = 700, .last_ms = 900});
+  (void)store_root({.entries = {{head, 1, 0, lasting}}});
+  CHECK(store_root({.entries = {{head, 2, 900, ending}}}) == Changed{{head, 0}});
+  CHECK(store_root({.entries = {{head, 3, 900, expiring}}}) ==
+        Changed{{head, wire::Note::renews_key}});
+}
+
 TEST_CASE_FIXTURE(RegisterCopy, "a dead head does not hide the elements of a new collection") {
   const Bytes hash = redis::collection_head(redis::Type::hash, 0);
   const Bytes dead = redis::head_key("dead");
