@@ -121,6 +121,7 @@ std::size_t bytes_in(const Stream::Entry& entry) {
 std::vector<Stream::Entry> deliver_new(const Stream& stream, ConsumerGroup& group,
                                        const ReadOptions& options, std::uint64_t now_ms) {
   ConsumerGroup::Progress progress = group.progress();
+  const StreamId first = stream.first_id();
   std::vector<Stream::Entry> entries;
   for (std::size_t bytes = 0;
        entries.size() < options.most && bytes < limits::redis_delivered_bytes;) {
@@ -128,8 +129,8 @@ std::vector<Stream::Entry> deliver_new(const Stream& stream, ConsumerGroup& grou
     if (next.empty()) break;
     const Stream::Entry& entry = entries.emplace_back(std::move(next.front()));
     bytes += bytes_in(entry);
-    const bool can_count =
-        progress.read >= 0 && progress.read < INT64_MAX && !stream.has_gaps_from(entry.id);
+    const bool can_count = progress.read >= 0 && progress.read < INT64_MAX &&
+                           progress.last >= first && !stream.has_gaps_from(progress.last);
     progress = {.last = entry.id,
                 .read = can_count ? progress.read + 1 : stream.added_through(entry.id)};
     if (options.keeps_pending) group.put({entry.id, options.consumer, now_ms, 1});

@@ -56,6 +56,8 @@ TEST_CASE("a group gets a consumer that finds nothing, and its lag omits trimmed
   redis("xreadgroup group g ann streams x >");
   for (const char* line : {"xadd x 2 a b", "xadd x 3 a b", "xtrim x maxlen 1"}) redis(line);
   CHECK(redis("xinfo groups x").ends_with("lag\r\n:1\r\n"));
+  redis("xreadgroup group g ann streams x >");
+  CHECK(redis("xinfo groups x").ends_with("entries-read\r\n:3\r\n$3\r\nlag\r\n:0\r\n"));
 }
 
 TEST_CASE("a blocking command in a script does not wait") {
