@@ -442,7 +442,7 @@ class Comparison(unittest.TestCase):
                 self.theirs(*words)
             for words in (*(["FUNCTION", "LOAD", code] for code in LIBRARIES),
                           *map(str.split, FUNCTION_COMMANDS)):
-                self.same(words, self.ours(*words), self.theirs(*words))
+                self.same_answer(words, self.ours(*words), self.theirs(*words))
         for source, target in ((self.ours, self.theirs), (self.theirs, self.ours)):
             dump = source("FUNCTION", "DUMP")[1]
             self.assertIn("already exists", target("FUNCTION", "RESTORE", dump)[1])
@@ -481,6 +481,8 @@ class Comparison(unittest.TestCase):
             for words in (*refill, generator.command(0.05)):
                 self.compare(words)
                 ours, theirs = map(events, (self.ours, self.theirs), listeners)
+                if self.server.has_other_events(words, ours):
+                    continue
                 # compare_random() sends further commands to Redis. And Redis has no event if
                 # BITFIELD extends a string, but then fails to set the field.
                 if "RAND" not in words[0] and not {"SPOP", "FAIL"} & set(words):

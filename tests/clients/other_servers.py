@@ -55,7 +55,7 @@ def without(answer, names):
 
 
 def with_our_lag(ours, theirs):
-    """Before Redis 8, the lag of a group includes trimmed entries, or they make it unknown."""
+    """In Valkey, the lag of a group includes trimmed entries, or they make it unknown."""
     if not (isinstance(ours[1], list) and isinstance(theirs[1], list)):
         return theirs
     items = [with_our_lag(*both) for both in zip(ours[1], theirs[1])] + theirs[1][len(ours[1]):]
@@ -80,6 +80,9 @@ class Server:
 
     def flags_of(self, name, flags):
         return flags
+
+    def has_other_events(self, words, our_events):
+        return False
 
     def preparations(self, words):
         """Returns commands that do a part of this valid command, which the server leaves out."""
@@ -129,8 +132,9 @@ class Redis70(Server):
         if name.startswith(("Z", "BZ")) or name == "EVAL":
             theirs = with_our_texts(ours, theirs, is_same_number)
         if name == "XINFO":
-            ours = without(ours, ("inactive", "active-time"))
-            theirs = with_our_lag(ours, theirs)
+            # Its counts of a group stay wrong for ever once an unread entry is removed.
+            ours = without(ours, ("inactive", "active-time", "entries-read", "lag"))
+            theirs = without(theirs, ("entries-read", "lag"))
         if name.startswith("XREAD") and all("ERR Unbalanced" in str(it) for it in (ours, theirs)):
             theirs = ours
         if name in ("BITCOUNT", "BITPOS") and ours in BAD_ARGUMENT:
@@ -188,7 +192,9 @@ class CurrentRedis(Current):
 
 class Valkey(Current):
     program = os.environ.get("COTERIE_VALKEY") or shutil.which("valkey-server")
-    forms = ALL_FORMS + forms_in(NEWER_FORMS) + forms_in(VALKEY_FORMS)
+    # Its XREAD with + finds nothing if the newest entry was deleted.
+    forms = ALL_FORMS + [form for form in forms_in(NEWER_FORMS) + forms_in(VALKEY_FORMS)
+                         if not form.startswith("XREAD")]
     replacements = {"0x10": "16"}
 
     def skips(self, words, ours=None):
@@ -197,14 +203,28 @@ class Valkey(Current):
             at = words.index("FIELDS") if "FIELDS" in words[:-1] else 0
             count = (len(words) - at - 2) / (2 if name == "HSETEX" else 1)
             return words[at + 1:at + 2] != [f"{count:g}"] or bool(ours) and ours[0] == "-"
+        if name == "EVAL" and words[1].startswith("#!js"):
+            return True  # it has other words for an unknown language
         offsets = [after for word, after in zip(words, words[1:]) if word.upper() == "LIMIT"]
         # It gives a meaning to a negative offset.
         return super().skips(words) or name[0] == "Z" and any(it[:1] == "-" for it in offsets)
 
+    def can_group(self, words, is_script):
+        """It lets fields expire after the year 4199, and skips() would need our answer first."""
+        is_in_seconds = {"HEXPIRE", "HEXPIREAT", "EX", "EXAT"} & set(words)
+        is_far = any(word.isdigit() and len(word) > 10 for word in words)
+        return not (words[0] in FIELD_COMMANDS and is_in_seconds and is_far or self.skips(words))
+
+    def has_other_events(self, words, our_events):
+        """It reports a time in the past as an expiry, where Redis reports a deletion."""
+        has_time = "EXPIRE" in words[0] or words[0].endswith(("GETEX", "HSETEX"))
+        return has_time and any(text in ("del", "hdel") for _, text in our_events)
+
     def aligned(self, words, ours, theirs):
         if words[0] == "XINFO":
             theirs = with_our_lag(ours, theirs)
-        if ours[0] == theirs[0] == "-" and words[0].startswith(("GEO", "XREAD", "BITCOUNT")):
+        if ours[0] == theirs[0] == "-" and words[0].startswith(
+                ("GEO", "XREAD", "BITCOUNT", "FUNCTION", "FCALL")):
             theirs = ours  # it has other words for the same errors
         if words[0] == "GETEX" and theirs[0] == "-" and not ours[1]:
             theirs = ours  # it checks the time before it looks for the key
