@@ -37,8 +37,10 @@ std::optional<Hash::Field> Hash::at(std::size_t index) const {
 
 std::vector<Hash::Field> Hash::all() const {
   std::vector<Field> fields;
-  elements_.want(0, elements_.size(), has_timers() ? 2 : 1);
   const std::size_t count = size();
+  // If most bodies have expired, it is cheaper to look up the others one by one.
+  const bool wants_bodies = has_timers() && elements_.size() <= 3 * count;
+  elements_.want(0, wants_bodies ? elements_.size() : count, wants_bodies ? 2 : 1);
   fields.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     if (const auto field = at(i)) fields.push_back(*field);
