@@ -54,18 +54,6 @@ def without(answer, names):
     return kind, [without(item, names) for at, item in enumerate(items) if at not in gone]
 
 
-def with_our_lag(ours, theirs):
-    """In Valkey, the lag of a group includes trimmed entries, or they make it unknown."""
-    if not (isinstance(ours[1], list) and isinstance(theirs[1], list)):
-        return theirs
-    items = [with_our_lag(*both) for both in zip(ours[1], theirs[1])] + theirs[1][len(ours[1]):]
-    for at, (name, lag, their_lag) in enumerate(zip(ours[1], ours[1][1:], items[1:])):
-        if name[1] == "lag" and lag[0] == ":":
-            if their_lag[0] != ":" or int(lag[1]) < int(their_lag[1]):
-                items[at + 1] = lag
-    return theirs[0], items
-
-
 class Server:
     program = None
     forms = ALL_FORMS
@@ -221,8 +209,8 @@ class Valkey(Current):
         return has_time and any(text in ("del", "hdel") for _, text in our_events)
 
     def aligned(self, words, ours, theirs):
-        if words[0] == "XINFO":
-            theirs = with_our_lag(ours, theirs)
+        if words[0] == "XINFO":  # it lacks the correction of the lag that Redis 8 has
+            ours, theirs = (without(it, ("lag",)) for it in (ours, theirs))
         if ours[0] == theirs[0] == "-" and words[0].startswith(
                 ("GEO", "XREAD", "BITCOUNT", "FUNCTION", "FCALL")):
             theirs = ours  # it has other words for the same errors
