@@ -124,6 +124,18 @@ class Healthy(Served):
             client.mset({f"new{i}": 1, f"{{t}}new{i}": 1})
         self.assertEqual(seen, names)
 
+    def test_randomkey_finds_the_last_keys_among_many_deleted_ones(self):
+        for db in (PLAIN, EVENTUAL):
+            client = self.client(db=db)
+            gone = [f"gone{i}" for i in range(300)]
+            client.mset(dict.fromkeys([*gone, "a", "b"], 1))
+            client.delete(*gone)
+            drawn = set()
+            wait_until(lambda: drawn.add(client.randomkey()) or len(drawn) > 1, "another key")
+            self.assertEqual(drawn, {"a", "b"})
+            client.delete("a", "b")
+            self.assertIsNone(client.randomkey())
+
     def test_keys_is_bounded(self):
         client = self.client(db=ATOMIC)
         for i in range(90):

@@ -21,8 +21,7 @@ Bytes refusal_of_list(const PartitionWalk::Task& task) {
 }  // namespace
 
 bool WholeDatabase::execute(const Command& command, Words words, Caller& caller, Done& done) {
-  static constexpr auto names =
-      std::to_array<std::string_view>({"scan", "keys", "dbsize", "randomkey"});
+  static constexpr auto names = std::to_array<std::string_view>({"scan", "keys", "dbsize"});
   if (std::ranges::find(names, command.name) == names.end()) return false;
   auto tasks = plan(command.name, words, caller);
   if (!tasks) {
@@ -32,11 +31,29 @@ bool WholeDatabase::execute(const Command& command, Words words, Caller& caller,
   Tour& tour = tours_[caller.connection];
   tour = {.connection = caller.connection,
           .version = caller.version,
-          .draws_key = command.name == "randomkey",
           .done = std::move(done),
           .tasks = *std::move(tasks)};
+  if (command.name == "keys" && words[1] == "*") refuse_if_too_many(tour);
   begin_task(tour);
   return true;
+}
+
+/// Asks for the number of keys while the walks begin, so that a refusal comes at once.
+void WholeDatabase::refuse_if_too_many(Tour& tour) {
+  if (surveys_ == nullptr) return;
+  tour.survey = ++last_survey_;
+  const auto judge = [this, connection = tour.connection,
+                      survey = tour.survey](const std::vector<sizes::BucketCount>& buckets) {
+    const auto found = tours_.find(connection);
+    if (found == tours_.end() || found->second.survey != survey || buckets.empty()) return;
+    std::uint64_t keys = 0;
+    for (const sizes::PartitionCount& each : buckets.front().partitions) {
+      if (each.doubt < sizes::Doubt::flush) keys += each.keys;
+    }
+    const Task& task = found->second.tasks.back();
+    if (keys > task.most_keys) finish(found->second, refusal_of_list(task));
+  };
+  surveys_->ask({&tour.tasks.back().database.bucket, 1}, lifeline_.guard(judge));
 }
 
 void WholeDatabase::list(const Database& database, BytesView pattern, Done done) {
@@ -72,14 +89,6 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
     if (search->cursor >> cursor_bits != 0) return std::unexpected("ERR invalid cursor");
     task.search = *std::move(search);
     return std::vector{task};
-  }
-  if (name == "randomkey") {
-    // Search from a random cursor. If no key follows it, search again from the database's start.
-    task.search.count = 1;
-    std::vector both{task, task};
-    both.back().search.cursor =
-        context_.random.below(1ULL << (selected->is_atomic ? register_cursor_bits : cursor_bits));
-    return both;
   }
   task.search.count = limits::scan_page_records;
   if (name == "keys") {
@@ -164,7 +173,7 @@ void WholeDatabase::end_task(Tour& tour) {
     tour.sum.listed.insert(0, '*' + std::to_string(tour.sum.found) + "\r\n");
     return finish(tour, std::move(tour.sum.listed));
   }
-  if (purpose == Purpose::erase || (tour.draws_key && found.empty())) {
+  if (purpose == Purpose::erase) {
     tour.walks.clear();
     tour.tasks.back().search.cursor = tour.sum.next;
     if (tour.sum.next == 0) tour.tasks.pop_back();
@@ -175,8 +184,6 @@ void WholeDatabase::end_task(Tour& tour) {
     reply.ok();
   } else if (purpose == Purpose::count) {
     reply.integer(static_cast<std::int64_t>(tour.sum.seen));
-  } else if (tour.draws_key) {
-    found.empty() ? reply.null() : reply.bulk(found[context_.random.below(found.size())]);
   } else {
     reply.array(2);
     reply.bulk(std::to_string(tour.sum.next));

@@ -4,16 +4,19 @@
 #include <memory>
 #include <vector>
 
+#include "base/lifeline.h"
 #include "node/redis/keyless/partition_walk.h"
 #include "node/redis/server/extension.h"
+#include "node/shard/sizes/surveys.h"
 
 namespace coterie::redis {
 
-/// Serves SCAN, KEYS, DBSIZE and RANDOMKEY. These commands scan the partitions
+/// Serves SCAN, KEYS, DBSIZE. These commands scan the partitions
 /// in the order of the ring, several at a time, and stop if their client disconnects.
 class WholeDatabase final : public Extension {
  public:
-  explicit WholeDatabase(Context& context) : context_(context) {}
+  explicit WholeDatabase(Context& context, sizes::Surveys* surveys = nullptr)
+      : context_(context), surveys_(surveys) {}
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
   void forget(Caller& caller) override { tours_.erase(caller.connection); }
@@ -30,18 +33,19 @@ class WholeDatabase final : public Extension {
   struct Tour {
     ConnectionId connection;
     Version version = Version::resp2;
-    bool draws_key = false;  // true if the command is RANDOMKEY, which returns one random key
     Done done = {};
     std::vector<Task> tasks = {};  // the command's remaining scans; tasks.back() is running
     std::uint32_t partition = 0;   // the first partition whose result is not yet added to `sum`
     std::vector<std::shared_ptr<PartitionWalk>> walks = {};
     std::size_t walking = 0;
     PartitionWalk::Outcome sum = {};
+    std::uint64_t survey = 0;  // identifies the count of keys that this command has asked for
   };
 
   [[nodiscard]] Refusable<std::vector<Task>> plan(std::string_view name, Words words,
                                                   const Caller& caller);
   [[nodiscard]] std::uint32_t partitions(const Task& task) const;
+  void refuse_if_too_many(Tour& tour);
   void begin_task(Tour& tour);
   void start_walks(Tour& tour);
   void on_walks_ended(Tour& tour);
@@ -49,7 +53,10 @@ class WholeDatabase final : public Extension {
   void finish(Tour& tour, Bytes reply);
 
   Context& context_;
+  sizes::Surveys* surveys_;
   std::map<ConnectionId, Tour> tours_;
+  std::uint64_t last_survey_ = 0;
+  Lifeline lifeline_;
 };
 
 }  // namespace coterie::redis

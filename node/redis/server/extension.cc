@@ -8,6 +8,7 @@
 #include "node/redis/keyless/key_count.h"
 #include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
+#include "node/redis/keyless/random_key.h"
 #include "node/redis/keyless/sentinel.h"
 #include "node/redis/keyless/whole_database.h"
 #include "node/redis/tracking/journal_calls.h"
@@ -33,9 +34,10 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     out.push_back(std::move(channels));
     out.push_back(std::move(catalog));
     out.push_back(std::make_unique<KeyCount>(context, shard.sizes().surveys()));
-    auto walks = std::make_unique<WholeDatabase>(context);
+    auto walks = std::make_unique<WholeDatabase>(context, &shard.sizes().surveys());
     out.push_back(std::make_unique<Flush>(context, *walks));
     out.push_back(std::move(walks));
+    out.push_back(std::make_unique<RandomKey>(context, shard.sizes().surveys()));
     out.push_back(std::make_unique<Facts>(context));
     out.push_back(
         std::make_unique<Info>(context, shard.sizes().surveys(), shard.counters().expired_records));
