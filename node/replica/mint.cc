@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "base/wire/backup.h"
+#include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/replica/merging_mint.h"
 #include "storage/records/versions.h"
@@ -72,6 +73,15 @@ Result<ClientContext> replaced_by(const MintRequest& request, BytesView key) {
   return context;
 }
 
+bool is_exact(const MintRequest& request) {
+  return request.is_delete && request.context.starts_with(wire::exact_context_mark);
+}
+
+MintRequest without_mark(MintRequest request) {
+  request.context.remove_prefix(wire::exact_context_mark.size());
+  return request;
+}
+
 Result<Minted> with_hashes(Result<Minted> minted, BytesView key, std::optional<BytesView> local) {
   if (!minted) return minted;
   minted->digest = digest_of_encoded(minted->record);
@@ -112,6 +122,7 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
 
 bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
   if (request.is_restore) return false;
+  if (is_exact(request)) return request.resolver != Resolver::merge;
   if (request.resolver == Resolver::merge) return is_planted("change from outline");
   const Result<ClientContext> context = decode_context(key, request.context);
   const Result<Record> before = decode_record(key, local);
@@ -123,9 +134,10 @@ bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
 }
 
 Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
-                    std::optional<BytesView> local, const MintRequest& request) {
+                    std::optional<BytesView> local, const MintRequest& asked) {
   check(copy.state() == CopyState::full, "an unsure copy mints nothing");
-  if (request.is_restore) return restore(key, local, request);
+  if (asked.is_restore) return restore(key, local, asked);
+  const MintRequest request = is_exact(asked) ? without_mark(asked) : asked;
   const Result<ClientContext> context = replaced_by(request, key);
   if (!context) return std::unexpected(context.error());
   Record before;
@@ -145,10 +157,17 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");
   }
 
+  const auto is_seen = [&](const Sibling& sibling) { return context->seen.covers(sibling.dot); };
+  if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_seen)) {
+    return fail(ErrorCode::refused, "the key was written after it was chosen for the delete");
+  }
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
-  const Timestamp timestamp = request.resolver != Resolver::siblings && !is_planted("lww loser")
-                                  ? clock.make_above(request.now, floor)
-                                  : clock.make(request.now);
+  Timestamp timestamp = request.resolver != Resolver::siblings && !is_planted("lww loser")
+                            ? clock.make_above(request.now, floor)
+                            : clock.make(request.now);
+  if (is_exact(asked) && request.resolver == Resolver::lww) {
+    timestamp = {greatest_timestamp(before).value + 1};
+  }
   if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
       !in_time && !is_planted("late attempt")) {
     return std::unexpected(in_time.error());

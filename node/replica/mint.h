@@ -69,11 +69,12 @@ struct Minted {
 /// nothing and give the copy a new actor.
 /// Errors:
 /// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
+/// - refused: only for a delete with wire::exact_context_mark.
 /// - wrong_type, overflow: only in a merging bucket.
 /// - expired: the put has missed its window (base/wire/write_window.h).
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
 ///   and answer `unsure` for this record from now on.
 [[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
-                                  std::optional<BytesView> local, const MintRequest& request);
+                                  std::optional<BytesView> local, const MintRequest& asked);
 
 }  // namespace coterie::replica

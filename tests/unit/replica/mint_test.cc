@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
+#include "base/wire/exact_context.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 #include "tests/unit/last_words.h"
@@ -61,6 +62,23 @@ TEST_CASE("a put is stored under a new dot with all that was asked for") {
   const Minted next = copy.put({.value = "w", .now = now}).value();
   CHECK(next.old_leaf_hash == minted.new_leaf_hash);
   CHECK(next.siblings == 2);
+}
+
+TEST_CASE("a delete with an exact context spares a newer value, here or at another owner") {
+  for (const Resolver resolver : {Resolver::lww, Resolver::siblings, Resolver::merge}) {
+    Copy decider;
+    const Bytes seen = decider.put({.value = "old", .resolver = resolver, .now = now})->context;
+    Copy other(8);
+    other.bytes = decider.bytes;
+    REQUIRE(other.put({.context = seen, .value = "new", .resolver = resolver, .now = now + 1s}));
+    const Bytes exact = Bytes(wire::exact_context_mark) + seen;
+    const MintRequest eviction{
+        .context = exact, .is_delete = true, .resolver = resolver, .now = now + 2s};
+    CHECK(other.put(eviction).error().code == ErrorCode::refused);
+    REQUIRE(decider.put(eviction));
+    CHECK(decider.record().siblings.size() == (resolver == Resolver::lww ? 1 : 0));
+    CHECK(sync(decider.record(), other.record(), resolver).siblings == other.record().siblings);
+  }
 }
 
 TEST_CASE("sequences rise over all keys of a copy and begin anew with another actor") {
