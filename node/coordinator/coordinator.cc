@@ -16,7 +16,8 @@ Applies::Start start_of(const Coordinator::Request& request, BytesView key,
           .key = key,
           .apply = apply,
           .has_transactions = request.has_transactions,
-          .has_large_changes = request.has_large_changes};
+          .has_large_changes = request.has_large_changes,
+          .uses = request.uses};
 }
 
 }  // namespace

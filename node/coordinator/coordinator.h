@@ -48,8 +48,9 @@ class Coordinator {
     const Placement& placement;
     /// If true, the cursor that a scan returns must not reveal keys of other buckets.
     bool hides_other_buckets = false;
-    bool has_transactions = false;   ///< see EpochContents::has_transactions
-    bool has_large_changes = false;  ///< see EpochContents::has_large_changes
+    bool has_transactions = false;          ///< see EpochContents::has_transactions
+    bool has_large_changes = false;         ///< see EpochContents::has_large_changes
+    registers::RecordUses* uses = nullptr;  ///< hears which records an apply uses
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or

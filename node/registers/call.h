@@ -39,6 +39,7 @@ struct Call {
   bool was_proposed = false;
   /// When the client began the call, in wall-clock milliseconds (RegisterLock::priority).
   std::uint64_t priority = 0;
+  RecordUses* uses = nullptr;  ///< null unless the bucket evicts
 };
 
 struct Answer {

@@ -36,8 +36,10 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
   draft.set_large_changes(call.has_large_changes);
   draft.set_contested(each.has_lost_loan);
   const Error* known = each.refusal ? &*each.refusal : known_excess(draft, each.answer);
+  draft.set_uses(call.uses);
   auto result =
       known != nullptr ? std::unexpected(*known) : call.function->run(draft, call.arguments);
+  draft.set_uses(nullptr);
   const std::size_t kept_bytes = result && !call.only_reads ? result->size() : 0;
   if (auto fits = draft.check_change(kept_bytes); !fits) result = std::unexpected(fits.error());
   if (auto fits = others.check_change(); !fits) result = std::unexpected(fits.error());

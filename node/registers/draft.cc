@@ -108,10 +108,22 @@ void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
   tree_.probe(first, first + count);
 }
 
+void Draft::note_use(RecordUse::Kind kind, BytesView sort_key, std::uint64_t expires_ms) {
+  const Draft& home = home_ == nullptr ? *this : *home_;
+  if (home.call_.uses == nullptr || pages_.key().empty()) return;
+  if (kind == RecordUse::Kind::read && home.call_.only_looks) return;
+  home.call_.uses->note(
+      {.kind = kind, .stored_key = pages_.key(), .sort_key = sort_key, .expires = expires_ms != 0});
+}
+
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
   note_lookup();
   const auto entry = probes_ ? tree_.probe(sort_key) : tree_.find(sort_key);
-  if (!entry || entry->expires_ms == 0 || entry->expires_ms > now_ms()) return entry;
+  if (!entry) return entry;
+  if (entry->expires_ms == 0 || entry->expires_ms > now_ms()) {
+    note_use(RecordUse::Kind::read, sort_key, entry->expires_ms);
+    return entry;
+  }
   expire(*entry);
   return std::nullopt;
 }
@@ -151,6 +163,7 @@ void Draft::put(std::span<const RegisterEntry> entries) {
   }
   tree_.put(std::span<const RegisterEntry>(kept.data(), kept.size()));
   for (const RegisterEntry& entry : entries) {
+    note_use(RecordUse::Kind::write, entry.sort_key, entry.expires_ms);
     note_write();
     if (!keeps_journal()) continue;
     ByteWriter written = begin_entry(journal_, Write::put);
@@ -163,6 +176,7 @@ void Draft::put(std::span<const RegisterEntry> entries) {
 
 bool Draft::remove(BytesView sort_key) {
   if (!get(sort_key)) return false;
+  note_use(RecordUse::Kind::removal, sort_key, 0);
   erase(sort_key, Bytes(sort_key) + '\0');
   return true;
 }

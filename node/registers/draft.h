@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "node/registers/outcomes.h"
 #include "node/registers/page_tree.h"
+#include "node/registers/record_uses.h"
 #include "ring/flush/state.h"
 #include "storage/records/register.h"
 
@@ -92,13 +93,17 @@ class Draft {
   /// Returns true if the function runs as a large change, off the event loop.
   [[nodiscard]] bool is_large() const { return is_large_; }
   /// Returns true if the current change is a transaction that had to begin again because of others.
-  [[nodiscard]] bool was_contested() const { return was_contested_; }
+  [[nodiscard]] bool was_contested() const { return call_.was_contested; }
   /// Returns true if all members know the formats of wire::large_changes_feature.
   [[nodiscard]] bool has_large_changes() const {
     return (home_ == nullptr ? this : home_)->has_large_changes_;
   }
   /// Returns Bucket::flushes for the running round.
   [[nodiscard]] std::uint64_t flushes() const { return flush_state().flushes; }
+  /// Returns true if the bucket evicts, so that get() counts as a use of its record.
+  [[nodiscard]] bool notes_uses() const { return call_.uses != nullptr; }
+  /// While this is set, get() does not count as a use, also in other().
+  void set_only_looks(bool only_looks) { call_.only_looks = only_looks; }
   /// Returns the number of record lookups so far, also in other().
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
@@ -147,6 +152,11 @@ class Draft {
 
   /// Makes other() and announce() use this object, which must outlive their calls.
   void set_others(OtherDrafts* others) { others_ = others; }
+  /// `uses` may be null. It also hears of the records in other().
+  void set_uses(RecordUses* uses) {
+    call_.uses = uses;
+    call_.only_looks = false;
+  }
   void set_shown_ms(std::uint64_t time_ms) { shown_ms_ = time_ms; }
   /// Adds up to `most` pages that the draft lacks to Pages::missing().
   void want_pages(std::size_t most) { tree_.probe_all(pages_.missing().size() + most); }
@@ -154,7 +164,7 @@ class Draft {
     has_large_changes_ = has;
     if (has) pages_.allow_counts();
   }
-  void set_contested(bool was) { was_contested_ = was; }
+  void set_contested(bool was) { call_.was_contested = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes. That of a large
   /// change is cut off somewhere above limits::large_change_journal_bytes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
@@ -188,11 +198,19 @@ class Draft {
   [[nodiscard]] const Register& close(const Ballot& ballot);
 
  private:
+  /// What the draft knows of the call whose function runs.
+  struct Running {
+    RecordUses* uses = nullptr;
+    bool only_looks = false;
+    bool was_contested = false;
+  };
+
   void erase(BytesView from, BytesView to);
   void expire(const RegisterEntry& entry);
   void note_lookup();
   void note_write();
   [[nodiscard]] bool keeps_journal() const;
+  void note_use(RecordUse::Kind kind, BytesView sort_key, std::uint64_t expires_ms);
 
   WallTime now_;
   std::uint64_t shown_ms_;
@@ -215,7 +233,7 @@ class Draft {
   std::uint64_t writes_ = 0;
   std::size_t wanted_ = 0;  // the elements that the current change has announced, also in other()
   std::uint32_t expired_ = 0;
-  bool was_contested_ = false;
+  Running call_;
   bool has_large_changes_ = false;
   bool is_changed_ = false;
   bool has_written_ = false;  // whether the current change has written anything

@@ -27,6 +27,7 @@ class Applies {
     const wire::Apply& apply;
     bool has_transactions = false;   ///< see EpochContents::has_transactions
     bool has_large_changes = false;  ///< see EpochContents::has_large_changes
+    registers::RecordUses* uses = nullptr;
   };
   void start(const Start& start, const Now& now) { admit(coordinated_, start, now); }
   void read_as_guest(const Start& start, const Now& now) { admit(guests_, start, now); }

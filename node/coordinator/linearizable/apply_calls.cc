@@ -63,7 +63,8 @@ registers::Call call_of(const Applies::Start& start, const registers::Function& 
           .only_reads = only_reads,
           .is_retry = start.apply.age_ms != 0,
           .was_sent_again = start.apply.age_ms != 0,
-          .priority = milliseconds_of(now.wall) - start.apply.age_ms};
+          .priority = milliseconds_of(now.wall) - start.apply.age_ms,
+          .uses = start.uses};
 }
 
 wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now) {

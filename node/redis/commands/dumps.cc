@@ -79,7 +79,7 @@ void dump(Invocation& call) {
 
 void restore(Invocation& call) {
   bool replaces = false, is_absolute = false, has_idle_time = false, has_frequency = false;
-  // IDLETIME and FREQ are checked and ignored, because keys are never evicted.
+  // IDLETIME and FREQ are checked and ignored, because restoring a key counts as its use.
   for (std::size_t i = 4; i < call.words.size(); ++i) {
     if (call.is(i, "replace")) {
       replaces = true;

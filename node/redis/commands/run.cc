@@ -1,6 +1,7 @@
 #include "node/redis/commands/run.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
@@ -34,6 +35,13 @@ bool announce_keys(registers::Draft& draft, const Request& request) {
   return has_all;
 }
 
+/// Returns true if the command does not save its keys from eviction, as in Redis.
+bool only_looks(const Command& command) {
+  constexpr auto names = std::to_array<BytesView>(
+      {"exists", "type", "ttl", "pttl", "expiretime", "pexpiretime", "object", "memory"});
+  return !command.keys.are_possible() || std::ranges::find(names, command.name) != names.end();
+}
+
 /// Executes one command. A failed command produces an error reply and changes no data.
 void execute(const Request& request, Invocation& call) {
   if (const auto refused = refusal(call.words)) return call.reply.error(*refused);
@@ -42,6 +50,7 @@ void execute(const Request& request, Invocation& call) {
   if (request.only_reads && (command.flags & write) != 0) {
     return call.reply.error("ERR the command changes data, but was sent as one that reads");
   }
+  if (call.data.notes_uses()) call.data.set_only_looks(only_looks(command));
   command.run(call);
   call.note_reads(command);
 }

@@ -179,6 +179,9 @@ class Keyspace {
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
   /// Returns the largest reply that the request may have.
   [[nodiscard]] std::size_t most_reply_bytes() const;
+  /// See Draft::notes_uses() and Draft::set_only_looks().
+  [[nodiscard]] bool notes_uses() const { return draft_.notes_uses(); }
+  void set_only_looks(bool only_looks) { draft_.set_only_looks(only_looks); }
   /// Returns the number of record lookups so far.
   [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }
 
