@@ -50,6 +50,7 @@ constexpr auto rows = std::to_array<Row>({
     {&MemoryPlan::channel_bytes, 24},
     {&MemoryPlan::broadcast_bytes, 24, 2 * limits::redis_message_bytes},
     {&MemoryPlan::expiry_bytes, 24},
+    {&MemoryPlan::recency_bytes, 12},
     {&MemoryPlan::s3_slots, 16 * mib},
     {&MemoryPlan::s3_blocks, 24 * mib},
 });

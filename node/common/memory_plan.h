@@ -35,6 +35,8 @@ struct MemoryPlan {
   std::size_t channel_bytes = limits::redis_channel_bytes_a_shard;
   std::size_t broadcast_bytes = limits::redis_broadcast_bytes_a_shard;
   std::size_t expiry_bytes = limits::redis_expiry_bytes_a_shard;
+  /// The order in which the keys of the buckets that evict were used.
+  std::size_t recency_bytes = 128U << 20;
   std::size_t s3_slots = limits::s3_slots_a_shard;
   std::size_t s3_blocks = limits::s3_blocks_a_shard;
 };

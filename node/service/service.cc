@@ -160,6 +160,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, get, *client, {{.key = *key}});
   ++counters_.gets;
+  if (is_evicting(*place->bucket) && !get.for_feed) evictions_->note_get(*place->bucket, *key);
   parts_.coordinator.get({.client = *client,
                           .deadline = deadline_of(in.call),
                           .bucket = *place->bucket,
@@ -193,6 +194,10 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   }
   if (place->bucket->max_bytes != 0 && parts_.check_room) {
     if (auto room = parts_.check_room(*key, put); !room) return fail(*client, room.error());
+  }
+  if (is_evicting(*place->bucket)) {
+    if (!put.is_delete && waits_for_eviction(in, put, *client)) return;
+    evictions_->note_put(*place->bucket, *key, put);
   }
   ++counters_.puts;
   parts_.coordinator.put({.client = *client,
@@ -263,6 +268,11 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
+  const bool is_heard = is_evicting(*place->bucket) && apply.function != evict_function;
+  // An errand must not wait, because its transaction holds locks.
+  const bool is_paced =
+      is_heard && !apply.id.is_zero() && !apply.function.starts_with("transaction.");
+  if (is_paced && waits_for_eviction(in, apply, *client)) return;
   const coordinator::Placement placement = parts_.placements.of(place->asked);
   const coordinator::Coordinator::Request request{
       .client = *client,
@@ -270,7 +280,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .bucket = *place->bucket,
       .placement = placement,
       .has_transactions = view_->epoch->contents().has_transactions,
-      .has_large_changes = view_->epoch->contents().has_large_changes};
+      .has_large_changes = view_->epoch->contents().has_large_changes,
+      .uses = is_heard ? evictions_ : nullptr};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false)) {
@@ -602,6 +613,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   if (is_here && std::is_same_v<Request, wire::Put>) client.latency = &counters_.put_latency;
   client.patience = {};
   client.moves = 0;
+  client.paced = {};
   client.may_have_run = in.may_have_run;
   client.may_be_guest = in.call.may_be_guest;
   client.is_repeatable = in.call.is_repeatable;
@@ -628,7 +640,31 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
                                 .bytes = in.call.bytes,
                                 .whose = ParkedFrames::Whose::clients,
                                 .until = deadline_of(in.call)};
-  auto resume = [this, in = in, client, owned = OwnedRequest(request)](bool is_in_time) mutable {
+  if (!parts_.parked.park(std::move(waiting), resumption(in, request, client))) {
+    fail(client, ParkedFrames::no_room());
+  }
+}
+
+/// Holds a write back while eviction is behind. Returns false if the write may begin now.
+template <class Request>
+bool Service::waits_for_eviction(const Incoming& in, const Request& request, ClientHandle handle) {
+  constexpr std::size_t record_overhead_bytes = 64;
+  Evictions::Write& write = clients_.find(handle.value)->paced;
+  if (write.bytes != 0) return false;
+  write = {.bucket = request.key.bucket, .bytes = in.call.bytes + record_overhead_bytes};
+  if (evictions_->begin(write)) return false;
+  const Instant now = parts_.clock.now();
+  const Duration most = longest_delay(deadline_of(in.call) - now, request.not_after_ms, wall_now());
+  evictions_->delay(write, now + most,
+                    [resume = resumption(in, request, handle)]() mutable { resume(true); });
+  return true;
+}
+
+/// Returns the callback that restarts an admitted request after a wait.
+template <class Request>
+ParkedFrames::Serve Service::resumption(const Incoming& in, const Request& request,
+                                        ClientHandle client) {
+  return [this, in = in, client, owned = OwnedRequest(request)](bool is_in_time) mutable {
     const ClampedClock::Hold hold(parts_.clock);
     activity::Timing& timing = clients_.find(client.value)->timing;
     timing.parked = parts_.clock.now() - timing.admitted;
@@ -647,9 +683,6 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
     }
     parts_.settle();
   };
-  if (!parts_.parked.park(std::move(waiting), std::move(resume))) {
-    fail(client, ParkedFrames::no_room());
-  }
 }
 
 void Service::on_passed(const PassedRequest& passed) {
@@ -711,6 +744,7 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.
   clients_.release(handle.value);
+  if (client.paced.bytes != 0) evictions_->end(client.paced);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
   auto& protocol = protocol_of(client);
   const bool is_here = client.from.shard == options_.shard;

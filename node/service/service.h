@@ -18,6 +18,7 @@
 #include "node/coordinator/coordinator.h"
 #include "node/service/activity/request_meter.h"
 #include "node/service/client_protocol.h"
+#include "node/service/evictions.h"
 #include "node/service/forwards.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
@@ -101,6 +102,9 @@ class Service {
   /// Registers a protocol. Call this before the first request, and in the same order on every
   /// shard. The protocol must outlive this object.
   ProtocolId add(ClientProtocol& protocol);
+  /// `evictions` must live as long as requests are served.
+  void set_evictions(Evictions& evictions) { evictions_ = &evictions; }
+  [[nodiscard]] Evictions* evictions() const { return evictions_; }
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);
@@ -196,6 +200,7 @@ class Service {
     bool may_have_run = false;   // true for a change that such an owner may have executed
     bool may_be_guest = false;   // as in Call
     bool is_repeatable = false;  // as in Call
+    Evictions::Write paced;      // has no bytes unless this is a write to a bucket that evicts
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -261,6 +266,15 @@ class Service {
   template <class Request>
   void park(const Incoming& in, const Request& request, ClientHandle client,
             std::vector<Wanted> wanted);
+  template <class Request>
+  [[nodiscard]] ParkedFrames::Serve resumption(const Incoming& in, const Request& request,
+                                               ClientHandle client);
+  [[nodiscard]] bool is_evicting(const Bucket& bucket) const {
+    return evicts(bucket) && evictions_ != nullptr;
+  }
+  template <class Request>
+  [[nodiscard]] bool waits_for_eviction(const Incoming& in, const Request& request,
+                                        ClientHandle handle);
   [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
   [[nodiscard]] bool park_for_pages(const Incoming& in,
                                     const coordinator::Coordinator::Request& request, BytesView key,
@@ -297,6 +311,7 @@ class Service {
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
   StallWatch stalls_;
+  Evictions* evictions_ = nullptr;
   Instant next_large_answer_ = Instant::min();
 };
 

@@ -359,6 +359,10 @@ void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, Byte
     journal().ask(message->words[0], [send, request_id](BytesView page) {
       send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
     });
+  } else if (message && message->topic == service::eviction_topic && message->words.size() == 2) {
+    auto* evictions = service_.evictions();
+    if (evictions != nullptr) evictions->on_report(message->words[0], message->words[1]);
+    send(wire::encode(wire::BroadcastReply{}, {.request_id = request_id}));
   } else if (ports_.on_broadcast) {
     ports_.on_broadcast(request_id, body, send);
   } else {
@@ -552,6 +556,10 @@ ShardStatus Shard::status() const {
   out.refused = service_.admission().refused();
   out.forwarded = service_.forwarded();
   out.hints_left = port_.hints_left();
+  if (const auto* evictions = service_.evictions()) {
+    out.evicted = evictions->evicted();
+    out.leftover_bytes = evictions->leftover_bytes();
+  }
   out.parked = parked_.size();
   out.snapshots = snapshots_.size();
   out.parked_refused = parked_.refused();

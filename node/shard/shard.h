@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -153,6 +154,14 @@ class Shard final : public TransportHandler {
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
                                               std::move_only_function<void(Bytes)> answer)>;
   void set_broadcast_handler(BroadcastHandler handler) { ports_.on_broadcast = std::move(handler); }
+  /// `evictions` must live as long as the shard serves requests.
+  void set_evictions(service::Evictions& evictions) { service_.set_evictions(evictions); }
+  /// A callback that hears of the Redis keys that this shard has evicted.
+  using EvictedHandler = std::function<void(BucketId, std::span<const BytesView> keys)>;
+  void set_evicted_handler(EvictedHandler handler) { ports_.on_evicted = std::move(handler); }
+  void tell_evicted(BucketId bucket, std::span<const BytesView> keys) const {
+    if (ports_.on_evicted) ports_.on_evicted(bucket, keys);
+  }
   /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
   /// wake-up. Call this after handling each event.
   void settle();
@@ -180,6 +189,7 @@ class Shard final : public TransportHandler {
   /// The servers of the other client protocols, such as Redis, and their handler for broadcasts.
   struct Ports {
     BroadcastHandler on_broadcast;
+    EvictedHandler on_evicted;
     std::vector<std::unique_ptr<PortServer>> servers;
   };
 

@@ -44,7 +44,9 @@ struct ShardStatus {
   std::uint64_t forwarded = 0;
   std::uint64_t passed_between_shards = 0;
   std::uint64_t hints_left = 0;
-  std::uint64_t expired = 0;  // requests that were dropped because their deadline had passed
+  std::uint64_t evicted = 0;
+  std::uint64_t leftover_bytes = 0;  // of flushed keys
+  std::uint64_t expired = 0;         // requests that were dropped because their deadline had passed
   // The number of requests that are waiting for their records to be read from disk.
   std::size_t parked = 0;
   // The number of requests refused because too many others were waiting for the disk.

@@ -61,7 +61,7 @@ ARROWS = {
 
     # Only main.cc, which puts the program together.
     "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
-             "node/registers", "node/rest", "node/s3", "node/first_start"),
+             "node/registers", "node/rest", "node/s3", "node/first_start", "node/eviction"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": (*ADMIN, "node/service"),
     "node/admin/api": (*ADMIN, "storage/merging"),
@@ -84,6 +84,8 @@ ARROWS = {
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
+    "node/eviction": (*SHARD, "storage/counts", "node/redis/formats", "node/registers",
+                      "node/service", "node/shard"),
     "node/feed": NODE,
     "node/first_start": (*NODE, "node/accounts", "node/config", "node/process", "node/s3",
                          "node/s3/index", "node/shard"),
@@ -203,7 +205,9 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
                 "node/redis/merging", "node/rest/formats",
                 "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
 # The pure files of folders that also do I/O.
-PURE_FILES = ("node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
+PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
+              "node/eviction/portions", "node/eviction/recency",
+              "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
               "node/http/message", "node/http/text")
 

@@ -20,6 +20,7 @@ enum class EventClass : char {
   sorted_set = 'z',
   stream = 't',
   expired = 'x',
+  evicted = 'e',
   flush = '!'  ///< all keys were deleted; no subscriber is told, as in Redis
 };
 

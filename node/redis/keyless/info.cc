@@ -346,7 +346,7 @@ Bytes Info::stats_fields() const {
          sum("total_commands_processed", &Counters::commands) +
          sum("total_net_input_bytes", &Counters::bytes_in) +
          sum("total_net_output_bytes", &Counters::bytes_out) +
-         sum("evicted_clients", &Counters::cut_off) + field("evicted_keys", "0") +
+         sum("evicted_clients", &Counters::cut_off) + sum("evicted_keys", &Counters::evicted) +
          sum("expired_keys", &Counters::expired) + sum("keyspace_hits", &Counters::hits) +
          sum("keyspace_misses", &Counters::misses) + sum("total_error_replies", &Counters::errors) +
          field("coterie_keyspace_age_seconds", std::to_string(age));

@@ -60,6 +60,20 @@ bool KeyEvents::execute(const Command& command, Words words, Caller& caller, Don
   return false;
 }
 
+void KeyEvents::on_evicted(BucketId bucket, std::span<const BytesView> keys) {
+  context_.own_counters().evicted += keys.size();
+  if (!announces_any(context_.event_setting)) return;
+  Bytes events;
+  for (const BytesView key : keys) {
+    append_notice(events, {.kind = Notice::Kind::event,
+                           .subject = key,
+                           .text = "evicted",
+                           .event_class = EventClass::evicted,
+                           .at_ms = now_ms()});
+  }
+  send(bucket, events);
+}
+
 void KeyEvents::send(BucketId bucket, BytesView published) {
   context_.tracker->take_uses(bucket, published);
   // To follow expiry times, the shards need all events.

@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "node/common/alarm.h"
@@ -25,6 +26,8 @@ class KeyEvents final : public Extension {
 
   /// Serves no command, but takes note of FLUSHDB and FLUSHALL.
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+  /// Counts and announces the keys that this shard has evicted.
+  void on_evicted(BucketId bucket, std::span<const BytesView> keys);
 
  private:
   using Key = std::pair<std::size_t, Bytes>;  // the number of the database, and the Redis key

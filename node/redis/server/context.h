@@ -137,6 +137,7 @@ struct alignas(64) Counters {
   std::atomic<std::uint64_t> hits = 0;
   std::atomic<std::uint64_t> misses = 0;
   std::atomic<std::uint64_t> expired = 0;
+  std::atomic<std::uint64_t> evicted = 0;
   std::atomic<std::uint64_t> bytes_in = 0;
   std::atomic<std::uint64_t> bytes_out = 0;
 };

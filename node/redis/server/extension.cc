@@ -28,7 +28,9 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     const std::shared_ptr requests = shard.make_local_client("", context.random.next(), numbers);
     auto channels = std::make_unique<Channels>(context, broadcasts);
     auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
-    out.push_back(std::make_unique<KeyEvents>(context, requests, broadcasts, *channels));
+    auto events = std::make_unique<KeyEvents>(context, requests, broadcasts, *channels);
+    shard.set_evicted_handler(std::bind_front(&KeyEvents::on_evicted, events.get()));
+    out.push_back(std::move(events));
     out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
     out.push_back(std::make_unique<Sentinel>(context, *channels));
     out.push_back(std::move(channels));

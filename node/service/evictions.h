@@ -1,0 +1,64 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "base/instant.h"
+#include "base/wire/messages.h"
+#include "base/wire/messages_redis.h"
+#include "node/registers/record_uses.h"
+#include "ring/bucket.h"
+
+namespace coterie::service {
+
+/// The name of the register function that evicts keys. Its lookups do not count as uses.
+inline constexpr std::string_view evict_function = "evict";
+
+inline constexpr wire::Broadcast::Topic eviction_topic{21};
+
+[[nodiscard]] inline bool evicts(const Bucket& bucket) {
+  return bucket.eviction != Eviction::none && bucket.max_bytes != 0 && !bucket.is_staging();
+}
+
+/// Returns how long a write may wait for eviction. It keeps half of the time until its deadline,
+/// and half of its window (wire::Put::not_after_ms), so that it is slowed but not refused.
+[[nodiscard]] inline Duration longest_delay(Duration left, std::uint64_t not_after_ms,
+                                            WallTime now) {
+  if (not_after_ms == 0) return left / 2;
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  const auto window_ms =
+      std::min<std::uint64_t>(std::max(not_after_ms, now_ms) - now_ms, UINT32_MAX);
+  return std::min<Duration>(left, std::chrono::milliseconds(window_ms)) / 2;
+}
+
+/// What a shard needs from node/eviction. It is told only of buckets that evict.
+class Evictions : public registers::RecordUses {
+ public:
+  /// Notes a get in an eventual bucket, if this node has a value for the key.
+  virtual void note_get(const Bucket& bucket, BytesView stored_key) = 0;
+  virtual void note_put(const Bucket& bucket, BytesView stored_key, const wire::Put& put) = 0;
+
+  struct Write {
+    BucketId bucket;
+    std::size_t bytes = 0;
+  };
+  /// Returns false if the write must wait for eviction. The caller must then call delay().
+  [[nodiscard]] virtual bool begin(const Write& write) = 0;
+  /// Calls `resume` in a later event, when the write may begin or soon after `until`.
+  virtual void delay(const Write& write, Instant until, std::move_only_function<void()> resume) = 0;
+  /// Call this once for each write that has begun or was resumed.
+  virtual void end(const Write& write) = 0;
+
+  /// Takes the two words of a wire::Broadcast with `eviction_topic`.
+  virtual void on_report(BytesView report, BytesView uses) = 0;
+  /// Returns the number of keys that this shard has evicted.
+  [[nodiscard]] virtual std::uint64_t evicted() const = 0;
+  /// Returns the size of the flushed keys that this shard's copies still store.
+  [[nodiscard]] virtual std::uint64_t leftover_bytes() const = 0;
+};
+
+}  // namespace coterie::service
