@@ -125,7 +125,7 @@ subdir('bench')
 # The programs lie in the build directory itself, where people look for them.
 coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
   implicit_include_directories: false, override_options: background,
-  dependencies: [node, admin, redis, rest, s3, cli11, jemalloc, commit], install: true)
+  dependencies: [node, admin, eviction, redis, rest, s3, cli11, jemalloc, commit], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool, commit], install: true)
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc',

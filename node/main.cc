@@ -24,6 +24,8 @@
 #include "node/admin/shard_reads.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
+#include "node/eviction/eviction_port.h"
+#include "node/eviction/function.h"
 #include "node/first_start/first_start.h"
 #include "node/process/drives.h"
 #include "node/process/log_file.h"
@@ -253,8 +255,8 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   }
   const auto files = coterie::s3::make_file_service(
       config, users.accounts(), file_store_order_for(node), **log, public_names_of(node, "s3"));
-  ports.push_back(files.port);
-  functions.push_back(files.function);
+  ports.insert(ports.end(), {files.port, coterie::eviction::make_port()});
+  functions.insert(functions.end(), {files.function, coterie::eviction::register_function()});
   const std::size_t reading_port = ports.size();
   ports.push_back(coterie::admin::make_reading_port());
   const auto first =

@@ -84,6 +84,7 @@ node = declare_dependency(link_with: [node_lib, control_lib], include_directorie
 subdir('accounts')
 subdir('admin')
 subdir('redis')
+subdir('eviction')
 subdir('http')
 subdir('rest')
 subdir('s3')

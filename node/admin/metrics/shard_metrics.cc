@@ -98,6 +98,12 @@ void write_handoff(Page& page, const NodeStatus& status) {
   counters(page, status, "hedges_total",
            "Reads sent to a further owner because the first one was slow.",
            [](const S& s) { return s.coordinator.hedges; });
+  counters(page, status, "evicted_keys_total",
+           "Keys that this node has deleted because their bucket was at its size limit.",
+           [](const S& s) { return s.evicted; });
+  gauges(page, status, "flushed_bytes",
+         "Redis keys that a flush has deleted, and that are still stored.",
+         [](const S& s) { return s.leftover_bytes; });
   counters(page, status, "hints_left_total",
            "Hints that this node wrote because an owner missed a write.",
            [](const S& s) { return s.hints_left; });

@@ -1,0 +1,94 @@
+#include "node/eviction/cleanup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/eviction/limits.h"
+#include "node/eviction/stored_keys.h"
+#include "node/shard/shard.h"
+#include "storage/counts/shard_counts.h"
+#include "storage/counts/weight.h"
+
+namespace coterie::eviction {
+
+void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& partitions) {
+  walk_.set_partitions(partitions);
+  const auto is_watched = [&epoch](const Bucket* bucket) {
+    // Nodes of older releases lack the function that a cleanup calls.
+    return bucket != nullptr && epoch.contents().has_large_changes && !bucket->is_staging() &&
+           (bucket->max_bytes != 0 || has_redis_heads(*bucket));
+  };
+  std::erase_if(buckets_, [&](const auto& each) { return !is_watched(epoch.bucket(each.first)); });
+  const Instant now = shard_.clock().now();
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (!is_watched(&bucket)) continue;
+    Watched& watched = buckets_[bucket.id];
+    if (std::exchange(watched.flushes, bucket.flushes) == bucket.flushes) continue;
+    if (now > watched.last_flush + limits::cleanup_after_flush) watched.first_flush = now;
+    watched.last_flush = now;
+  }
+}
+
+bool Cleanup::step(bool is_urgent) {
+  if (buckets_.empty()) return false;
+  now_ms_ = static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
+  const std::size_t most = is_urgent ? limits::evictions_a_step : limits::cleanup_records_a_step;
+  due_most_ = most - std::min(most, in_flight_);
+  const std::size_t pages = is_urgent && was_rich_ ? limits::eviction_urgent_pages : 1;
+  const std::size_t records = pages * limits::eviction_page_records / (remover_ == nullptr ? 2 : 1);
+  const bool has_read = due_.size() < due_most_ && walk_.step(records) > 0;
+  was_rich_ = due_.size() >= limits::cleanup_records_a_step;
+  in_flight_ += due_.size();
+  for (Remover::Removal& removal : std::exchange(due_, {})) remover_->start(std::move(removal));
+  return has_read || walk_.is_in_partition() || in_flight_ > 0;
+}
+
+bool Cleanup::has_expired(const Weight& weight) const {
+  return weight.first_expiry_ms != 0 && weight.first_expiry_ms <= now_ms_;
+}
+
+bool Cleanup::enter(PartitionId partition) {
+  ShardCounts& counts = *shard_.store().counts();
+  bool has_work = false;
+  for (auto& [bucket, watched] : buckets_) {
+    const ShardCounts::Sum sum = counts.of(partition, bucket, watched.flushes);
+    // A test suite flushes again and again, and mostly writes the same keys in between.
+    const Instant calm = std::min<Instant>(watched.last_flush + limits::cleanup_after_flush,
+                                           watched.first_flush + limits::cleanup_after_flush_most);
+    const bool has_leftovers = remover_ != nullptr && sum.leftovers.redis_keys != 0;
+    watched.is_visited = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
+    watched.first_expiry_ms = 0;
+    if (watched.is_visited) counts.begin_expiry_search(partition, bucket);
+    has_work = has_work || watched.is_visited;
+  }
+  return has_work;
+}
+
+bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) {
+  const KeyName name = name_in(key);
+  const auto found = buckets_.find(name.bucket);
+  if (found == buckets_.end() || !found->second.is_visited) return true;
+  // The root of a register knows the first expiry in its pages.
+  if (is_register(record) && !name.sort_key.empty()) return true;
+  Watched& watched = found->second;
+  const Weight weight = weigh(key, record);
+  watched.first_expiry_ms = earlier_expiry(watched.first_expiry_ms, weight.first_expiry_ms);
+  const bool is_flushed = weight.flushes < watched.flushes;
+  if (!is_flushed && !has_expired(weight)) return true;
+  if (remover_ == nullptr || !remover_->is_in_reach(name.bucket, name.partition_key)) return true;
+  const bool frees_all = !is_flushed && weight.counts.redis_keys <= 1;
+  due_.push_back({.bucket = name.bucket,
+                  .stored_key = Bytes(key),
+                  .bytes = frees_all ? weight.counts.bytes : 0,
+                  .done = [this](const Remover::Removal&, BytesView) { --in_flight_; }});
+  return due_.size() < due_most_;
+}
+
+void Cleanup::leave(PartitionId partition, bool is_whole) {
+  for (const auto& [bucket, watched] : buckets_) {
+    if (!is_whole || !watched.is_visited) continue;
+    shard_.store().counts()->end_expiry_search(partition, bucket, watched.first_expiry_ms);
+  }
+}
+
+}  // namespace coterie::eviction

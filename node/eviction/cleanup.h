@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "node/eviction/remover.h"
+#include "node/eviction/walk.h"
+#include "ring/epoch.h"
+
+namespace coterie::eviction {
+
+/// Removes expired keys and the leftovers of flushes from Redis databases and from buckets with a
+/// limit. It reads only the partitions whose counts show such data. Used by the shard's thread.
+class Cleanup final : private Walk::Visitor {
+ public:
+  /// Without a remover, it only raises the first expiry in the counts, after another owner has
+  /// removed the keys. Otherwise DBSIZE would not trust the counts of this copy.
+  Cleanup(Shard& shard, Remover* remover) : shard_(shard), remover_(remover), walk_(shard, *this) {}
+
+  void set_epoch(const Epoch& epoch, const std::vector<PartitionId>& partitions);
+  /// `is_urgent` says that a bucket needs room. Returns true if the next step should follow soon.
+  [[nodiscard]] bool step(bool is_urgent);
+
+ private:
+  struct Watched {
+    std::uint64_t flushes = 0;
+    /// The first and the last of the flushes that have followed each other closely.
+    Instant first_flush = {};
+    Instant last_flush = {};
+    bool is_visited = false;            // in the walk's partition
+    std::uint64_t first_expiry_ms = 0;  // among the records that were visited there
+  };
+
+  [[nodiscard]] bool enter(PartitionId partition) override;
+  [[nodiscard]] bool visit(PartitionId partition, BytesView key, BytesView record) override;
+  void leave(PartitionId partition, bool is_whole) override;
+  [[nodiscard]] bool has_expired(const Weight& weight) const;
+
+  Shard& shard_;
+  Remover* remover_;
+  std::map<BucketId, Watched> buckets_;
+  std::vector<Remover::Removal> due_;
+  std::size_t due_most_ = 0;
+  std::size_t in_flight_ = 0;
+  std::uint64_t now_ms_ = 0;
+  bool was_rich_ = false;  // true if the last step has found much to remove
+  Walk walk_;
+};
+
+}  // namespace coterie::eviction

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+/// The limits of eviction. The memory for the order of keys is MemoryPlan::recency_bytes.
+namespace coterie::limits {
+
+/// While keys are in use, a shard takes a step this often, for every four nodes of the cluster.
+inline constexpr auto eviction_step = std::chrono::milliseconds(10);
+/// The pause between two steps if a bucket evicts, but nothing has happened for a second.
+inline constexpr auto eviction_calm_step = std::chrono::milliseconds(100);
+/// The pause between two steps if no bucket evicts, and there is nothing to remove.
+inline constexpr auto eviction_idle_step = std::chrono::seconds(1);
+/// A shard repeats its report this often, even if nothing has changed.
+inline constexpr auto eviction_heartbeat = std::chrono::milliseconds(500);
+/// If a shard has been silent for this long, the others evict in its place.
+inline constexpr auto eviction_silence = std::chrono::seconds(3);
+/// A report divides the keys of a bucket into at most this many slices, by their last use.
+inline constexpr std::size_t eviction_slices = 48;
+/// The uses of keys that may wait for one node or shard. Further uses are dropped.
+inline constexpr std::size_t eviction_use_bytes = 1U << 20;
+/// A shard has at most this many unanswered reports for each other node.
+inline constexpr unsigned eviction_reports_in_flight = 16;
+
+/// A shard deletes at most this many keys of a bucket at once.
+inline constexpr std::size_t evictions_in_flight = 1024;
+/// One step chooses at most this many keys of a bucket.
+inline constexpr std::size_t evictions_a_step = 512;
+/// One change of a register evicts at most this many keys.
+inline constexpr std::size_t evictions_a_change = 128;
+/// Writes wait when a bucket would exceed its limit by this many percent.
+inline constexpr std::uint64_t eviction_slack_percent = 4;
+/// A shard spreads its part of that room over this many steps, because it hears late of the writes
+/// of other shards.
+inline constexpr std::size_t eviction_lag_steps = 3;
+/// Eviction makes room for the writes that wait, up to this many percent of the limit.
+inline constexpr std::uint64_t eviction_ahead_percent = 10;
+
+/// Background work reads this many records in a step. Urgent work reads several such pages.
+inline constexpr std::size_t eviction_page_records = 512;
+inline constexpr std::size_t eviction_urgent_pages = 6;
+/// A search for keys of unknown age pauses while this many of them wait for their eviction.
+inline constexpr std::size_t eviction_found_keys = 2048;
+/// A partition is searched again for such keys, or cleaned again, after this time at the earliest.
+inline constexpr auto eviction_revisit = std::chrono::seconds(1);
+/// A step of a cleanup removes this many expired or flushed records, unless a bucket needs room.
+inline constexpr std::size_t cleanup_records_a_step = 32;
+/// A cleanup begins when a bucket has not been flushed for the first time, or after the second.
+inline constexpr auto cleanup_after_flush = std::chrono::seconds(1);
+inline constexpr auto cleanup_after_flush_most = std::chrono::seconds(30);
+
+}  // namespace coterie::limits

@@ -1,0 +1,125 @@
+#include "node/eviction/remover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/wire/exact_context.h"
+#include "node/coordinator/common/visible.h"
+#include "node/eviction/function.h"
+#include "node/eviction/stored_keys.h"
+#include "node/shard/shard.h"
+#include "storage/counts/weight.h"
+
+namespace coterie::eviction {
+namespace {
+
+std::size_t keys_of(const Remover::Removal& removal) {
+  return std::max<std::size_t>(removal.sort_keys.size(), 1);
+}
+
+Bytes all_with(Fate fate, const Remover::Removal& removal) {
+  Bytes fates(keys_of(removal), std::to_underlying(fate));
+  return fates;
+}
+
+}  // namespace
+
+// Without a name, the requests of this client do not count as those of users.
+Remover::Remover(Shard& shard, std::uint64_t seed)
+    : shard_(shard), requests_(shard.make_local_client("", seed)) {}
+
+void Remover::start(Removal removal) {
+  Load& running = load(removal.bucket);
+  running.keys += keys_of(removal);
+  running.bytes += removal.bytes;
+  const auto shared = std::make_shared<const Removal>(std::move(removal));
+  shard_.parked().when_at_hand({.key = shared->stored_key},
+                               lifeline_.guard([this, shared] { send(shared); }));
+}
+
+void Remover::send(const Running& removal) {
+  const Bucket* bucket = shard_.view().epoch->bucket(removal->bucket);
+  const bool is_wanted = bucket != nullptr &&
+                         (removal->sort_keys.empty() || service::evicts(*bucket)) &&
+                         (!removal->is_wanted || removal->is_wanted(*removal));
+  if (!is_wanted) return finish(*removal, {});
+  const auto stored = shard_.store().read(Space::records, removal->stored_key);
+  if (!stored) return finish(*removal, {});
+  if (!stored->value) return finish(*removal, all_with(Fate::absent, *removal));
+  if (bucket->is_linearizable()) return send_victims(removal, *bucket, *stored->value);
+  send_delete(removal, *bucket, *stored->value);
+}
+
+void Remover::send_victims(const Running& removal, const Bucket& bucket, BytesView record) {
+  const auto contents = decode_register(removal->stored_key, record);
+  if (!contents) return finish(*removal, {});
+  const Victims victims{.are_redis_keys = has_redis_heads(bucket),
+                        .only_expiring = bucket.eviction == Eviction::expiring,
+                        .revision = contents->revision,
+                        .sort_keys = {removal->sort_keys.begin(), removal->sort_keys.end()}};
+  requests_->apply({.bucket = bucket.id,
+                    .partition_key = Bytes(name_in(removal->stored_key).partition_key),
+                    .function = service::evict_function,
+                    .arguments = encode(victims),
+                    .only_reads = true},
+                   [this, removal](const Result<wire::ApplyReply>& reply) {
+                     finish(*removal, reply ? reply->result : BytesView());
+                   });
+}
+
+void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesView record) {
+  const BytesView key = removal->stored_key;
+  const auto versions = decode_record(key, record);
+  if (!versions) return finish(*removal, {});
+  const auto is_gone_at = [&](WallTime time) {
+    Bytes room;
+    return coordinator::visible(*versions, bucket.resolver, time, room).empty();
+  };
+  const bool has_expired = is_gone_at(shard_.clock().wall_now());
+  // A key with siblings may be evicted as `volatile` only if all of them expire.
+  const bool is_victim = !removal->sort_keys.empty() &&
+                         (bucket.eviction == Eviction::lru || is_gone_at(WallTime::max()));
+  if (weigh(key, record).is_empty() || !(has_expired || is_victim)) {
+    return finish(*removal, all_with(Fate::absent, *removal));
+  }
+  const KeyName name = name_in(key);
+  const Bytes context = Bytes(wire::exact_context_mark) + coordinator::context_of(key, *versions);
+  requests_->put(
+      {.key = {.bucket = bucket.id, .partition_key = name.partition_key, .sort_key = name.sort_key},
+       .context = context,
+       .is_delete = true},
+      [this, removal, has_expired](const Result<wire::PutReply>& reply) {
+        const Fate fate = has_expired ? Fate::absent : Fate::evicted;
+        finish(*removal, reply ? all_with(fate, *removal) : Bytes());
+      });
+}
+
+void Remover::finish(const Removal& removal, BytesView fates) {
+  Load& running = load(removal.bucket);
+  running.keys -= keys_of(removal);
+  running.bytes -= removal.bytes;
+  if (fates.size() != removal.sort_keys.size()) fates = {};
+  const auto count =
+      static_cast<std::uint64_t>(std::ranges::count(fates, std::to_underlying(Fate::evicted)));
+  running.freed_bytes += removal.bytes * count / keys_of(removal);
+  evicted_ += count;
+  if (count > 0) announce(removal, fates);
+  if (removal.done) removal.done(removal, fates);
+}
+
+void Remover::announce(const Removal& removal, BytesView fates) {
+  const Bucket* bucket = shard_.view().epoch->bucket(removal.bucket);
+  if (bucket == nullptr || !bucket->has_redis_settings()) return;
+  std::vector<BytesView> keys;
+  for (std::size_t i = 0; i < fates.size(); ++i) {
+    if (fates[i] != std::to_underlying(Fate::evicted)) continue;
+    if (has_redis_heads(*bucket)) {
+      keys.push_back(BytesView(removal.sort_keys[i]).substr(redis::head_prefix_bytes));
+    } else if (const KeyName name = name_in(removal.stored_key); name.sort_key.empty()) {
+      keys.push_back(name.partition_key);
+    }
+  }
+  shard_.tell_evicted(removal.bucket, keys);
+}
+
+}  // namespace coterie::eviction

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "base/lifeline.h"
+
+namespace coterie {
+class Shard;
+}
+
+namespace coterie::eviction {
+
+/// Returns how many records of a step a record of this size counts for.
+[[nodiscard]] constexpr std::size_t cost_in_records(std::size_t bytes) {
+  return 1 + bytes / 2048;
+}
+
+/// Reads the records of some partitions in turn, a few in each step. Records that are not in memory
+/// are fetched first. Used by the shard's thread.
+class Walk {
+ public:
+  /// Its methods must not use the store.
+  class Visitor {
+   public:
+    virtual ~Visitor() = default;
+    /// Returns false to skip the partition.
+    [[nodiscard]] virtual bool enter(PartitionId partition) = 0;
+    /// Gets a record with Detail::outline. Returns false to end the step after this record.
+    [[nodiscard]] virtual bool visit(PartitionId partition, BytesView key, BytesView record) = 0;
+    /// `is_whole` is false if some records of the partition were not visited.
+    virtual void leave(PartitionId partition, bool is_whole) = 0;
+  };
+
+  Walk(Shard& shard, Visitor& visitor) : shard_(shard), visitor_(visitor) {}
+
+  /// `partitions` must be sorted.
+  void set_partitions(const std::vector<PartitionId>& partitions);
+  /// Reads about `records` records, and returns how many it has read. No partition is entered twice
+  /// within limits::eviction_revisit.
+  std::size_t step(std::size_t records);
+  [[nodiscard]] bool is_in_partition() const { return partition_.has_value(); }
+
+ private:
+  struct Stop {
+    PartitionId partition;
+    Instant not_before = Instant::min();
+  };
+
+  [[nodiscard]] bool enter_next();
+  void read_page();
+  void leave(bool is_whole);
+
+  Shard& shard_;
+  Visitor& visitor_;
+  std::vector<Stop> stops_;
+  std::size_t next_stop_ = 0;
+  std::optional<PartitionId> partition_;
+  Bytes from_;
+  std::size_t records_left_ = 0;  // in this step
+  bool is_paused_ = false;        // true if the visitor has ended this step
+  bool is_fetching_ = false;
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::eviction
