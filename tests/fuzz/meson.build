@@ -21,6 +21,7 @@ fuzz_targets = [
   ['codec', [base]],
   ['context', [storage]],
   ['epoch', [ring]],
+  ['eviction', [eviction]],
   ['feed', [wire, notes_counted]],
   ['frame_stream', [env]],
   ['gossip_cipher', [gossip]],

@@ -34,6 +34,7 @@ foreach name, options : {
   'doctor': {'needs': load},
   'drives': {},
   'election_faults': {},
+  'eviction': {'suites': ['asan', 'tsan']},
   'faults': {'needs': load},
   'files': {},
   'first_session': {},

@@ -1,0 +1,92 @@
+#include "node/eviction/function.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "node/redis/commands/run.h"
+#include "node/redis/formats/keyspace.h"
+#include "node/redis/formats/request.h"
+
+namespace coterie::eviction::function_test {
+namespace {
+
+using registers::Draft;
+
+Bytes evict(Draft& draft, const Victims& victims) {
+  Bytes fates = register_function().run(draft, encode(victims)).value();
+  draft.finish();
+  return fates;
+}
+
+void run(Draft& draft, const std::vector<BytesView>& words) {
+  REQUIRE(
+      redis::run(draft, encode(redis::Request{.is_whole_database = true, .commands = {words}})));
+  draft.finish();
+}
+
+/// Lists each use of a Redis key as its name and a letter for its kind.
+struct HeardUses final : registers::RecordUses {
+  void note(const registers::RecordUse& use) override {
+    if (!use.sort_key.starts_with(redis::key_mark)) return;
+    last = use.sort_key.substr(redis::head_prefix_bytes);
+    last += BytesView("rwd")[static_cast<std::size_t>(use.kind)];
+    if (use.expires) last += " expires";
+  }
+  Bytes last;
+};
+
+}  // namespace
+
+TEST_CASE("a record that was written after its choice is not evicted") {
+  Draft draft({}, {});
+  for (const BytesView key : {"a", "b", "c"}) draft.put(key, "value", 0);
+  draft.finish();
+  const Victims chosen{.revision = draft.revision(), .sort_keys = {"a", "b", "none"}};
+  draft.put("b", "newer", 0);
+  draft.finish();
+  CHECK(evict(draft, chosen) == "ewa");
+  CHECK(evict(draft, chosen) == "awa");
+  CHECK(draft.size() == 2);
+}
+
+TEST_CASE("a Redis key goes with its elements, and other keys and plain records stay") {
+  Draft draft({}, {});
+  run(draft, {"rpush", "list", "1", "2", "3"});
+  run(draft, {"set", "text", "1"});
+  draft.put("kept", "a plain record", 0);
+  draft.finish();
+  const Bytes list = redis::head_key("list");
+  const Bytes text = redis::head_key("text");
+  Victims victims{.are_redis_keys = true, .only_expiring = true, .revision = 100};
+  victims.sort_keys = {list, text};
+  run(draft, {"expire", "list", "100"});
+  CHECK(evict(draft, victims) == "ea");
+  victims = {.are_redis_keys = true, .revision = 100, .sort_keys = {"kept"}};
+  CHECK(evict(draft, victims) == "a");
+  CHECK(draft.size() == 2);
+  CHECK_FALSE(register_function().run(draft, "\1"));
+}
+
+TEST_CASE("reads and writes count as uses, but a look at a key does not") {
+  Draft draft({}, {.key = "register"});
+  HeardUses uses;
+  const auto heard = [&](const std::vector<BytesView>& words) {
+    uses.last.clear();
+    draft.set_uses(&uses);
+    run(draft, words);
+    return uses.last;
+  };
+  CHECK(heard({"set", "a", "1"}) == "aw");
+  CHECK(heard({"get", "a"}) == "ar");
+  CHECK(heard({"touch", "a"}) == "ar");
+  CHECK(heard({"get", "absent"}).empty());
+  CHECK(heard({"exists", "a"}).empty());
+  CHECK(heard({"ttl", "a"}).empty());
+  CHECK(heard({"keys", "*"}).empty());
+  CHECK(heard({"expire", "a", "100"}) == "aw expires");
+  CHECK(heard({"del", "a"}) == "ad");
+}
+
+}  // namespace coterie::eviction::function_test
