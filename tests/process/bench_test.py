@@ -187,6 +187,12 @@ class SideBySide(unittest.TestCase):
         rows = [line.strip("| ").split(" | ") for line in done.stdout.splitlines()]
         return {cells[0]: [cell.replace(",", "") for cell in cells[1:]] for cells in rows}
 
+    def test_cache_measures_both_systems(self):
+        rows = self.rows("cache", "--records", "2000", "--gets", "4")
+        for hit_percent in rows["hit rate, %"][:2]:
+            self.assertTrue(30 < float(hit_percent) < 90, hit_percent)
+        self.assertEqual(rows["refused writes: none"][1], "yes")
+
     def test_coordination_measures_both_systems(self):
         rows = self.rows("coordination", "--duration", "0.3", "--parts", "requests", "elections",
                          "--elections", "3", "--times-to-live", "2")
