@@ -172,6 +172,11 @@ Result<void> check_size_limit(const Bucket& bucket) {
   if (bucket.name == file_index_name || bucket.name == file_blocks_name) {
     return wrong("it holds the files of the S3 port, and a size limit would leave them incomplete");
   }
+  // An owner that has missed a PERSIST would delete the members of a key that no longer expires.
+  if (bucket.is_merging() && bucket.eviction == Eviction::expiring) {
+    return wrong(
+        "its copies may disagree on which keys expire; use --evict lru, or another bucket");
+  }
   if (bucket.is_system() || bucket.name == cursor_bucket_name) {
     return wrong("the cluster itself needs this bucket, so it cannot have a size limit");
   }

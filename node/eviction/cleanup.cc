@@ -14,9 +14,11 @@ namespace coterie::eviction {
 void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& partitions) {
   walk_.set_partitions(partitions);
   const auto is_watched = [&epoch](const Bucket* bucket) {
-    // Nodes of older releases lack the function that a cleanup calls.
+    // Nodes of older releases lack the function that a cleanup calls. In a merging bucket, this
+    // copy may have missed a later expiry time. Purges remove those keys, after comparing all
+    // copies.
     return bucket != nullptr && epoch.contents().has_large_changes && !bucket->is_staging() &&
-           (bucket->max_bytes != 0 || has_redis_heads(*bucket));
+           !bucket->is_merging() && (bucket->max_bytes != 0 || has_redis_heads(*bucket));
   };
   std::erase_if(buckets_, [&](const auto& each) { return !is_watched(epoch.bucket(each.first)); });
   const Instant now = shard_.clock().now();
@@ -31,16 +33,20 @@ void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& part
 
 bool Cleanup::step(bool is_urgent) {
   if (buckets_.empty()) return false;
+  const Instant now = shard_.clock().now();
+  if (!is_urgent && now < rests_until_) return true;
   now_ms_ = static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
   const std::size_t most = is_urgent ? limits::evictions_a_step : limits::cleanup_records_a_step;
   due_most_ = most - std::min(most, in_flight_);
   const std::size_t pages = is_urgent && was_rich_ ? limits::eviction_urgent_pages : 1;
   const std::size_t records = pages * limits::eviction_page_records / (remover_ == nullptr ? 2 : 1);
-  const bool has_read = due_.size() < due_most_ && walk_.step(records) > 0;
+  const std::size_t read = due_.size() < due_most_ ? walk_.step(records) : 0;
+  const std::size_t worth = std::min(read, due_.size() * limits::cleanup_records_a_find);
+  rests_until_ = now + static_cast<std::int64_t>(read - worth) * limits::cleanup_rest_a_record;
   was_rich_ = due_.size() >= limits::cleanup_records_a_step;
   in_flight_ += due_.size();
   for (Remover::Removal& removal : std::exchange(due_, {})) remover_->start(std::move(removal));
-  return has_read || walk_.is_in_partition() || in_flight_ > 0;
+  return read > 0 || walk_.is_in_partition() || in_flight_ > 0;
 }
 
 bool Cleanup::has_expired(const Weight& weight) const {

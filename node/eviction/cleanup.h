@@ -45,6 +45,7 @@ class Cleanup final : private Walk::Visitor {
   std::size_t due_most_ = 0;
   std::size_t in_flight_ = 0;
   std::uint64_t now_ms_ = 0;
+  Instant rests_until_ = Instant::min();
   bool was_rich_ = false;  // true if the last step has found much to remove
   Walk walk_;
 };

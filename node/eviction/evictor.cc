@@ -43,7 +43,9 @@ void Evictor::follow_view() {
   if (view.epoch == epoch_ && alive == alive_) return;
   epoch_ = view.epoch;
   alive_ = std::move(alive);
+  const std::uint64_t former = division_.hash;
   division_ = divide(view, {.node = self.node, .shard = self.shard, .shards = self.shards});
+  if (division_.hash != former) heard_since_ = shard_.clock().now();
   next_heartbeat_ = Instant::min();
   cleanup_.set_epoch(*epoch_, division_.own);
   follow_up_.set_epoch(*epoch_, division_.followed);
@@ -57,6 +59,7 @@ void Evictor::follow_view() {
   for (const Bucket& bucket : epoch_->buckets()) {
     if (!service::evicts(bucket)) continue;
     auto& cache = caches_[bucket.id];
+    if (cache == nullptr) heard_since_ = shard_.clock().now();
     if (cache == nullptr) cache = std::make_unique<Cache>(shard_, remover_, bucket);
     cache->configure(bucket, division_.own, self.memory.recency_bytes / count);
   }
@@ -185,6 +188,7 @@ bool Evictor::step_caches() {
     own.waiting_bytes = pace.pacer.waiting_bytes();
     std::vector<HeardPortion> portions{{.portion = &own}};
     for (const Posted& other : others) {
+      if (other.at < heard_since_) continue;
       for (const Portion& portion : other.report->portions) {
         if (portion.bucket != id || portion.flushes != own.flushes) continue;
         portions.push_back({.portion = &portion, .age = now - std::min(other.at, now)});

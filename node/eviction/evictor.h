@@ -66,7 +66,8 @@ class Evictor final : public service::Evictions {
   std::map<BucketId, std::unique_ptr<Cache>> caches_;
   std::vector<std::unique_ptr<Cache>> retired_;
   std::map<BucketId, Pace> paces_;
-  Bytes key_;  // a member, so that note() reuses its buffer
+  Bytes key_;                             // a member, so that note() reuses its buffer
+  Instant heard_since_ = Instant::min();  // earlier reports describe other caches or deciders
   Instant busy_until_ = Instant::min();
   Instant next_heartbeat_ = Instant::min();
   bool is_stirred_ = false;  // true if something has happened since the last step

@@ -47,6 +47,10 @@ inline constexpr std::size_t eviction_found_keys = 2048;
 inline constexpr auto eviction_revisit = std::chrono::seconds(1);
 /// A step of a cleanup removes this many expired or flushed records, unless a bucket needs room.
 inline constexpr std::size_t cleanup_records_a_step = 32;
+/// A cleanup rests this long for each record that it has read in vain. A record to remove is worth
+/// reading so many.
+inline constexpr auto cleanup_rest_a_record = std::chrono::microseconds(200);
+inline constexpr std::size_t cleanup_records_a_find = 16;
 /// A cleanup begins when a bucket has not been flushed for the first time, or after the second.
 inline constexpr auto cleanup_after_flush = std::chrono::seconds(1);
 inline constexpr auto cleanup_after_flush_most = std::chrono::seconds(30);
