@@ -62,7 +62,8 @@ std::shared_ptr<service::LargeChanges> make_large_changes(const Port::Parts& par
       .seed = parts.seed + 2};
   if (const std::uint64_t limit = parts.shard.options().memory.node_bytes; limit != 0) {
     large.sizes.read_bytes =
-        std::min(large.sizes.read_bytes, limit / limits::large_change_memory_parts);
+        std::min(large.sizes.read_bytes,
+                 std::max(limit / limits::large_change_memory_parts, limits::register_work_bytes));
   }
   return std::make_shared<service::LargeChanges>(std::move(large));
 }

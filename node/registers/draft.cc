@@ -102,7 +102,8 @@ void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
                     std::to_string(limits::large_change_elements) +
                     " elements; work on smaller ranges, or use HSCAN, SSCAN or ZSCAN"});
   }
-  if (pages_.is_hurried() && count * limits::round_lookup_bytes > limits::round_work_bytes / 2) {
+  if (pages_.is_hurried() &&
+      std::max(count, wanted) * limits::round_lookup_bytes > limits::round_work_bytes / 2) {
     return pages_.count_work(limits::round_work_bytes + 1);
   }
   tree_.probe(first, first + count);

@@ -35,7 +35,8 @@ inline constexpr unsigned large_change_exact_fetches = 8;
 inline constexpr std::size_t large_change_spare_pages = 1U << 16;
 /// A large change begins at most this often.
 inline constexpr unsigned large_change_attempts = 4;
-/// It renews its locks this often. Calls that wait for a lock end it after the second time.
+/// It renews its locks this often. A waiting call settles a lock that was not renewed for
+/// large_change_patience_ms.
 inline constexpr auto large_change_renewal = std::chrono::milliseconds(500);
 inline constexpr std::uint64_t large_change_patience_ms = 3000;
 /// Its locks count as this much older than they are, so that no small transaction takes them.

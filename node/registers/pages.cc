@@ -212,6 +212,7 @@ std::vector<DroppedPage> Pages::replaced() const {
 }
 
 void Pages::graft(Register root, std::uint64_t staged_after) {
+  may_count_ = may_count_ || root.is_counted;
   if (!is_planted("graft stays unused")) {
     std::erase_if(dropped_, [staged_after](const DroppedPage& each) {
       return each.page.number > staged_after;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
+#include "node/service/local_client_limits.h"
 
 namespace coterie::service {
 namespace {
@@ -28,21 +30,34 @@ void LargeChanges::apply(LocalClient::Call call, LocalClient::Then<wire::ApplyRe
     }));
     return;
   }
-  waiting_.push_back({std::move(call), std::move(then), parts_.clock.now()});
+  notice_pause();
+  waiting_.push_back(
+      {std::move(call), std::move(then), awake_at_ + stretched(limits::large_change_wait)});
   next_.set(Instant());
+}
+
+/// If this node was frozen, its clients may have given their requests up long ago.
+void LargeChanges::notice_pause() {
+  const Instant now = parts_.clock.now();
+  const Instant before = std::exchange(awake_at_, now);
+  if (waiting_.empty() || now - before < stretched(limits::local_try_time)) return;
+  if (change_ != nullptr) change_->expire();
+  for (Waiting& each : waiting_) each.until = before;
 }
 
 void LargeChanges::begin_next() {
   if (change_ != nullptr || waiting_.empty()) return;
+  notice_pause();
   Waiting& first = waiting_.front();
-  if (parts_.clock.now() - first.since > stretched(limits::large_change_wait)) {
+  if (awake_at_ > first.until) {
     auto refused = std::move(first.then);
     waiting_.pop_front();
     next_.set(Instant());
     return refused(std::unexpected(too_many_large_changes()));
   }
   if (worker_ == nullptr) worker_ = parts_.make_worker();
-  const auto now_ms = static_cast<std::uint64_t>(parts_.clock.wall_now().time_since_epoch().count());
+  const auto now_ms =
+      static_cast<std::uint64_t>(parts_.clock.wall_now().time_since_epoch().count());
   registers::LargeChange::Options options = parts_.sizes;
   options.function = &parts_.function;
   options.home = first.call.partition_key;
@@ -58,46 +73,58 @@ void LargeChanges::begin_next() {
 void LargeChanges::follow() {
   for (registers::Errand& errand : change_->take_errands()) {
     if (errand.kind == registers::Errand::Kind::unlock) {
-      send(errand, [](const Result<wire::ApplyReply>&) {});
+      chores_.push_back(call_of(errand));
       continue;
     }
     const registers::Errand sent{errand.kind, errand.partition_key, errand.holder};
-    send(errand, lifeline_.guard([this, sent](const Result<wire::ApplyReply>& reply) {
-      change_->on_errand(sent,
-                         reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()));
-      follow();
-    }));
+    parts_.requests.apply(
+        call_of(errand), lifeline_.guard([this, sent](const Result<wire::ApplyReply>& reply) {
+          notice_pause();
+          change_->on_errand(
+              sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()));
+          follow();
+        }));
   }
+  send_chores();
   if (change_->result()) return finish();
   if (!change_->wants_run()) return;
   const auto run = std::make_shared<registers::LargeChange::Run>();
   const WallTime now = parts_.clock.wall_now();
   worker_->submit([run, now, &change = *change_] { *run = change.run(now); },
                   [this, run, now] {
+                    notice_pause();
                     change_->on_run(std::move(*run), now);
                     follow();
                   });
 }
 
-void LargeChanges::send(registers::Errand& errand, LocalClient::Then<wire::ApplyReply> then) {
+LocalClient::Call LargeChanges::call_of(registers::Errand& errand) const {
   const registers::Function& function = registers::function_of(errand.kind);
-  parts_.requests.apply({.bucket = waiting_.front().call.bucket,
-                         .partition_key = errand.partition_key,
-                         .function = function.name,
-                         .arguments = std::move(errand.arguments),
-                         .only_reads = function.only_reads({})},
-                        std::move(then));
+  return {.bucket = waiting_.front().call.bucket,
+          .partition_key = errand.partition_key,
+          .function = function.name,
+          .arguments = std::move(errand.arguments),
+          .only_reads = function.only_reads({})};
+}
+
+void LargeChanges::send_chores() {
+  for (; !chores_.empty() && chores_in_flight_ < limits::transaction_window; chores_.pop_front()) {
+    ++chores_in_flight_;
+    parts_.requests.apply(std::move(chores_.front()),
+                          lifeline_.guard([this](const Result<wire::ApplyReply>&) {
+                            --chores_in_flight_;
+                            send_chores();
+                          }));
+  }
 }
 
 void LargeChanges::renew() {
   if (change_ == nullptr) return;
-  renewal_.set(parts_.clock.now() + limits::large_change_renewal);
-  // Renewals that hang must not pile up.
-  if (renewals_ > limits::large_changes_waiting) return;
-  for (registers::Errand& errand : change_->renewals()) {
-    ++renewals_;
-    send(errand, lifeline_.guard([this](const Result<wire::ApplyReply>&) { --renewals_; }));
-  }
+  notice_pause();
+  renewal_.set(awake_at_ + limits::large_change_renewal);
+  if (!chores_.empty()) return;
+  for (registers::Errand& errand : change_->renewals()) chores_.push_back(call_of(errand));
+  send_chores();
 }
 
 void LargeChanges::finish() {

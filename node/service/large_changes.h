@@ -22,7 +22,7 @@ class LargeChanges final : public LocalClient::Fallback {
     const Clock& clock;
     Timers& timers;
     LocalClient& requests;
-    const registers::Function& function;  ///< runs on the worker's thread
+    const registers::Function& function;                   ///< runs on the worker's thread
     std::function<std::unique_ptr<Worker>()> make_worker;  ///< called at the first change
     std::uint64_t seed = 0;
     /// The sizes for each change. The other fields are ignored.
@@ -36,12 +36,14 @@ class LargeChanges final : public LocalClient::Fallback {
   struct Waiting {
     LocalClient::Call call;
     LocalClient::Then<wire::ApplyReply> then;
-    Instant since;
+    Instant until;  // it does not begin after this time
   };
 
   void begin_next();
   void follow();
-  void send(registers::Errand& errand, LocalClient::Then<wire::ApplyReply> then);
+  [[nodiscard]] LocalClient::Call call_of(registers::Errand& errand) const;
+  void send_chores();
+  void notice_pause();
   void renew();
   void finish();
 
@@ -49,7 +51,9 @@ class LargeChanges final : public LocalClient::Fallback {
   Random random_;
   std::deque<Waiting> waiting_;  // the first one is running, if there is a change
   std::unique_ptr<registers::LargeChange> change_;
-  std::size_t renewals_ = 0;  // in flight
+  std::deque<LocalClient::Call> chores_;  // renewals and unlocks, whose answers do not matter
+  std::size_t chores_in_flight_ = 0;
+  Instant awake_at_;  // the last event of the waiting changes
   Alarm next_;
   Alarm renewal_;
   std::unique_ptr<Worker> worker_;  // ends before the change that it may be running

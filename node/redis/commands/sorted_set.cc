@@ -75,9 +75,11 @@ void SortedSet::remove(Slice ranks) {
   if (ranks.count == 0) return;
   const std::size_t half = size();
   if (ranks.count == half) return elements_.remove_at(0, 2 * half);
-  // If many members go, it is quicker to write the names of the others anew.
+  // If many members go, it is quicker to write the names of the others anew. But that counts as
+  // growth.
   const std::size_t kept_count = half - ranks.count;
-  if (ranks.count > 1000 + half / 8 && kept_count <= limits::large_change_elements / 2) {
+  if (ranks.count > 1000 + half / 8 && kept_count <= limits::large_change_elements / 2 &&
+      elements_.has_room()) {
     std::vector<Scored> kept = read({.first = 0, .count = ranks.first}, End::front);
     const auto rest = read({.first = ranks.end(), .count = half - ranks.end()}, End::front);
     kept.insert(kept.end(), rest.begin(), rest.end());

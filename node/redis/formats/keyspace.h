@@ -72,6 +72,8 @@ class Elements {
 
   [[nodiscard]] std::size_t size() const;
   [[nodiscard]] bool empty() const { return size() == 0; }
+  /// Returns false if a change that adds data would be refused.
+  [[nodiscard]] bool has_room() const { return draft_.no_room() == nullptr; }
   [[nodiscard]] Element at(std::size_t index) const;
   /// Call this before a walk over many elements; see Draft::want(). `each` says how many of them
   /// users count as one.

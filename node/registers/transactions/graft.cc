@@ -7,7 +7,7 @@
 
 namespace coterie::registers {
 
-Graft::Graft(Pages& pages, std::size_t part_bytes) {
+Graft::Graft(Pages& pages, std::size_t part_bytes) : grows_(pages.has_grown()) {
   Page& root = pages.change(0);
   root.dropped = pages.replaced();
   pages.allow_counts();

@@ -30,6 +30,8 @@ class Graft {
   [[nodiscard]] std::optional<Part> take_part();
   /// Returns false if the answer does not fit the pages.
   [[nodiscard]] bool on_stored(const StoredPages& stored);
+  /// Returns true if the change adds more data than it removes.
+  [[nodiscard]] bool grows() const { return grows_; }
   [[nodiscard]] bool is_stored() const { return parts_.empty() && unnamed_parts_ == 0; }
   /// Returns the journal that gives the register its new root. Requires is_stored().
   [[nodiscard]] Bytes writes() const;
@@ -38,6 +40,7 @@ class Graft {
  private:
   [[nodiscard]] Bytes with_names(BytesView page) const;
 
+  bool grows_;
   // A link to a page that has no name yet has that page's index as its number, and the version 0.
   // The root has the index 0.
   Bytes root_;

@@ -63,7 +63,7 @@ Errands LargeChange::take_errands() {
       const auto part = graft.take_part();
       if (!part) break;
       out.push_back({Errand::Kind::store, partition_key, holder_,
-                     store_arguments(holder_, part->first_index, part->pages)});
+                     store_arguments(holder_, graft.grows(), part->first_index, part->pages)});
     }
   }
   return out;
@@ -129,6 +129,9 @@ bool LargeChange::take(const Errand& errand, BytesView answer) {
 
 /// Goes on to the next phase if the current one has nothing left to wait for.
 void LargeChange::advance() {
+  if (is_expired_ && !error_ && (is_lost_ || phase_ != Phase::confirming)) {
+    error_ = {.code = ErrorCode::unavailable, .message = "this node has paused for too long"};
+  }
   if (is_lost_ || error_) unsent_.clear();
   if (in_flight_ > 0 || !unsent_.empty()) return;
   if (is_lost_ && !error_ && attempts_ == limits::large_change_attempts) {
@@ -251,7 +254,8 @@ void LargeChange::commit() {
   if (arguments.size() <= limits::transaction_write_bytes) {
     return ask(Errand::Kind::commit, options_.home, std::move(arguments));
   }
-  error_ = beyond_limit("change fewer partition keys than this one");
+  error_ = beyond_limit("write at most " + std::to_string(limits::transaction_write_bytes) +
+                        " bytes to small partition keys");
   advance();
 }
 

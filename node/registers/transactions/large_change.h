@@ -45,6 +45,9 @@ class LargeChange {
   void on_errand(const Errand& errand, const Result<BytesView>& answer);
   /// Returns the calls that keep the locks alive. Their answers do not matter.
   [[nodiscard]] Errands renewals() const;
+  /// Makes the change fail, unless its commit was sent and succeeds. Call this if the client may
+  /// have given up. Otherwise the change could undo what that client has written since.
+  void expire() { is_expired_ = true; }
 
   /// If this is true, call run() and then on_run(). No errand is in flight meanwhile.
   [[nodiscard]] bool wants_run() const { return phase_ == Phase::running; }
@@ -76,6 +79,7 @@ class LargeChange {
   Phase phase_ = Phase::gathering;
   unsigned attempts_ = 0;
   bool takes_locks_;
+  bool is_expired_ = false;
   // The state of the current attempt.
   std::uint64_t holder_ = 0;
   LargeTerms terms_;

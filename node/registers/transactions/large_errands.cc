@@ -54,6 +54,7 @@ Result<Bytes> run_renew(Draft& draft, BytesView arguments) {
 Result<Bytes> run_store(Draft& draft, BytesView arguments) {
   ByteReader reader(arguments);
   if (!is_held_by(draft, reader.u64())) return Bytes();
+  if (reader.u8() != 0 && draft.no_room() != nullptr) return std::unexpected(*draft.no_room());
   const std::uint64_t first_index = reader.varint();
   std::vector<Page> pages;
   while (reader.left() > 0) {
@@ -69,7 +70,7 @@ Result<Bytes> run_store(Draft& draft, BytesView arguments) {
   writer.varint(draft.pages().last_number() + 1);
   writer.varint(draft.pages().version());
   for (Page& page : pages) draft.pages().drop({.page = draft.pages().add(std::move(page))});
-  // The pages replace others, so they do not count as growth. The holder has checked the whole.
+  // The pages replace others, so they do not count as growth. Only the whole change can.
   draft.pages().finish();
   draft.change_marks().lock->since_ms = draft.now_ms();
   return out;
@@ -121,10 +122,11 @@ Bytes renew_arguments(std::uint64_t holder) {
   return out;
 }
 
-Bytes store_arguments(std::uint64_t holder, std::size_t first_index, BytesView pages) {
+Bytes store_arguments(std::uint64_t holder, bool grows, std::size_t first_index, BytesView pages) {
   Bytes out;
   ByteWriter writer(out);
   writer.u64(holder);
+  writer.u8(grows ? 1 : 0);
   writer.varint(first_index);
   writer.raw(pages);
   return out;

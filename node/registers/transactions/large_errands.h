@@ -37,8 +37,9 @@ struct StoredPages {
 [[nodiscard]] std::optional<StoredPages> read_stored(BytesView answer);
 
 [[nodiscard]] Bytes renew_arguments(std::uint64_t holder);
-/// `pages` is Graft::Part::pages.
-[[nodiscard]] Bytes store_arguments(std::uint64_t holder, std::size_t first_index, BytesView pages);
+/// `pages` is Graft::Part::pages. If the change `grows`, full owners refuse them.
+[[nodiscard]] Bytes store_arguments(std::uint64_t holder, bool grows, std::size_t first_index,
+                                    BytesView pages);
 [[nodiscard]] Bytes commit_arguments(std::uint64_t holder, const LargeTerms& terms,
                                      std::span<const RegisterDecision> decisions);
 

@@ -104,6 +104,7 @@ Result<void> OtherDrafts::check_change() const {
     bytes += other.draft->journal().size() - other.journal_bytes;
   }
   if (bytes <= limits::transaction_write_bytes || home_.is_large()) return {};
+  if (home_.pages().is_hurried()) return fail(ErrorCode::too_large, Bytes(exceeds_round));
   return fail(ErrorCode::too_large, "a transaction over several partition keys may write at most " +
                                         std::to_string(limits::transaction_write_bytes) + " bytes");
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -48,6 +49,12 @@ Result<Bytes> run_edit(Draft& home, BytesView seed) {
 }
 constexpr Function edit_function{"edit", run_edit, [](BytesView) { return false; }};
 
+Result<Bytes> run_fill(Draft& draft, BytesView /*arguments*/) {
+  for (int i = 0; i < 100; ++i) draft.put(std::to_string(i), "value", 0);
+  return Bytes();
+}
+constexpr Function fill_function{"fill", run_fill, [](BytesView) { return false; }};
+
 void edit_model(Model& model, std::uint64_t seed) {
   const auto put = [&](const Bytes& key, const std::vector<Bytes>& names, const Bytes& value) {
     for (const Bytes& name : names) model[key][name] = value;
@@ -67,6 +74,7 @@ struct Driver : TestBucket {
       const Errands due = change.take_errands();
       for (const Errand& errand : due) {
         ++sent[errand.kind];
+        if (errand.kind == expires_at) change.expire();
         const bool fails =
             ++count == failing && errand.kind < Kind::commit && errand.kind != Kind::unlock;
         const auto answer =
@@ -98,6 +106,7 @@ struct Driver : TestBucket {
   }
 
   std::uint64_t holders = 0;
+  std::optional<Kind> expires_at;
   std::map<Kind, std::size_t> sent;
 };
 
@@ -121,6 +130,15 @@ TEST_CASE("a large change takes effect whole or not at all, and leaves no unused
   }
   CHECK(failures > 10);
   CHECK(driver.sent[Kind::store] > 300);
+}
+
+TEST_CASE("a large change that has expired does not commit") {
+  Driver driver;
+  driver.expires_at = Kind::store;
+  const auto result = driver.drive({.function = &fill_function, .home = "a", .journal_bytes = 0});
+  CHECK(result.error().code == ErrorCode::unavailable);
+  CHECK(driver.sent[Kind::commit] == 0);
+  driver.check_register("a", {});
 }
 
 Result<Bytes> run_walk(Draft& draft, BytesView elements) {
