@@ -85,7 +85,10 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
       return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");
     }
     const std::uint64_t steps = now->flush_step - bucket.flush_step;
-    if (steps > 1 || now->flushes - bucket.flushes > (bucket.is_flushing() ? steps : 0)) {
+    const std::uint64_t raised =
+        std::max(bucket.flushes + 1, std::uint64_t{next.number().lineage - 1} << 32);
+    const bool is_commit = bucket.is_flushing() && steps == 1 && now->flushes == raised;
+    if (steps > 1 || (now->flushes != bucket.flushes && !is_commit)) {
       return refuse_next("bucket " + bucket.name + ": a flush is prepared first, then committed");
     }
   }

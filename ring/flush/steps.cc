@@ -41,7 +41,8 @@ void commit_flush(EpochContents& next, std::span<const NodeId> missed) {
   for (Bucket& bucket : next.buckets) {
     if (!bucket.is_flushing()) continue;
     ++bucket.flush_step;
-    ++bucket.flushes;
+    // An abandoned lineage may have stamped registers with numbers that this one has not seen.
+    bucket.flushes = std::max(bucket.flushes + 1, std::uint64_t{next.number.lineage - 1} << 32);
     bucket.flusher = {};
     if (!missed.empty()) std::erase_if(bucket.missed_flushes, is_replaced);
     for (const NodeId node : missed) bucket.missed_flushes.push_back({node, bucket.flushes});

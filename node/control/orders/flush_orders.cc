@@ -78,7 +78,9 @@ void FlushOrders::prepare() {
   seams_.queue.propose(make, [this](const Result<void>& decided) {
     if (decided) return push(Phase::confirming);
     const Error& error = decided.error();
-    if (error.code == ErrorCode::refused) return try_again();
+    const bool is_overtaken =
+        error.code == ErrorCode::unknown_outcome && seams_.members.epoch() != base_;
+    if (error.code == ErrorCode::refused || is_overtaken) return try_again();
     // The epoch may still be decided, but only this attempt could have committed it.
     end(std::unexpected(error.code == ErrorCode::unknown_bucket ? error
                                                                 : not_flushed(error.message)));
@@ -189,7 +191,13 @@ void FlushOrders::watch_prepared(const Bucket& flushing) {
 void FlushOrders::end(const Result<void>& result) {
   phase_ = Phase::idle;
   alarm_.set(Instant());
-  for (Request& request : std::exchange(running_, {})) request.done(result);
+  const auto is_gone = [this](BucketId bucket) { return base_->bucket(bucket) == nullptr; };
+  for (Request& request : std::exchange(running_, {})) {
+    const bool has_missed = result && std::ranges::any_of(request.buckets, is_gone);
+    request.done(has_missed ? fail(ErrorCode::unknown_bucket,
+                                   "a bucket was deleted, or replaced by a restore")
+                            : result);
+  }
 }
 
 void FlushOrders::try_again() {
