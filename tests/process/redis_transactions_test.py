@@ -310,9 +310,9 @@ class Limits(unittest.TestCase):
         with self.assertRaisesRegex(redis.ResponseError, "list keys too often"):
             self.client.eval("for n = 1, 17 do redis.call('KEYS', n) end", 0)
 
-    def test_one_value_that_is_too_large_lets_no_other_key_change(self):
+    def test_one_key_that_is_too_large_lets_no_other_key_change(self):
         with self.assertRaisesRegex(redis.ResponseError, "at most"):
-            self.client.mset({"small": 1, "huge": b"x" * 5_000_000})
+            self.client.mset({"small": 1, b"x" * 5_000_000: 1})
         self.assertIsNone(self.other.get("small"))
 
     def test_a_pop_without_a_direction_is_a_syntax_error(self):
@@ -331,7 +331,7 @@ class Limits(unittest.TestCase):
         self.assertEqual(self.other.exists(*sample), len(sample))
 
     def test_too_many_bytes_are_refused_unless_the_command_can_be_split(self):
-        keys, value = [f"large{number}" for number in range(10)], b"x" * 1_100_000
+        keys, value = [f"large{number}" for number in range(10)], b"x" * 1_000_000
         self.client.mset(dict.fromkeys(keys, "old"))
         with self.assertRaisesRegex(redis.ResponseError, "at most 8388608 bytes"):
             self.set_in_a_transaction(keys, value)
@@ -341,6 +341,8 @@ class Limits(unittest.TestCase):
         self.assertEqual(self.other.mget(keys), [b"old"] * len(keys))
         self.assertTrue(self.client.mset(dict.fromkeys(keys, value)))
         self.assertEqual([self.other.strlen(key) for key in keys], [len(value)] * len(keys))
+        self.set_in_a_transaction(keys, b"y" * 1_100_000)  # chunks are stored before the commit
+        self.assertEqual([self.other.strlen(key) for key in keys], [1_100_000] * len(keys))
 
 
 class UnreachableKey(unittest.TestCase):
