@@ -87,12 +87,17 @@ Portion Cache::measure() {
     const double living_part = std::min(1.0, static_cast<double>(candidates - unknown) / used);
     portion.slices = recency_.slices(key_bytes_ * living_part, now);
   }
+  most_unknown_ = unknown == 0 ? 0 : std::max(most_unknown_, unknown);
   if (unknown > 0) {
     // Assume that the strangers were used at the same rate as the known keys.
     const std::uint64_t newest_ms = age_ms(search_.strangers_used(), now);
-    const double earlier_ms = static_cast<double>(newest_ms) * static_cast<double>(unknown) /
+    const double earlier_ms = static_cast<double>(newest_ms) * static_cast<double>(most_unknown_) /
                               static_cast<double>(std::max<std::size_t>(recency_.used(), 1024));
-    const double width_ms = std::clamp(earlier_ms, 1000.0, static_cast<double>(leaving_age_ms) / 2);
+    // Those that are gone were the oldest. Otherwise this shard would evict once more for each
+    // shard whose report does not show its own evictions yet.
+    const double width_ms =
+        std::clamp(earlier_ms, 1000.0, static_cast<double>(leaving_age_ms) / 2) *
+        static_cast<double>(unknown) / static_cast<double>(most_unknown_);
     portion.slices.push_back(
         {.oldest_ms = newest_ms + static_cast<std::uint64_t>(width_ms),
          .newest_ms = newest_ms,

@@ -58,7 +58,8 @@ class Cache {
   double key_bytes_ = 0;  // the average size of a key
   /// The strangers that have yet to be found; 0 if they are too few to wait for.
   std::uint64_t strangers_ = 0;
-  std::size_t removals_ = 0;  // in flight
+  std::uint64_t most_unknown_ = 0;  // the most keys of unknown age since there were none
+  std::size_t removals_ = 0;        // in flight
 };
 
 }  // namespace coterie::eviction
