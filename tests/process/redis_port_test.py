@@ -144,7 +144,7 @@ class Commands(WithCluster):
         connection = self.connect()
         command = b"*2\r\n$4\r\nECHO\r\n$1000000\r\n" + b"x" * 1_000_000 + b"\r\n"
         with self.assertRaises(ConnectionError):
-            for _ in range(300):
+            for _ in range(500):
                 connection.sendall(command)
         self.assertTrue(self.client().ping())
 
