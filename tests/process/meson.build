@@ -51,6 +51,7 @@ foreach name, options : {
   'local': {},
   'local_cut': {},
   'lock_guard': {},
+  'long_strings': {},
   'merging_tools': {'needs': merging_example},
   'monitoring': {},
   'moving': {},

@@ -278,7 +278,8 @@ Recipe backups_recipe(std::uint64_t seed) {
 /// The faults are those of the runs for backups.
 Recipe large_recipe(std::uint64_t seed) {
   Recipe recipe = backups_recipe(seed);
-  recipe.features = {Feature::large};
+  recipe.features.erase(Feature::backups);
+  recipe.features.insert(Feature::large);
   return recipe;
 }
 
