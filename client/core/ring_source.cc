@@ -163,6 +163,12 @@ void RingSource::take(BytesView body) {
   state_ = State::resting;
   rounds_failed_ = 0;
   arm(refresh_ - refresh_ / 8 + jitter(random_, refresh_ / 4), &RingSource::on_rested);
+  // A node that hears no other one may be the one that is cut off. Ask the others first next time.
+  const auto is_alive = [](const auto& node) { return node.liveness == wire::Liveness::alive; };
+  if (ring_.nodes.size() > 1 && std::ranges::count_if(ring_.nodes, is_alive) <= 1) {
+    behind_since_ = ring_.received;
+    is_leaving_ = true;
+  }
   part();
   events_.on_ring(before);
 }
