@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/redis_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/commands/members.h"
@@ -86,6 +87,15 @@ class Combiner {
     return false;
   }
 
+  /// The same for their bytes, because a command may name one set many times.
+  bool may_compare(BytesView name) {
+    const std::size_t most = std::max(limits::redis_combined_bytes, call_.data.most_reply_bytes());
+    bytes_ += name.size();
+    if (bytes_ <= most) return true;
+    call_.fail("ERR one command may combine members with " + std::to_string(most) + " bytes");
+    return false;
+  }
+
   /// Returns the members in the order of their names.
   std::vector<Scored> unite(const Order& order) {
     std::size_t members = 0;
@@ -96,6 +106,7 @@ class Combiner {
     for (const Source* source : order) {
       for (std::size_t i = 0; i < source->members.size(); ++i) {
         const Members::Entry member = source->members.at(i);
+        if (!may_compare(member.name)) return {};
         all.push_back({.score = nan_to_zero(source->score(member.value)), .name = member.name});
       }
     }
@@ -127,6 +138,7 @@ class Combiner {
       double score = nan_to_zero(first.score(member.value));
       std::size_t next = 1;
       for (; next < order.size(); ++next, ++looks) {
+        if (!may_compare(member.name)) return {};
         const auto value = order[next]->members.find(member.name);
         if (value.has_value() != is_in_all) break;
         if (value) score = aggregate(score, order[next]->score(*value));
@@ -140,6 +152,7 @@ class Combiner {
   std::vector<Source> sources_;
   bool takes_least_ = false;
   bool takes_greatest_ = false;
+  std::size_t bytes_ = 0;
 };
 
 }  // namespace
