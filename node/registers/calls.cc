@@ -237,6 +237,7 @@ bool Calls::run_members(Run& run) {
     run.draft.set_shown_ms(borrower_.shown_ms(run.draft));
     run.execute(each, others, true);
     run.draft.set_shown_ms(run.draft.now_ms());
+    // NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): ~OtherDrafts() clears the pointer
     if (run.draft.is_stuck()) return true;
     has_run = true;
   }

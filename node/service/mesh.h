@@ -41,6 +41,7 @@ class Mesh {
   /// is full, the answer is lost, and the request ends at its deadline.
   virtual void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) = 0;
   /// Runs a task on the shard `to`. Returns false if that shard's mailbox is full.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): implementations keep the task
   [[nodiscard]] virtual bool run_on(ShardIndex /*to*/, std::function<void(Shard&)> /*task*/) {
     return false;
   }

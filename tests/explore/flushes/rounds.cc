@@ -145,6 +145,7 @@ void Rounds::deliver(const Request& request) {
   const bool is_awaited = request.order == from.order;
   registers::Proposer& proposer = is_awaited ? from.proposer : unheard;
   registers::Orders next;
+  // NOLINTNEXTLINE(bugprone-branch-clone): the first and the last refusal have different reasons
   if (!replica::check_flush_step(nodes_[request.to].step, request.step)) {
     next = proposer.on_refused(request.to);
   } else if (request.orders.ask == Ask::read) {

@@ -75,9 +75,11 @@ TEST_CASE("the expiry of fields is read in both forms of Redis, and in that of V
   const Bytes listpack = "\x17\0\0\0\6\0\x81"s + "f\2\x81v\2\x64\1\x81g\2\x81w\2\0\1\xff"s;
   const redis::Dumped hash{
       .type = redis::Type::hash, .items = {"f", "v", "g", "w"}, .field_expiries_ms = {100, 0}};
-  for (const Bytes& file : {"REDIS0012\x18\1k" + time + "\2\1\1f\1v\0\1g\1w"s,
-                            "REDIS0012\x19\1k" + time + '\x17' + listpack,
-                            "VALKEY080\x16\1k\2\1f\1v" + time + "\1g\1w" + Bytes(8, '\xff')}) {
+  const std::vector<Bytes> files = {
+      "REDIS0012\x18\1k" + time + "\2\1\1f\1v\0\1g\1w"s,
+      "REDIS0012\x19\1k" + time + '\x17' + listpack,
+      "VALKEY080\x16\1k\2\1f\1v" + time + "\1g\1w" + Bytes(8, '\xff')};
+  for (const Bytes& file : files) {
     const auto keys = keys_in(file);
     REQUIRE(keys);
     CHECK(*keys == std::vector<redis::Saved>{{.key = "k", .value = hash}});
