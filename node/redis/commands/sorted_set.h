@@ -35,7 +35,7 @@ class SortedSet {
   [[nodiscard]] std::size_t size() const { return elements_.size() / 2; }
   [[nodiscard]] std::optional<double> score(BytesView name) const;
   [[nodiscard]] Scored at(std::size_t rank) const { return element(size() + rank); }
-  /// Call this before a walk over all ranks.
+  /// Asks for the pages of all members at once. Call this before reading them all.
   void want_all() const { elements_.want(size(), size()); }
   /// Returns the members whose ranks are in `ranks`. `from` selects ascending or descending order.
   [[nodiscard]] std::vector<Scored> read(Slice ranks, End from) const;

@@ -27,7 +27,7 @@ inline constexpr BytesView tracking_needs_linearizable =
 /// nothing while none of them tracks.
 class Tracker final : public Extension {
  public:
-  /// Makes itself known as Context::tracker.
+  /// Registers this object as Context::tracker.
   Tracker(Context& context, JournalReader::Ask ask);
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
