@@ -235,11 +235,6 @@ void Draft::apply_flush() {
   if (register_.flushes >= flushes() || is_stuck()) return;
   if (marks().lock && !is_planted("flush passes locks")) return;
   remove_redis_keys(*this);
-  if (pages_.error()) {
-    // All owners have lost a page. A flush is the way out of that, so it must not fail.
-    undo();
-    if (register_.redis_keys != 0U) clear();
-  }
   if (is_stuck()) return undo();
   finish();
   register_.flushes = flushes();

@@ -1,20 +1,30 @@
 #include "node/registers/flush.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
+#include "base/limits.h"
 #include "base/planted.h"
 #include "redis_formats/records.h"
 
 namespace coterie::registers {
 namespace {
 
-/// How many records of a large register are read to find out whether they are heads. Each may have
-/// 4 MiB, and all must fit into limits::register_work_bytes.
-constexpr std::size_t heads_looked_at = 8;
+/// A search for heads reads at most this many pages.
+constexpr std::size_t searched_pages = 512;
+/// It also stops when it has read this many bytes.
+constexpr std::size_t searched_bytes = 4U << 20;
 
 bool is_redis_head(const RegisterEntry& entry) {
   return redis::head_in(entry.sort_key, entry.value).has_value();
+}
+
+Bytes heads_begin() {
+  return {redis::key_mark};
+}
+Bytes heads_end() {
+  return {redis::key_mark + 1};
 }
 
 /// Returns the bounds of the sort keys of all elements. Their second byte is a length up to 8.
@@ -23,6 +33,91 @@ Bytes elements_begin() {
 }
 Bytes elements_end() {
   return {redis::element_mark, '\x09'};
+}
+
+/// Finds the ranges of sort keys that hold nothing but heads. It reads a page only if the counts in
+/// its link leave that open.
+class HeadSearch {
+ public:
+  struct Range {
+    Bytes from;
+    Bytes to;
+  };
+
+  explicit HeadSearch(Pages& pages) : pages_(pages) {
+    search(pages.root(), heads_begin(), heads_end());
+  }
+  [[nodiscard]] const std::vector<Range>& ranges() const { return ranges_; }
+  /// Returns true if some pages were left out because of the limits.
+  [[nodiscard]] bool is_cut() const { return is_cut_; }
+  [[nodiscard]] bool has_lost_page() const { return has_lost_page_; }
+
+ private:
+  void search(const Page& page, BytesView from, BytesView to) {
+    for (const RegisterEntry& entry : page.entries) {
+      is_redis_head(entry) ? add(entry.sort_key, Bytes(entry.sort_key) + '\0') : end_range();
+    }
+    for (std::size_t i = 0; i < page.links.size(); ++i) {
+      const PageLink& link = page.links[i];
+      const BytesView low = i == 0 ? from : std::max(from, link.from);
+      const BytesView high = i + 1 == page.links.size() ? to : std::min(to, page.links[i + 1].from);
+      // The counts of a page that this draft has changed are not up to date yet.
+      const bool is_counted =
+          link.counts.records == link.records && link.page.version != pages_.version();
+      if (low >= high || (is_counted && link.counts.redis_keys == 0)) {
+        end_range();
+      } else if (is_counted && link.counts.redis_keys == link.records) {
+        add(low, high);
+      } else if (read_pages_ >= searched_pages || read_bytes_ >= searched_bytes) {
+        is_cut_ = true;
+      } else if (const Page* child = read(link, page)) {
+        search(*child, low, high);
+      }
+    }
+  }
+  const Page* read(const PageLink& link, const Page& parent) {
+    const Page* child = pages_.read(link.page, static_cast<std::uint8_t>(parent.height - 1));
+    ++read_pages_;
+    if (child != nullptr) read_bytes_ += bytes_of(*child);
+    if (pages_.error()) {
+      has_lost_page_ = true;
+      pages_.undo();  // the other pages may still show heads
+    }
+    return child;
+  }
+  void add(BytesView from, BytesView to) {
+    if (!std::exchange(is_in_range_, true)) ranges_.push_back({.from = Bytes(from)});
+    ranges_.back().to = to;
+  }
+  void end_range() { is_in_range_ = false; }
+
+  Pages& pages_;
+  std::vector<Range> ranges_;
+  std::size_t read_pages_ = 0;
+  std::size_t read_bytes_ = 0;
+  bool has_lost_page_ = false;
+  bool is_in_range_ = false;
+  bool is_cut_ = false;
+};
+
+/// Removes these ranges and all elements. Returns false, and changes nothing, if that is too large
+/// a change or needs a lost page.
+bool remove_with_elements(Draft& draft, std::span<const HeadSearch::Range> ranges) {
+  for (const auto& [from, to] : ranges) draft.remove_range(from, to);
+  draft.remove_range(elements_begin(), elements_end());
+  const bool fits =
+      !draft.pages().error() &&
+      (ranges.size() == 1 || draft.pages().change_bytes() <= limits::register_change_bytes);
+  if (!fits) draft.undo();
+  return fits;
+}
+
+/// Returns true if the root alone proves that its register holds Redis keys.
+bool shows_redis_keys(const Page& root) {
+  return std::ranges::any_of(root.links, [](const PageLink& link) {
+    return link.counts.redis_keys != 0 ||
+           (link.from >= elements_begin() && link.from < elements_end());
+  });
 }
 
 }  // namespace
@@ -49,27 +144,16 @@ void catch_up_with_flushes(Draft& draft, std::span<Queued> calls) {
 }
 
 void remove_redis_keys(Draft& draft) {
-  const Bytes heads_begin(1, redis::key_mark);
-  const Bytes heads_end(1, redis::key_mark + 1);
-  const std::size_t first = draft.position(heads_begin);
-  const std::size_t count = std::max(draft.position(heads_end), first) - first;
-  const bool is_small = draft.pages().root().height == 0;
-  const std::size_t looks = is_small ? count : std::min(count, heads_looked_at);
-  std::vector<Bytes> heads;
-  for (std::size_t i = 0; i < looks && (looks == count || heads.empty()); ++i) {
-    const RegisterEntry entry = draft.at(first + i * count / looks);
-    if (is_redis_head(entry)) heads.emplace_back(entry.sort_key);
+  const HeadSearch search(draft.pages());
+  const bool has_heads = !search.ranges().empty();
+  if (search.has_lost_page()) {
+    // A flush is the way out if all owners have lost a page, so it must not fail.
+    if (has_heads || shows_redis_keys(draft.pages().root())) draft.clear();
+    return;
   }
-  if (heads.empty()) return;
-  const bool takes_range = looks < count || heads.size() == count;
-  const std::size_t elements = draft.position(elements_end()) - draft.position(elements_begin());
-  if (takes_range && count + elements == draft.size()) return draft.clear();
-  if (takes_range) {
-    draft.remove_range(heads_begin, heads_end);
-  } else {
-    for (const Bytes& head : heads) draft.remove_range(head, head + '\0');
-  }
-  draft.remove_range(elements_begin(), elements_end());
+  if (!has_heads || (!search.is_cut() && remove_with_elements(draft, search.ranges()))) return;
+  const HeadSearch::Range all{heads_begin(), heads_end()};
+  if (!remove_with_elements(draft, {&all, 1})) draft.clear();
 }
 
 void hide_flushed_keys(Register& contents, std::uint64_t flushes) {

@@ -13,9 +13,8 @@ namespace coterie::registers {
 /// Brings the draft up to its bucket's last flush, before `calls` run on it.
 void catch_up_with_flushes(Draft& draft, std::span<Queued> calls);
 
-/// Removes the Redis keys of a draft as the current change, in logarithmic time. Other records
-/// stay. The exception is a large register with many Redis keys: it loses all records whose sort
-/// keys begin like those of heads.
+/// Removes the Redis keys of a draft as the current change. Other records
+/// stay, with two exceptions in large registers (docs/internals/flushes.md).
 void remove_redis_keys(Draft& draft);
 
 /// Removes the flushed keys from a register without pages, for a reader that changes nothing.

@@ -28,7 +28,8 @@ std::string what_may_be_lost(const Epoch& base, const std::vector<NodeId>& lost)
   }
   return "nothing was done yet. A new lineage discards everything that the lost voters decided "
          "after epoch " +
-         std::to_string(base.number().number) + " without the other nodes. If one of the " +
+         std::to_string(base.number().number) +
+         " without the other nodes, so keys that were flushed since may return. If one of the " +
          std::to_string(lost.size()) +
          " lost nodes still runs somewhere, the writes that it acknowledges are lost. " +
          std::to_string(thin) + " of " + std::to_string(base.partitions()) +

@@ -15,6 +15,7 @@ struct Database : Stored {
   /// Writes strings, a set with as many members, and some plain records.
   void write(int keys, const std::vector<Bytes>& plain) {
     round([&](Draft& draft) {
+      draft.set_large_changes(is_counted);
       for (int i = 0; i < keys; ++i) {
         draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
         draft.put(redis::element_prefix(0) + std::to_string(i), "", 0);
@@ -32,6 +33,8 @@ struct Database : Stored {
     });
     return out;
   }
+
+  bool is_counted = true;  // false for the pages of an earlier release
 };
 
 }  // namespace
@@ -69,6 +72,66 @@ TEST_CASE_FIXTURE(Database, "a flush reads few pages of a large register") {
   CHECK(sort_keys() == std::vector<Bytes>{"a", "order"});
   tidy();
   CHECK(pages.size() < 6);
+}
+
+TEST_CASE_FIXTURE(Database, "a flush tells heads from many plain records that begin like them") {
+  std::vector<Bytes> plain;
+  for (int i = 1000; i < 1400; ++i) plain.push_back("key " + std::to_string(i));
+  page_bytes = 400;
+  for (const bool counts : {true, false}) {
+    for (const int keys : {1, 600}) {
+      CAPTURE(counts);
+      CAPTURE(keys);
+      root.clear();
+      is_counted = counts;
+      flush.flushes = 0;
+      write(keys, plain);
+      flush.flushes = 1;
+      CHECK(sort_keys() == plain);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Database, "a flush takes all heads of an earlier release, and reads only some") {
+  is_counted = false;
+  write(3000, {"a"});
+  flush.flushes = 1;
+  round([this](Draft& draft) {
+    draft.apply_flush();
+    CHECK(loaded < 600);
+  });
+  CHECK(sort_keys() == std::vector<Bytes>{"a"});
+}
+
+TEST_CASE_FIXTURE(Database, "a flush takes the heads behind a lost page") {
+  is_counted = false;
+  round([](Draft& draft) {
+    for (int i = 0; i < 100; ++i) draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
+  });
+  const PageName lost = contents().links.at(0).page;
+  const auto source = [&](const PageName& name) -> Result<Bytes> {
+    if (name == lost) return fail(ErrorCode::corrupt, "no owner has the page");
+    return pages[name.number];
+  };
+  Draft draft(contents(), {.key = "key",
+                           .stored_through = contents().page_counter,
+                           .source = source,
+                           .flush = {.flushes = 1}});
+  draft.apply_flush();
+  CHECK((draft.flush_stamp() == 1 && draft.size() == 0));
+}
+
+TEST_CASE_FIXTURE(Database, "a lost page does not make a flush take plain records") {
+  is_counted = false;
+  fill(100);
+  Draft draft(contents(), {.key = "key",
+                           .stored_through = contents().page_counter,
+                           .source = [](const PageName&) -> Result<Bytes> {
+                             return fail(ErrorCode::corrupt, "no owner has the page");
+                           },
+                           .flush = {.flushes = 1}});
+  draft.apply_flush();
+  CHECK(draft.size() == 100);
 }
 
 TEST_CASE_FIXTURE(Database, "a register without Redis keys needs no change after a flush") {
