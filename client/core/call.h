@@ -103,6 +103,8 @@ struct Call {
   Target target;
   RunId run;
   EpochNumber epoch;
+  BucketId bucket_id;
+  ConfigurationNumber configuration;  // that of the request's partition in `epoch`
   /// When the current attempt times out, or when the next retry is due.
   Instant next_step;
   /// The nodes used by earlier attempts. A retry prefers other nodes.

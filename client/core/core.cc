@@ -523,7 +523,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   call->sent = now;
   call->current = try_id;
   call->run = run;
-  call->epoch = epoch.number();
+  note_ring(*call, epoch, bucket->id);
   call->asked.push_back(call->target.node);
   // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
   // write without that number counts as bound: it cannot be retried at another node.

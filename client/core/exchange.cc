@@ -319,14 +319,25 @@ const std::string& bucket_of(const Call::Request& request) {
       request);
 }
 
+void note_ring(Call& call, const Epoch& epoch, BucketId bucket) {
+  call.epoch = epoch.number();
+  call.bucket_id = bucket;
+  if (!call.is_bound()) return;
+  call.configuration = epoch.configuration(partition_of(call.request, epoch, bucket));
+}
+
 bool keeps_coordinator(const Call& call, const Epoch& epoch) {
   if (epoch.number() == call.epoch) return true;
   const Bucket* bucket = epoch.bucket(bucket_of(call.request));
-  const EpochNumber next{.lineage = call.epoch.lineage, .number = call.epoch.number + 1};
-  if (bucket == nullptr || epoch.number() != next) return false;
-  // The first writes of a change may fail, because the new owners are still starting.
+  if (bucket == nullptr || bucket->id != call.bucket_id ||
+      epoch.number().lineage != call.epoch.lineage) {
+    return false;
+  }
   const PartitionId partition = partition_of(call.request, epoch, bucket->id);
-  return epoch.stage(partition) == Stage::open && epoch.owns(call.target.node, partition);
+  if (epoch.configuration(partition) == call.configuration) return true;
+  // The first writes of a change may fail, because the new owners are still starting.
+  return epoch.number().number == call.epoch.number + 1 && epoch.stage(partition) == Stage::open &&
+         epoch.owns(call.target.node, partition);
 }
 
 PartitionId partition_of(const Call::Request& request, const Epoch& epoch, BucketId bucket) {

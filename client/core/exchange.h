@@ -18,6 +18,8 @@ namespace coterie::client {
 /// Returns the partition that a request is for.
 [[nodiscard]] PartitionId partition_of(const Call::Request& request, const Epoch& epoch,
                                        BucketId bucket);
+/// Notes under which ring a try is sent, for keeps_coordinator().
+void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 /// Returns true if the node that got the last try has coordinated the call's partition ever since,
 /// as far as the client knows. Otherwise it might forward a retry to a node that has not seen it.
 [[nodiscard]] bool keeps_coordinator(const Call& call, const Epoch& epoch);

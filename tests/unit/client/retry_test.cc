@@ -124,7 +124,7 @@ TEST_CASE("a put that was on a lost connection is tried again at the same node, 
   }
 }
 
-TEST_CASE("a node still recognises a retry if a change has only just opened") {
+TEST_CASE("a node still recognises a retry if its owners stay, or their change has just opened") {
   Bench bench;
   const Epoch& old = *bench.cluster.epoch;
   client::Call call;
@@ -135,9 +135,14 @@ TEST_CASE("a node still recognises a retry if a change has only just opened") {
   const auto owners = old.owners(partition);
   call.target.node = owners.front();
   call.epoch = old.number();
+  call.bucket_id = old.buckets().front().id;
+  call.configuration = old.configuration(partition);
   CHECK(client::keeps_coordinator(call, old));
 
   EpochContents next = transition::following(old);
+  EpochContents after_flushes = next;
+  after_flushes.number.number += 3;
+  CHECK(client::keeps_coordinator(call, Epoch::make(after_flushes).value()));
   REQUIRE(transition::open_change(
       next, {{.partition = partition, .new_owners = {owners.begin(), owners.end()}}}, {}));
   CHECK(client::keeps_coordinator(call, *Epoch::make(next)));
