@@ -3,7 +3,7 @@ lua = [cpp.find_library('lua5.1-cjson'), cpp.find_library('lua5.1-bitop'),
   dependency('lua5.1-c++', include_type: 'system')]
 lua_lib = static_library('coterie_lua',
   'lua/library.cc', 'lua/message_pack.cc', 'lua/pattern_steps.cc', 'lua/sandbox.cc', 'lua/script.cc',
-  'lua/registration.cc', 'lua/structs.cc', 'lua/values.cc',
+  'lua/interpreter.cc', 'lua/registration.cc', 'lua/structs.cc', 'lua/values.cc',
   include_directories: root, implicit_include_directories: false,
   cpp_args: '-DOPENSSL_SUPPRESS_DEPRECATED',  # see sha1_hex()
   dependencies: [base, wire, storage, lua, openssl])

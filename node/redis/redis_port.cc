@@ -8,8 +8,8 @@
 
 #include "base/env/posix/system.h"
 #include "node/redis/commands/run.h"
-#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/catalog.h"
+#include "node/redis/lua/interpreter.h"
 #include "node/redis/server/server.h"
 #include "node/service/large_changes.h"
 #include "node/shard/shard.h"
@@ -39,8 +39,8 @@ Duration thread_cpu_time() {
 }
 
 Result<Bytes> run_with_clock(registers::Draft& draft, BytesView arguments) {
-  thread_local CompiledScripts compiled;
-  return run(draft, arguments, thread_cpu_time, &compiled);
+  thread_local lua::Interpreter interpreter;
+  return run(draft, arguments, thread_cpu_time, &interpreter);
 }
 
 /// Off the event loop, scripts may take ten times as long, because their commands do.

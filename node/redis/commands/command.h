@@ -22,20 +22,22 @@ using Words = std::span<const BytesView>;
 /// Returns the processor time that the calling thread has used.
 using CpuClock = Duration (*)();
 
-class CompiledScripts;
+namespace lua {
+class Interpreter;
+}
 class UseLog;
 struct Command;
 
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
-  Bytes published;                      ///< the messages and events to publish (notices.h)
-  bool wants_events = false;            ///< see Request::wants_events
-  std::size_t event_bytes = 0;          ///< how much of `published` the events take
-  std::uint64_t script_steps = 0;       ///< the execution steps that scripts have used so far
-  CpuClock cpu_clock = nullptr;         ///< limits scripts; if it is null, only their steps do
-  CompiledScripts* compiled = nullptr;  ///< if it is null, each run compiles its scripts
-  UseLog* uses = nullptr;               ///< null unless the connection tracks its keys
-  Bytes next_try;                       ///< see Answer::next_try
+  Bytes published;                          ///< the messages and events to publish (notices.h)
+  bool wants_events = false;                ///< see Request::wants_events
+  std::size_t event_bytes = 0;              ///< how much of `published` the events take
+  std::uint64_t script_steps = 0;           ///< the execution steps that scripts have used so far
+  CpuClock cpu_clock = nullptr;             ///< limits scripts; if it is null, only their steps do
+  lua::Interpreter* interpreter = nullptr;  ///< if it is null, each script gets a new one
+  UseLog* uses = nullptr;                   ///< null unless the connection tracks its keys
+  Bytes next_try;                           ///< see Answer::next_try
   /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
   /// The lists of keys that the request has brought, as commands that begin with `listing_word`.

@@ -66,7 +66,7 @@ std::unexpected<Error> too_long_a_reply(registers::Draft& draft, const Keyspace&
 }  // namespace
 
 Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock,
-                  CompiledScripts* compiled) {
+                  lua::Interpreter* interpreter) {
   auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
   if (request->may_be_large && !draft.is_large()) draft.pages().hurry();
@@ -88,7 +88,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   if (request->is_transaction) reply.array(request->commands.size());
   Effects effects;
   effects.cpu_clock = cpu_clock;
-  effects.compiled = compiled;
+  effects.interpreter = interpreter;
   effects.listings = listings;
   UseLog uses;
   if (request->tracker != 0) effects.uses = &uses;

@@ -12,6 +12,7 @@ namespace coterie::redis {
 /// (node/registers/functions.h). With `cpu_clock`, a script may exceed its limit in one run and not
 /// in another. That is safe, because the register remembers the answer of the run that counts.
 [[nodiscard]] Result<Bytes> run(registers::Draft& draft, BytesView arguments,
-                                CpuClock cpu_clock = nullptr, CompiledScripts* compiled = nullptr);
+                                CpuClock cpu_clock = nullptr,
+                                lua::Interpreter* interpreter = nullptr);
 
 }  // namespace coterie::redis

@@ -257,6 +257,10 @@ void push_library(lua_State* state, lua_CFunction open, std::initializer_list<lu
 void open_json(lua_State* state) {
   push_library(state, luaopen_cjson,
                {{"encode", limited_json<true>}, {"decode", limited_json<false>}});
+  // The next script must not inherit a large buffer.
+  push_field(state, "encode_keep_buffer");
+  lua_pushboolean(state, 0);
+  lua_call(state, 1, 0);
   // Expose only part of cjson, because its other functions would let scripts change its limits.
   lua_newtable(state);
   for (const char* name : {"encode", "decode", "null"}) {

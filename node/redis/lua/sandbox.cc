@@ -14,6 +14,7 @@ constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
 /// Reading the clock is slow, so only one call of the hook in so many does it.
 constexpr std::size_t hooks_a_clock = 256;
+constexpr std::size_t short_delays_a_clock = 16;
 /// A single instruction can compare whole strings. So a script reads the clock more often if its
 /// largest allocation exceeds this size.
 constexpr std::size_t large_value_bytes = 32U << 10;
@@ -21,14 +22,17 @@ constexpr std::string_view out_of_memory = "the script needs too much memory; no
 
 }  // namespace
 
-Sandbox::Sandbox(std::uint64_t spent, CpuClock cpu_clock)
-    : steps_before_(spent),
-      steps_(spent),
-      cpu_clock_(cpu_clock),
-      began_(cpu_clock == nullptr ? Duration() : cpu_clock()),
-      until_clock_(hooks_a_clock),
-      state_(lua_newstate(allocate, this)) {
+Sandbox::Sandbox()
+    : bytes_most_(limits::redis_script_memory_bytes), state_(lua_newstate(allocate, this)) {
   check(state_ != nullptr, "an empty interpreter fits into the memory of a script");
+}
+
+void Sandbox::begin(std::uint64_t spent, CpuClock cpu_clock) {
+  bytes_most_ = bytes_ + limits::redis_script_memory_bytes;
+  steps_ = steps_before_ = spent;
+  cpu_clock_ = cpu_clock;
+  began_ = cpu_clock == nullptr ? Duration() : cpu_clock();
+  until_clock_ = hooks_a_clock;
   const auto count = [](lua_State* state, lua_Debug* /*where*/) {
     Sandbox& self = of(state);
     self.until_clock_ -= std::min(self.until_clock_, 1 + self.largest_bytes_ / large_value_bytes);
@@ -55,7 +59,15 @@ bool Sandbox::protect(std::function<void(lua_State*)> work) {
     (*function)(state);
     return 0;
   };
-  return lua_cpcall(state_, enter, &work) == 0;
+  const bool has_ended = lua_cpcall(state_, enter, &work) == 0;
+  lua_settop(state_, 0);
+  return has_ended;
+}
+
+void Sandbox::expect_delay(bool is_mostly_short) {
+  const std::size_t hooks =
+      hooks_a_clock / short_delays_a_clock + largest_bytes_ / large_value_bytes;
+  until_clock_ -= is_mostly_short ? std::min(until_clock_, hooks) : until_clock_;
 }
 
 void Sandbox::spend(std::uint64_t steps) {
@@ -71,7 +83,7 @@ void Sandbox::spend(std::uint64_t steps) {
 }
 
 void Sandbox::check_buffer(std::size_t bytes) {
-  if (bytes_ + bytes > limits::redis_script_memory_bytes) stop(out_of_memory);
+  if (bytes_ + bytes > bytes_most_) stop(out_of_memory);
 }
 
 void Sandbox::stop(std::string_view why) {
@@ -91,7 +103,7 @@ void* Sandbox::allocate(void* self, void* block, std::size_t before, std::size_t
     std::free(block);
     return nullptr;
   }
-  if (after > before && box.bytes_ + (after - before) > limits::redis_script_memory_bytes) {
+  if (after > before && box.bytes_ + (after - before) > box.bytes_most_) {
     box.exceeded_ = out_of_memory;
     if (!box.is_lenient_) return nullptr;
   }

@@ -22,21 +22,24 @@ class Sandbox {
   /// Copying this many bytes counts as one step.
   static constexpr std::size_t bytes_a_step = 16;
 
-  /// `spent` is the number of steps that earlier scripts of the request have used.
-  explicit Sandbox(std::uint64_t spent = 0, CpuClock cpu_clock = nullptr);
+  Sandbox();
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
   ~Sandbox();
 
   [[nodiscard]] static Sandbox& of(lua_State* state);
 
+  /// Starts the limits anew, for a script. `spent` is the number of steps that earlier scripts of
+  /// the request have used. `cpu_clock` may be null.
+  void begin(std::uint64_t spent, CpuClock cpu_clock);
   /// Calls `work`, which may raise Lua errors. Returns false if it did.
   [[nodiscard]] bool protect(std::function<void(lua_State*)> work);
   /// Charges `steps` to the script's step budget. Raises a Lua error if the script has exceeded any
   /// of its limits, now or earlier.
   void spend(std::uint64_t steps);
-  /// Makes the next spend() read the clock. Call this after work of an unknown length.
-  void expect_delay() { until_clock_ = 0; }
+  /// Call this after work of an unknown length. The next spend() then reads the clock. After work
+  /// that `is_mostly_short`, it does so only every 16th time.
+  void expect_delay(bool is_mostly_short);
   /// Raises a Lua error if a buffer of this size, outside of Lua, would exceed the memory limit.
   void check_buffer(std::size_t bytes);
   /// Raises an error that the script cannot catch. `why` must be a literal.
@@ -48,17 +51,21 @@ class Sandbox {
   [[nodiscard]] std::uint64_t steps_left() const;
   /// Says which limit the script has exceeded. Empty if it has exceeded none.
   [[nodiscard]] std::string_view exceeded() const { return exceeded_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  /// Returns the size of the largest allocation so far, also of earlier scripts.
+  [[nodiscard]] std::size_t largest_bytes() const { return largest_bytes_; }
 
  private:
   static void* allocate(void* self, void* block, std::size_t before, std::size_t after);
 
   std::size_t bytes_ = 0;
-  std::size_t largest_bytes_ = 0;  // the size of the largest allocation so far
-  std::uint64_t steps_before_;     // those of earlier scripts
-  std::uint64_t steps_;
-  CpuClock cpu_clock_;
-  Duration began_;
-  std::size_t until_clock_;  // how many more calls of the hook need not read the clock
+  std::size_t bytes_most_;
+  std::size_t largest_bytes_ = 0;
+  std::uint64_t steps_before_ = 0;  // those of earlier scripts
+  std::uint64_t steps_ = 0;
+  CpuClock cpu_clock_ = nullptr;
+  Duration began_ = {};
+  std::size_t until_clock_ = 0;  // how many more calls of the hook need not read the clock
   bool is_lenient_ = false;
   std::string_view exceeded_;
   lua_State* state_;

@@ -13,9 +13,8 @@
 #include "base/redis_limits.h"
 #include "base/text/text.h"
 #include "node/redis/commands/permits.h"
-#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/formats/numbers.h"
-#include "node/redis/lua/library.h"
+#include "node/redis/lua/interpreter.h"
 #include "node/redis/lua/registration.h"
 #include "node/redis/lua/values.h"
 #include "redis_formats/partition_key.h"
@@ -103,7 +102,7 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
   const Command& command = *find_command(words[0]);
   command.run(inner);
   inner.note_reads(command);
-  Sandbox::of(state).expect_delay();
+  Sandbox::of(state).expect_delay(command.has_any(fast));
   if (outer.effects->lacked_listing) Sandbox::of(state).stop("the script needs a list of keys");
   if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");
   if (!outer.effects->abort_reason.empty()) Sandbox::of(state).stop(outer.effects->abort_reason);
@@ -252,7 +251,7 @@ void push_redis_table(lua_State* state) {
   push_text(state, "7.4.0");
   lua_setfield(state, -2, "REDIS_VERSION");
   lua_pushvalue(state, -1);
-  lua_setglobal(state, "redis");
+  set_own_global(state, "redis");
 }
 
 /// The first line of a script, such as "#!lua flags=no-writes".
@@ -286,21 +285,14 @@ std::expected<Shebang, Bytes> shebang_of(BytesView text) {
   return out;
 }
 
-/// Returns the bytecode of the function on the Lua stack.
-Bytes bytecode_of(lua_State* state) {
-  Bytes code;
-  const auto append = [](lua_State* /*state*/, const void* part, std::size_t size, void* out) {
-    static_cast<Bytes*>(out)->append(static_cast<const char*>(part), size);
-    return 0;
-  };
-  lua_dump(state, append, &code);
-  return code;
-}
-
 /// Compiles a script or library, and pushes it onto the Lua stack as a function. On failure,
 /// returns the error message.
-std::optional<Bytes> compile(lua_State* state, BytesView text, CompiledScripts* compiled = nullptr,
+std::optional<Bytes> compile(lua_State* state, BytesView text, Interpreter& interpreter,
                              bool is_library = false) {
+  if (interpreter.push_compiled(state, text, is_library)) {
+    Sandbox::of(state).spend(steps_a_start + text.size() / Sandbox::bytes_a_step);
+    return std::nullopt;
+  }
   const Bytes failed =
       is_library ? "ERR Error compiling function: " : "ERR Error compiling script (new function): ";
   if (text.size() > limits::redis_script_bytes) {
@@ -308,21 +300,18 @@ std::optional<Bytes> compile(lua_State* state, BytesView text, CompiledScripts* 
   }
   const auto shebang = is_library ? Shebang{text.substr(0, text.find('\n'))} : shebang_of(text);
   if (!shebang) return shebang.error();
-  text.remove_prefix(shebang->line.size());
-  if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
-  const BytesView known = compiled == nullptr ? BytesView() : compiled->find(text, is_library);
-  Sandbox::of(state).spend(steps_a_start + (known.empty() ? 2 * text.size() : known.size() / 8));
+  const BytesView source = text.substr(shebang->line.size());
+  if (source.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
+  Sandbox::of(state).spend(steps_a_start + 2 * source.size());
   // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
   // the parser of Lua 5.1 still uses but does not protect.
   lua_gc(state, LUA_GCSTOP, 0);
-  const BytesView source = known.empty() ? text : known;
   const int status = luaL_loadbuffer(state, source.data(), source.size(),
                                      is_library ? library_chunk : script_chunk);
   lua_gc(state, LUA_GCRESTART, 0);
-  if (status == 0 && known.empty() && compiled != nullptr)
-    compiled->add(text, is_library, bytecode_of(state));
-  if (status == 0) return std::nullopt;
-  return failed + Bytes(text_at(state, -1).substr(0, error_bytes));
+  if (status != 0) return failed + Bytes(text_at(state, -1).substr(0, error_bytes));
+  interpreter.keep(state, text, is_library);
+  return std::nullopt;
 }
 
 Bytes describe_failure(lua_State* state, const Running& running) {
@@ -337,11 +326,10 @@ Bytes describe_failure(lua_State* state, const Running& running) {
 
 /// Runs the code of a library. Pushes the table `redis`, and then the table of the callbacks.
 std::optional<Bytes> load_library(lua_State* state, BytesView code, Registration& registration,
-                                  Random& random, CompiledScripts* compiled = nullptr) {
+                                  Interpreter& interpreter) {
   push_redis_table(state);
   offer_registration(state, registration);
-  if (auto error = compile(state, code, compiled, true)) return error;
-  open_library(state, random);
+  if (auto error = compile(state, code, interpreter, true)) return error;
   const bool is_loaded = lua_pcall(state, 0, 0, 0) == 0;
   registration.is_open = false;
   if (is_loaded) return std::nullopt;
@@ -350,23 +338,19 @@ std::optional<Bytes> load_library(lua_State* state, BytesView code, Registration
 
 // The next two functions push what to call, and its arguments. On failure they return the error.
 
-std::optional<Bytes> push_script(lua_State* state, Running& running, Random& random) {
+std::optional<Bytes> push_script(lua_State* state, Running& running, Interpreter& interpreter) {
   push_redis_table(state);
   add_commands(state, lua_gettop(state), running);
   push_words(state, running.script.keys);
-  lua_setglobal(state, "KEYS");
+  set_own_global(state, "KEYS");
   push_words(state, running.script.arguments);
-  lua_setglobal(state, "ARGV");
-  if (auto error = compile(state, running.script.text, running.call.effects->compiled))
-    return error;
-  open_library(state, random);
-  return std::nullopt;
+  set_own_global(state, "ARGV");
+  return compile(state, running.script.text, interpreter);
 }
 
-std::optional<Bytes> push_callback(lua_State* state, Running& running, Random& random) {
+std::optional<Bytes> push_callback(lua_State* state, Running& running, Interpreter& interpreter) {
   Script& script = running.script;
-  if (auto error = load_library(state, script.text, running.registration, random,
-                                running.call.effects->compiled))
+  if (auto error = load_library(state, script.text, running.registration, interpreter))
     return error;
   const Bytes name = lower_case(script.function);
   const auto& functions = running.registration.functions;
@@ -393,12 +377,13 @@ void run_script(Invocation& call, const Script& script) {
     if (script.only_reads && !shebang->only_reads) return call.reply.error(writes_in_ro);
     running.script.only_reads = shebang->only_reads;
   }
-  Random random = call.random.fork();
   Reply reply(call.reply.version());
-  Sandbox box(effects.script_steps, effects.cpu_clock);
+  Interpreter own;
+  Interpreter& interpreter = effects.interpreter != nullptr ? *effects.interpreter : own;
+  Sandbox& box = interpreter.begin(effects.script_steps, effects.cpu_clock, call.random.fork());
   const bool has_ended = box.protect([&](lua_State* state) {
     push_function(state, running, note_line);
-    const auto error = (is_function ? push_callback : push_script)(state, running, random);
+    const auto error = (is_function ? push_callback : push_script)(state, running, interpreter);
     if (error) return reply.error(*error);
     if (lua_pcall(state, is_function ? 2 : 0, 1, 1) != 0) {
       return reply.error(describe_failure(state, running));
@@ -407,6 +392,7 @@ void run_script(Invocation& call, const Script& script) {
   });
   effects.script_steps = limits::redis_script_steps - box.steps_left();
   effects.abort_reason = box.exceeded();
+  interpreter.end();
   if (!has_ended && effects.abort_reason.empty()) {
     effects.abort_reason = "the answer of the script cannot be written; nothing was changed";
   }
@@ -417,11 +403,11 @@ std::expected<Library, Bytes> inspect_library(BytesView code, Effects& effects) 
   const auto name = library_name_in(code);
   if (!name) return std::unexpected(name.error());
   Registration registration;
-  Random random(0);
   std::optional<Bytes> error;
-  Sandbox box(effects.script_steps, effects.cpu_clock);
+  Interpreter interpreter;
+  Sandbox& box = interpreter.begin(effects.script_steps, effects.cpu_clock, Random(0));
   const bool has_ended = box.protect(
-      [&](lua_State* state) { error = load_library(state, code, registration, random); });
+      [&](lua_State* state) { error = load_library(state, code, registration, interpreter); });
   effects.script_steps = limits::redis_script_steps - box.steps_left();
   if (!has_ended || !box.exceeded().empty()) {
     return std::unexpected("ERR Error registering functions: " + Bytes(box.exceeded()));
@@ -434,8 +420,10 @@ std::expected<Library, Bytes> inspect_library(BytesView code, Effects& effects) 
 
 std::optional<Bytes> compile_error(BytesView text) {
   std::optional<Bytes> error;
-  Sandbox box;
-  if (box.protect([&](lua_State* state) { error = compile(state, text); })) return error;
+  Interpreter interpreter;
+  Sandbox& box = interpreter.begin(0, nullptr, Random(0));
+  if (box.protect([&](lua_State* state) { error = compile(state, text, interpreter); }))
+    return error;
   return "ERR the script needs too much memory";
 }
 

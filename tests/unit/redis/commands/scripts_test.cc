@@ -26,12 +26,44 @@ TEST_CASE("the values of a script become answers") {
   CHECK(evaluated("return bit.tohex(255, -2^31)") == "$8\r\n000000FF\r\n");
 }
 
-TEST_CASE("a script that runs from its bytecode answers as before") {
+TEST_CASE("a script that is compiled already answers as before") {
   Session session;
   for (const Bytes script : {"local n = 0 n = n + 1 return n", "\nreturn nothing", "return ("}) {
     const Bytes first = session.run({"eval", script, "0"});
     CHECK(session.run({"eval", script, "0"}) == first);
   }
+}
+
+TEST_CASE("nothing that a script has changed stays for the next one") {
+  const Bytes look =
+      "local seen = {tostring(getmetatable(math)), type(getmetatable('').__index.len), "
+      "type(getmetatable(_G).__newindex), type(redis.call), type(unpack), type(cjson.decode), "
+      "tostring(rawget(_G, 'kept')), tostring(table.kept), #KEYS, #ARGV} "
+      "return table.concat(seen, ' ')";
+  Session session;
+  const Bytes first = session.run({"eval", look, "0"});
+  REQUIRE(first.contains("nil function function function function function nil nil 0 0"));
+  for (const Bytes script :
+       {"setmetatable(math, {})", "getmetatable('').__index = {}", "string.len = 1",
+        "getmetatable(_G).__newindex = nil", "setmetatable(_G, nil)", "redis.call = 1",
+        "redis = nil", "unpack = nil", "cjson.decode = nil", "rawset(_G, 'kept', 1)",
+        "table.kept = 1 error('after a change')", "table.kept, table.sort = table.sort, nil",
+        "KEYS[1] = 1 ARGV = {1}", "table.kept = 1 while true do end"}) {
+    CAPTURE(script);
+    (void)session.run({"eval", script, "0"});
+    CHECK(session.run({"eval", look, "0"}) == first);
+  }
+}
+
+TEST_CASE("scripts share an interpreter, but not their limits") {
+  Session session;
+  const std::vector<Bytes> address = {"eval", "return tostring(string)", "0"};
+  const Bytes first = session.run(address);
+  for (int i = 0; i < 150; ++i) {
+    CHECK(session.run({"eval", "return #string.rep(ARGV[1], 5000)", "0", Bytes(100, 'a')}) ==
+          ":500000\r\n");
+  }
+  CHECK(session.run(address) == first);
 }
 
 TEST_CASE("without transactions, a script reaches only the keys with its hash tag") {

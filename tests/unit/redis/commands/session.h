@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "node/redis/commands/run.h"
-#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/formats/request.h"
+#include "node/redis/lua/interpreter.h"
 #include "node/registers/draft.h"
 
 namespace coterie::redis::test {
@@ -35,7 +35,7 @@ class Session {
     registers::Draft draft(std::move(contents), {.now = now_, .key = "key"});
     draft.set_large_changes(has_large_changes);
     const Bytes arguments = encode(request);
-    const auto result = redis::run(draft, arguments, nullptr, &compiled_);
+    const auto result = redis::run(draft, arguments, nullptr, interpreter_.get());
     if (!result) return result.error().message;
     draft.finish();
     const auto answer = *decode_answer(*result);
@@ -56,7 +56,7 @@ class Session {
   std::uint64_t seed_ = 0;
   WallTime now_{std::chrono::milliseconds(1'000'000)};
   Bytes stored_;
-  CompiledScripts compiled_;
+  std::shared_ptr<lua::Interpreter> interpreter_ = std::make_shared<lua::Interpreter>();
 };
 
 }  // namespace coterie::redis::test

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "base/random.h"
+#include "node/redis/lua/sandbox.h"
+
+namespace coterie::redis::lua {
+
+/// A Sandbox with its libraries and its compiled scripts, for one script after the other. Nothing
+/// else stays: if a script has changed a table that the next one could reach, the next one gets a
+/// new Sandbox. Used by one thread.
+class Interpreter {
+ public:
+  /// `spent` and `cpu_clock` are those of Sandbox::begin(). math.random draws from `random`.
+  [[nodiscard]] Sandbox& begin(std::uint64_t spent, CpuClock cpu_clock, const Random& random);
+  /// Call this after each script. The Sandbox must not be used afterwards.
+  void end();
+
+  /// Pushes the function that keep() has got for this text. Returns false if there is none.
+  [[nodiscard]] bool push_compiled(lua_State* state, BytesView text, bool is_library) const;
+  /// Remembers the function on top of the Lua stack.
+  void keep(lua_State* state, BytesView text, bool is_library);
+
+ private:
+  struct Compiled {
+    Bytes text;
+    bool is_library = false;
+    int reference = 0;  // in Lua's registry
+  };
+
+  Random random_{0};
+  std::optional<Sandbox> box_;
+  std::map<std::uint64_t, Compiled> compiled_;  // by the hash of the text
+  std::size_t text_bytes_ = 0;
+  std::size_t shared_entries_ = 0;  // in the tables that all scripts can reach
+};
+
+/// Pops a value, and makes it a global of the running script. The name must be `redis`, `KEYS` or
+/// `ARGV`.
+void set_own_global(lua_State* state, const char* name);
+
+}  // namespace coterie::redis::lua
