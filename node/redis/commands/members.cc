@@ -50,23 +50,32 @@ std::int64_t read_random_count(Invocation& call, Type type) {
   return count;
 }
 
-/// Chooses `count` different indexes below `size`, or all of them.
-std::set<std::size_t> sample_indexes(std::size_t size, std::size_t count, Random& random) {
+/// Returns true if so many random members lie in most pages of their collection.
+bool is_dense(std::size_t size, std::size_t count) {
+  return count >= std::max<std::size_t>(size / 128, 32);
+}
+
+/// Chooses `count` different indexes below `size`, or all of them. The result is sorted.
+std::vector<std::size_t> sample_indexes(std::size_t size, std::size_t count, Random& random) {
+  if (is_dense(size, count)) {
+    std::vector<std::size_t> indexes;
+    for (std::size_t index = 0; index < size; ++index) {
+      if (random.below(size - index) < count - indexes.size()) indexes.push_back(index);
+    }
+    return indexes;
+  }
   // Floyd's sampling algorithm picks distinct indexes with only one random number per index.
   std::set<std::size_t> indexes;
   for (std::size_t last = size - std::min(count, size); last < size; ++last) {
     if (!indexes.insert(random.below(last + 1)).second) indexes.insert(last);
   }
-  return indexes;
+  return {indexes.begin(), indexes.end()};
 }
 
 /// Chooses indexes below `size` at random. If `count` is negative, they may repeat.
 std::vector<std::size_t> draw_indexes(Invocation& call, std::size_t size, std::int64_t count) {
   if (size == 0) return {};
-  if (count >= 0) {
-    const auto indexes = sample_indexes(size, magnitude(count), call.random);
-    return {indexes.begin(), indexes.end()};
-  }
+  if (count >= 0) return sample_indexes(size, magnitude(count), call.random);
   if (magnitude(count) > limits::redis_random_elements) {
     call.fail("ERR value is out of range, the count must not be below -" +
               std::to_string(limits::redis_random_elements));
@@ -156,7 +165,7 @@ Members::Page Members::scan(std::uint64_t cursor, std::size_t count) const {
 }
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
-  if (count > size() / 16) want_all();
+  if (is_dense(size(), count)) want_sample(count);
   std::vector<Entry> chosen;
   for (const std::size_t index : sample_indexes(size(), count, random)) chosen.push_back(at(index));
   return chosen;
@@ -241,6 +250,7 @@ void random_members(Invocation& call, Type type) {
   const std::int64_t count = has_count ? read_random_count(call, type) : 1;
   std::vector<Members::Entry> chosen;
   use_members(call, type, [&](const auto& members) {
+    if (is_dense(members.size(), magnitude(count))) members.want_sample(magnitude(count));
     for (const std::size_t index : draw_indexes(call, members.size(), count)) {
       add_member_at(members, index, chosen);
     }

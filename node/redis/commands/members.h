@@ -42,6 +42,8 @@ class Members {
   [[nodiscard]] Page scan(std::uint64_t cursor, std::size_t count) const;
   /// Call this before a walk over all members.
   void want_all() const { elements_.want(0, size()); }
+  /// Says that `count` members from all over the collection will be read. `count` must not be 0.
+  void want_sample(std::size_t count) const { elements_.want(0, size(), size() / count + 1); }
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
   }

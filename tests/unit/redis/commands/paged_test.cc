@@ -205,6 +205,21 @@ TEST_CASE("a transaction fetches many pages in few round trips") {
   CHECK(bucket.stored["one"].pages.size() > 1000);
 }
 
+TEST_CASE("a large sample fetches its pages like a read of the whole collection") {
+  registers::TestBucket bucket;
+  auto large = filling(2000);
+  large.resize(4);
+  transact(bucket, large, true);
+  const auto fetches = [&bucket](const Bytes& line) {
+    bucket.errands.clear();
+    CHECK(transact(bucket, {line}, true).starts_with("*1\r\n*"));
+    return bucket.errands[registers::Errand::Kind::pages];
+  };
+  CHECK(fetches("srandmember s 1000") <= fetches("smembers s"));
+  CHECK(fetches("hrandfield h -1000") <= fetches("hkeys h"));
+  CHECK(transact(bucket, {"zrandmember z 1999"}, true).starts_with("*1\r\n*1999\r\n"));
+}
+
 TEST_CASE("every command on data ends, whichever page is missing") {
   Filled filled(20, 100);
   std::set<Bytes> tried;
