@@ -52,7 +52,7 @@ void Exchange::send(Report report, bool is_news) {
     // One shard of the peer gets all messages of this shard, so that they arrive in order.
     const bool is_sent = shard_.calls().ask_shard<wire::BroadcastReply>(
         peer.node, PartitionId{report.shard.value},
-        wire::Broadcast{.topic = service::eviction_topic, .words = {encoded, outbox.uses}},
+        wire::Broadcast{.topic = wire::Broadcast::Topic::eviction, .words = {encoded, outbox.uses}},
         limits::eviction_silence,
         lifeline_.guard([&outbox](const Result<wire::BroadcastReply>&) { --outbox.in_flight; }));
     outbox = {.in_flight = outbox.in_flight + (is_sent ? 1U : 0U)};

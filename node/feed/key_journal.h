@@ -33,8 +33,6 @@ inline constexpr auto journal_lease = std::chrono::seconds(5);
 
 namespace coterie::feed {
 
-inline constexpr wire::Broadcast::Topic journal_topic{12};
-
 /// Says that a Redis key has changed in one copy. The change may not be chosen yet.
 struct KeyNote {
   static constexpr std::uint64_t unknown_revision = UINT64_MAX;

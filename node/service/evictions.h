@@ -9,7 +9,6 @@
 
 #include "base/instant.h"
 #include "base/wire/messages.h"
-#include "base/wire/messages_redis.h"
 #include "node/registers/record_uses.h"
 #include "ring/bucket.h"
 
@@ -17,8 +16,6 @@ namespace coterie::service {
 
 /// The name of the register function that evicts keys. Its lookups do not count as uses.
 inline constexpr std::string_view evict_function = "evict";
-
-inline constexpr wire::Broadcast::Topic eviction_topic{21};
 
 [[nodiscard]] inline bool evicts(const Bucket& bucket) {
   return bucket.eviction != Eviction::none && bucket.max_bytes != 0 && !bucket.is_staging();
@@ -53,7 +50,7 @@ class Evictions : public registers::RecordUses {
   /// Call this once for each write that has begun or was resumed.
   virtual void end(const Write& write) = 0;
 
-  /// Takes the two words of a wire::Broadcast with `eviction_topic`.
+  /// Takes the two words of a wire::Broadcast with the topic `eviction`.
   virtual void on_report(BytesView report, BytesView uses) = 0;
   /// Returns the number of keys that this shard has evicted.
   [[nodiscard]] virtual std::uint64_t evicted() const = 0;

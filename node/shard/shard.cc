@@ -355,11 +355,12 @@ void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, Byte
   };
   if (auto reply = sizes().surveys().reply_to(request_id, body)) return send(*std::move(reply));
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && message->topic == feed::journal_topic && message->words.size() == 1) {
+  if (message && message->topic == wire::Broadcast::Topic::journal && message->words.size() == 1) {
     journal().ask(message->words[0], [send, request_id](BytesView page) {
       send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
     });
-  } else if (message && message->topic == service::eviction_topic && message->words.size() == 2) {
+  } else if (message && message->topic == wire::Broadcast::Topic::eviction &&
+             message->words.size() == 2) {
     auto* evictions = service_.evictions();
     if (evictions != nullptr) evictions->on_report(message->words[0], message->words[1]);
     send(wire::encode(wire::BroadcastReply{}, {.request_id = request_id}));

@@ -32,7 +32,7 @@ JournalReader::Ask journal_calls(Context& context, PeerCalls& calls) {
     }
     return calls.ask_shard<wire::BroadcastReply>(
         source.node, PartitionId{source.shard.value},
-        wire::Broadcast{.topic = feed::journal_topic, .words = {place}},
+        wire::Broadcast{.topic = wire::Broadcast::Topic::journal, .words = {place}},
         limits::journal_wait + stretched(limits::tracking_patience),
         [tell = std::move(then)](const Result<wire::BroadcastReply>& reply) mutable {
           tell(reply && reply->counts.size() == 1 ? reply->counts[0].name : BytesView());

@@ -8,12 +8,6 @@
 #include "node/shard/sizes/limits.h"
 
 namespace coterie::sizes {
-namespace {
-
-/// Unlike the topics of Redis, this one is not passed on to the other shards of the receiver.
-constexpr wire::Broadcast::Topic survey_topic{20};
-
-}  // namespace
 
 Surveys::~Surveys() {
   for (const auto& [id, each] : running_) parts_.timers.cancel(each.timer);
@@ -32,7 +26,7 @@ void Surveys::ask(std::span<const BucketId> buckets, Done done) {
 }
 
 std::size_t Surveys::ask_nodes(std::uint64_t id, BytesView question) {
-  const wire::Broadcast message{.topic = survey_topic, .words = {question}};
+  const wire::Broadcast message{.topic = wire::Broadcast::Topic::survey, .words = {question}};
   std::size_t awaited = 0;
   for (const PeerView& peer : view_->peers) {
     const Member* member = view_->epoch->member(peer.node);
@@ -93,7 +87,7 @@ Bytes Surveys::answer(BytesView question) {
 
 std::optional<Bytes> Surveys::reply_to(std::uint64_t request_id, BytesView body) {
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (!message || message->topic != survey_topic) return std::nullopt;
+  if (!message || message->topic != wire::Broadcast::Topic::survey) return std::nullopt;
   const Bytes answered = message->words.size() == 1 ? answer(message->words[0]) : Bytes();
   wire::BroadcastReply reply;
   if (answered.size() < limits::frame_bytes / 2) reply.counts.push_back({.name = answered});
