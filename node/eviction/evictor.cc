@@ -186,6 +186,8 @@ bool Evictor::step_caches() {
     Pace& pace = paces_[id];
     Portion& own = report.portions.emplace_back(cache->measure());
     own.waiting_bytes = pace.pacer.waiting_bytes();
+    own.saved_bytes = pace.pacer.saved_bytes();
+    own.coming_bytes = pace.pacer.coming_bytes();
     std::vector<HeardPortion> portions{{.portion = &own}};
     for (const Posted& other : others) {
       if (other.at < heard_since_) continue;
@@ -196,8 +198,10 @@ bool Evictor::step_caches() {
     }
     const Assessment assessment = assess(portions, cache->bucket().max_bytes);
     cache->evict(assessment);
-    is_news = is_news || own.bytes != pace.own_bytes || own.waiting_bytes > 0 ||
+    const bool has_writes = own.waiting_bytes + own.saved_bytes + own.coming_bytes > 0;
+    is_news = is_news || own.bytes != pace.own_bytes || has_writes || pace.had_writes ||
               assessment.owed_bytes > 0;
+    pace.had_writes = has_writes;
     has_changed =
         has_changed || assessment.bytes != pace.assessment.bytes || assessment.owed_bytes > 0;
     pace.own_bytes = own.bytes;
@@ -212,7 +216,8 @@ bool Evictor::step_caches() {
 /// Returns how many bytes this shard may write in the next step.
 std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessment) {
   const std::uint64_t freed_bytes = std::exchange(remover_.load(bucket.id).freed_bytes, 0);
-  if (assessment.bytes > bucket.max_bytes && !assessment.has_victims) return UINT64_MAX;
+  const std::uint64_t kept_bytes = assessment.bytes + assessment.saved_bytes;
+  if (kept_bytes > bucket.max_bytes && !assessment.has_victims) return UINT64_MAX;
   const std::uint64_t slack = bucket.max_bytes / 100 * limits::eviction_slack_percent + 1;
   const std::uint64_t most = bucket.max_bytes + std::min(slack, ~bucket.max_bytes);
   // Far above its limit, a bucket takes half as much as it loses.
@@ -220,7 +225,7 @@ std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessme
   // Once a bucket is half full, its keys show which shards get the writes.
   const std::size_t writers = assessment.bytes < most / 2 ? alive_shards_ : assessment.holders;
   const std::size_t parts = std::max<std::size_t>(writers, 1) * limits::eviction_lag_steps;
-  return (most - assessment.bytes) / parts + 1;
+  return (most - std::min(most, kept_bytes + assessment.coming_bytes)) / parts + 1;
 }
 
 void Evictor::resume_writes() {

@@ -42,6 +42,7 @@ class Evictor final : public service::Evictions {
     Pacer pacer;
     std::uint64_t room_bytes = 0;
     std::uint64_t own_bytes = 0;  // the size of this shard's portion in the last step
+    bool had_writes = false;      // true if that portion has announced writes
     Assessment assessment;
   };
 

@@ -35,6 +35,8 @@ inline constexpr std::uint64_t eviction_slack_percent = 4;
 /// A shard spreads its part of that room over this many steps, because it hears late of the writes
 /// of other shards.
 inline constexpr std::size_t eviction_lag_steps = 3;
+/// Other shards keep room for a write during at most this many steps.
+inline constexpr std::size_t eviction_announced_steps = 32;
 /// Eviction makes room for the writes that wait, up to this many percent of the limit.
 inline constexpr std::uint64_t eviction_ahead_percent = 10;
 

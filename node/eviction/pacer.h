@@ -1,27 +1,30 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <numeric>
 #include <utility>
 #include <vector>
 
 #include "base/instant.h"
+#include "node/eviction/limits.h"
 
 namespace coterie::eviction {
 
-/// Slows the writes to one bucket down to the speed of eviction. A write may begin while those
-/// that run, or have ended in this step, leave room. Other writes wait in the order of their
-/// arrival. The service's limit for requests in progress bounds their number.
+/// Slows the writes to one bucket down to the speed of eviction. Each step brings some room, and a
+/// write may begin if it fits. Other writes wait in the order of their arrival, and the first of
+/// them saves up the room of several steps. The service's limit for requests bounds their number.
 class Pacer {
  public:
   using Resume = std::move_only_function<void()>;
 
   /// Returns false if the write must wait. The caller must then call delay().
   [[nodiscard]] bool begin(std::size_t bytes) {
-    if (!held_.empty() || !has_room()) return false;
-    running_bytes_ += bytes;
+    if (!held_.empty() || bytes > room_bytes_) return false;
+    start(bytes);
     return true;
   }
   /// Keeps a write until there is room, or until the time `until`.
@@ -30,17 +33,20 @@ class Pacer {
   }
   void end(std::size_t bytes) {
     running_bytes_ -= bytes;
-    ended_bytes_ += bytes;
+    ended_.bytes.back() += bytes;
   }
 
   /// Begins a step. Returns the writes that may begin now; the caller must resume them.
   [[nodiscard]] std::vector<Resume> step(std::uint64_t room_bytes, Instant now) {
-    // A write may exceed the room. The next steps then pay for it.
-    ended_bytes_ -= std::min(ended_bytes_, std::exchange(room_bytes_, room_bytes));
+    begun_.shift();
+    ended_.shift();
+    // The other shards do not keep room for the writes that hang, so this shard does.
+    room_bytes -= std::min(room_bytes, running_bytes_ - announced_bytes());
+    room_bytes_ = room_bytes + std::min(saved_bytes(), ~room_bytes);
     std::vector<Resume> due;
     for (Held& write : std::exchange(held_, {})) {
-      if (has_room() || write.until <= now) {
-        running_bytes_ += write.bytes;
+      if ((held_.empty() && write.bytes <= room_bytes_) || write.until <= now) {
+        start(write.bytes);
         due.push_back(std::move(write.resume));
       } else {
         held_.push_back(std::move(write));
@@ -48,11 +54,18 @@ class Pacer {
     }
     return due;
   }
+  /// Returns the room that the first waiting write has got so far.
+  [[nodiscard]] std::uint64_t saved_bytes() const {
+    return held_.empty() ? 0 : std::min<std::uint64_t>(room_bytes_, held_.front().bytes);
+  }
+  /// Returns the size of the waiting writes, without saved_bytes().
   [[nodiscard]] std::uint64_t waiting_bytes() const {
     std::uint64_t bytes = 0;
     for (const Held& write : held_) bytes += write.bytes;
-    return bytes;
+    return bytes - saved_bytes();
   }
+  /// Returns the size of the writes that have begun, and that the reports may not show yet.
+  [[nodiscard]] std::uint64_t coming_bytes() const { return announced_bytes() + ended_.sum(); }
   [[nodiscard]] bool is_idle() const { return held_.empty() && running_bytes_ == 0; }
 
  private:
@@ -62,12 +75,29 @@ class Pacer {
     Resume resume;
   };
 
-  [[nodiscard]] bool has_room() const { return running_bytes_ + ended_bytes_ < room_bytes_; }
+  /// Has a number for each of the last steps.
+  template <std::size_t Steps>
+  struct Recent {
+    std::array<std::uint64_t, Steps> bytes = {};
+
+    void shift() { *std::shift_left(bytes.begin(), bytes.end(), 1) = 0; }
+    [[nodiscard]] std::uint64_t sum() const { return std::reduce(bytes.begin(), bytes.end()); }
+  };
+
+  [[nodiscard]] std::uint64_t announced_bytes() const {
+    return std::min(running_bytes_, begun_.sum());
+  }
+  void start(std::size_t bytes) {
+    begun_.bytes.back() += bytes;
+    room_bytes_ -= std::min<std::uint64_t>(room_bytes_, bytes);
+    running_bytes_ += bytes;
+  }
 
   std::vector<Held> held_;
   std::uint64_t room_bytes_ = 0;
   std::uint64_t running_bytes_ = 0;
-  std::uint64_t ended_bytes_ = 0;
+  Recent<limits::eviction_announced_steps> begun_;
+  Recent<limits::eviction_lag_steps> ended_;
 };
 
 }  // namespace coterie::eviction

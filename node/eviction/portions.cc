@@ -36,6 +36,8 @@ bool read_portion(ByteReader& reader, Portion& portion) {
   portion.flushes = reader.varint();
   portion.bytes = reader.varint();
   portion.waiting_bytes = reader.varint();
+  portion.saved_bytes = reader.varint();
+  portion.coming_bytes = reader.varint();
   for (unsigned left = reader.u8(); left > 0 && reader.ok(); --left) {
     const Slice slice{
         .oldest_ms = reader.varint(), .newest_ms = reader.varint(), .bytes = reader.varint()};
@@ -45,7 +47,8 @@ bool read_portion(ByteReader& reader, Portion& portion) {
     }
     portion.slices.push_back(slice);
   }
-  return reader.ok() && std::max(portion.bytes, portion.waiting_bytes) <= portion_bytes_most;
+  return reader.ok() && std::max({portion.bytes, portion.waiting_bytes, portion.saved_bytes,
+                                  portion.coming_bytes}) <= portion_bytes_most;
 }
 
 }  // namespace
@@ -67,6 +70,8 @@ Bytes encode(const Report& report) {
     writer.varint(portion.flushes);
     writer.varint(portion.bytes);
     writer.varint(portion.waiting_bytes);
+    writer.varint(portion.saved_bytes);
+    writer.varint(portion.coming_bytes);
     writer.u8(static_cast<std::uint8_t>(portion.slices.size()));
     for (const Slice& slice : portion.slices) {
       writer.varint(slice.oldest_ms);
@@ -94,11 +99,17 @@ Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_byte
   std::uint64_t waiting_bytes = 0;
   for (const HeardPortion& heard : portions) {
     assessment.bytes += heard.portion->bytes;
-    if (!is_silent(heard)) waiting_bytes += heard.portion->waiting_bytes;
     if (heard.portion->bytes != 0) ++assessment.holders;
-    if (!heard.portion->slices.empty() && !is_silent(heard)) assessment.has_victims = true;
+    if (is_silent(heard)) continue;
+    waiting_bytes += heard.portion->waiting_bytes;
+    assessment.saved_bytes += heard.portion->saved_bytes;
+    assessment.coming_bytes += heard.portion->coming_bytes;
+    if (!heard.portion->slices.empty()) assessment.has_victims = true;
   }
-  max_bytes -= std::min(waiting_bytes, max_bytes / 100 * limits::eviction_ahead_percent);
+  const std::uint64_t ahead_bytes =
+      std::min(assessment.saved_bytes, max_bytes / 2) +
+      std::min(waiting_bytes, max_bytes / 100 * limits::eviction_ahead_percent);
+  max_bytes -= std::min(ahead_bytes, max_bytes);
   if (assessment.bytes <= max_bytes) return assessment;
   const auto excess = static_cast<double>(assessment.bytes - max_bytes);
   double enough_ms = 0;

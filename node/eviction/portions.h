@@ -31,7 +31,10 @@ struct Portion {
   BucketId bucket;
   std::uint64_t flushes = 0;  ///< Bucket::flushes; a portion from before a flush no longer counts
   std::uint64_t bytes = 0;
-  std::uint64_t waiting_bytes = 0;  ///< of the writes that wait for room at this shard
+  // The next three fields describe the writes at this shard; see Pacer.
+  std::uint64_t waiting_bytes = 0;
+  std::uint64_t saved_bytes = 0;
+  std::uint64_t coming_bytes = 0;
   std::vector<Slice> slices = {};
 
   bool operator==(const Portion&) const = default;
@@ -57,10 +60,12 @@ struct HeardPortion {
 };
 
 struct Assessment {
-  std::uint64_t bytes = 0;       ///< the size of the whole bucket
-  std::uint64_t owed_bytes = 0;  ///< what the asking shard must evict, with the keys that leave
-  std::size_t holders = 0;       ///< the number of portions that are not empty
-  bool has_victims = false;      ///< false if no shard has anything to evict
+  std::uint64_t bytes = 0;         ///< the size of the whole bucket
+  std::uint64_t saved_bytes = 0;   ///< the sum of Portion::saved_bytes
+  std::uint64_t coming_bytes = 0;  ///< the sum of Portion::coming_bytes
+  std::uint64_t owed_bytes = 0;    ///< what the asking shard must evict, with the keys that leave
+  std::size_t holders = 0;         ///< the number of portions that are not empty
+  bool has_victims = false;        ///< false if no shard has anything to evict
 };
 /// Finds the age above which all keys must go, so that the bucket fits into `max_bytes`. The first
 /// portion is that of the asking shard. A late report does no harm: its sender evicts the same

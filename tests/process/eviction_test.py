@@ -1,5 +1,6 @@
 """Buckets that evict at their limit, and the removal of expired and flushed keys."""
 
+import concurrent.futures
 import itertools
 import unittest
 
@@ -81,22 +82,36 @@ class Caches(unittest.TestCase):
                 self.settles(db)
                 self.assertFalse(client.exists("unread"))
 
-    def test_a_flood_is_slowed_and_not_refused(self):
+    def flood(self, commands):
+        """Sends the commands to all nodes at once. Returns the sizes that the bucket has had."""
         client = self.cache(PLAIN)
         ports = self.cluster.redis_ports
         floods = [redis.Connection("127.0.0.1", port, socket_timeout=PATIENCE) for port in ports]
         for flood in floods:
             self.addCleanup(flood.disconnect)
+            flood.connect()
+        batches = [commands() for _ in floods]
+        for flood, batch in zip(floods, batches):
+            flood.send_packed_command(flood.pack_commands(batch))
         sizes = []
-        for _ in range(10):  # each wave has 0.4 of the limit
-            for flood in floods:
-                flood.send_packed_command(flood.pack_commands(
-                    [("SET", f"cold:{next(NUMBERS)}", VALUE) for _ in range(ROOM // 10)]))
-            for _ in range(ROOM // 10):
-                self.assertEqual({flood.read_response() for flood in floods}, {b"OK"})
-            sizes.append(client.info("memory")["used_memory_dataset"])
-        self.assertLessEqual(max(sizes), 1.1 * LIMIT, sizes)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            replies = pool.submit(
+                lambda: {flood.read_response() for _ in batches[0] for flood in floods})
+            while concurrent.futures.wait([replies], 0.005).not_done:
+                sizes.append(client.info("memory")["used_memory_dataset"])
+        self.assertEqual(replies.result(), {b"OK"})
+        return sizes
+
+    def test_a_flood_is_slowed_and_not_refused(self):
+        sizes = self.flood(lambda: [("SET", f"cold:{next(NUMBERS)}", VALUE) for _ in range(ROOM)])
+        self.assertLessEqual(max(sizes), 1.1 * LIMIT)
         self.settles(PLAIN)
+
+    def test_large_writes_wait_for_their_room(self):
+        def tenth():
+            return [word for _ in range(ROOM // 10) for word in (f"cold:{next(NUMBERS)}", VALUE)]
+        sizes = self.flood(lambda: [("MSET", *tenth()) for _ in range(6)])
+        self.assertLessEqual(max(sizes), 1.1 * LIMIT)
 
     def test_a_new_limit_evicts_keys_that_nobody_has_used_since(self):
         for db in (PLAIN, ATOMIC):

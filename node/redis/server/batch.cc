@@ -229,9 +229,12 @@ void Batch::send(Lane& lane) {
   const std::size_t most = std::min(lane.most, limits::redis_batch_commands);
   Reach reach;
   bool is_simple = is_ordered_;
+  std::size_t write_bytes = 0;
   for (lane.sent = 0; end != none && lane.sent < most; end = parts_[end].next, ++lane.sent) {
     const Part& part = parts_[end];
+    if (!part.only_reads) write_bytes += part.size;
     if (lane.sent > 0 && part.size > limits::redis_window_bytes) break;
+    if (lane.sent > 0 && write_bytes > database_.write_bytes_most) break;
     const auto keys = std::span(keys_).subspan(part.key_at, part.key_count);
     const bool is_narrowed = is_simple && keys.size() == 1;
     const std::size_t widest =

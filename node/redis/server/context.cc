@@ -5,6 +5,7 @@
 #include "base/wire/bucket_full.h"
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
+#include "node/service/evictions.h"
 #include "redis_formats/partition_key.h"
 #include "ring/bucket_kinds.h"
 
@@ -22,7 +23,8 @@ Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layou
           .is_merging = bucket.is_merging(),
           .may_spread = epoch.contents().has_transactions && bucket.is_linearizable() &&
                         layout != RedisLayout::atomic,
-          .has_large_changes = epoch.contents().has_large_changes};
+          .has_large_changes = epoch.contents().has_large_changes,
+          .write_bytes_most = service::evicts(bucket) ? bucket.max_bytes / 50 : UINT64_MAX};
 }
 
 /// Returns the bucket that this node's file names for a number that no bucket has in the epoch.

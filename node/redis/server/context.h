@@ -114,6 +114,8 @@ struct Database {
   /// True if one request can work on keys with different tags (Request::may_spread).
   bool may_spread = false;
   bool has_large_changes = false;  ///< see EpochContents::has_large_changes
+  /// If the bucket evicts, one request of a pipeline has at most this many bytes of writes.
+  std::uint64_t write_bytes_most = UINT64_MAX;
   std::uint64_t tracker = 0;  ///< the number of the connection if it tracks its keys; otherwise 0
 
   /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the

@@ -9,37 +9,61 @@ namespace coterie::eviction::pacer_test {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("writes wait for room in the order of their arrival, but not beyond their time") {
+struct Paced {
+  void step(std::uint64_t room_bytes, Duration now = {}) {
+    for (auto& resume : pacer.step(room_bytes, Instant(now))) resume();
+  }
+  void delay(char name, std::size_t bytes, Duration until = 900ms) {
+    REQUIRE_FALSE(pacer.begin(bytes));
+    pacer.delay(bytes, Instant(until), [this, name] { resumed += name; });
+  }
+
   Pacer pacer;
   std::string resumed;
-  const auto step = [&](std::uint64_t room_bytes, Duration now) {
-    for (auto& resume : pacer.step(room_bytes, Instant(now))) resume();
-  };
-  step(150, 0ms);
+};
+
+TEST_CASE_FIXTURE(Paced, "writes wait for room in their order, but not beyond their time") {
+  step(150);
   CHECK(pacer.begin(100));
-  CHECK(pacer.begin(100));
-  pacer.end(100);
-  pacer.end(100);
-  CHECK_FALSE(pacer.begin(100));  // the writes of this step are not counted yet
-  for (const char name : {'a', 'b', 'c'}) {
-    pacer.delay(100, Instant(name == 'c' ? 500ms : 900ms), [&resumed, name] { resumed += name; });
-  }
-  step(50, 5ms);
-  CHECK(resumed.empty());  // the last step has exceeded its room by 50 bytes
-  step(50, 10ms);
-  CHECK(resumed == "a");
-  step(50, 20ms);
-  CHECK(resumed == "a");  // it still runs
+  delay('a', 100);
+  delay('b', 10);
+  delay('c', 100, 500ms);
+  step(49);
+  CHECK(resumed.empty());
+  step(11);
+  CHECK(resumed == "ab");
   step(0, 500ms);
-  CHECK(resumed == "ac");
-  pacer.end(100);
-  pacer.end(100);
-  step(200, 505ms);
-  step(50, 510ms);
-  CHECK(resumed == "acb");
+  CHECK(resumed == "abc");
   CHECK_FALSE(pacer.is_idle());
-  pacer.end(100);
+  pacer.end(310);
   CHECK(pacer.is_idle());
+}
+
+TEST_CASE_FIXTURE(Paced, "a large write saves up its room, and stays announced after its end") {
+  step(100);
+  step(100);
+  delay('a', 350);
+  step(100);
+  CHECK(pacer.saved_bytes() == 200);  // the room of a step without waiting writes is not saved
+  CHECK(pacer.waiting_bytes() == 150);
+  step(100);
+  CHECK(resumed.empty());
+  step(100);
+  CHECK(resumed == "a");
+  pacer.end(350);
+  for (std::size_t i = 0; i < limits::eviction_lag_steps; ++i) {
+    CHECK(pacer.coming_bytes() == 350);
+    step(100);
+  }
+  CHECK(pacer.coming_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Paced, "a write that hangs holds back only its own shard") {
+  step(100);
+  CHECK(pacer.begin(100));
+  for (std::size_t i = 0; i < limits::eviction_announced_steps; ++i) step(100);
+  CHECK(pacer.coming_bytes() == 0);
+  CHECK_FALSE(pacer.begin(1));
 }
 
 }  // namespace coterie::eviction::pacer_test

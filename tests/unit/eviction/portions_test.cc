@@ -45,6 +45,10 @@ TEST_CASE("writes that wait get room in advance, up to a tenth of the limit") {
   CHECK(owed(old_keys, {.bytes = 100, .waiting_bytes = 5000}, 1000) == 0);
 }
 
+TEST_CASE("eviction makes all the room that a large write has saved up") {
+  CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 30, .saved_bytes = 300}, 1000) == 330);
+}
+
 TEST_CASE("a report survives its encoding, and impossible ages are refused") {
   Report report{.node = {1, 2}, .shard = ShardIndex{3}, .division = 4, .portions = {old_keys, {}}};
   const Bytes encoded = encode(report);
