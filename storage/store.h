@@ -253,6 +253,8 @@ class Store {
   /// The position of the last append. Even a request that ends up changing nothing must wait for
   /// this position to be durable, because its answer may depend on unsynced writes.
   [[nodiscard]] virtual LogPosition last() const = 0;
+  /// No key for which read() returns the position 0 was written after this position.
+  [[nodiscard]] virtual LogPosition in_table() const { return {}; }
   /// All appends up to and including this position are in the log file and survive a process crash.
   [[nodiscard]] virtual LogPosition written() const = 0;
   /// All appends up to and including this position are synced and survive a power loss.

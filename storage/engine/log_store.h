@@ -56,6 +56,7 @@ class LogStore final : public Store {
   /// invalid_argument if a key is empty, and too_large if a key exceeds limits::table_key_bytes.
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
   [[nodiscard]] LogPosition last() const override;
+  [[nodiscard]] LogPosition in_table() const override { return data_.in_table(); }
   [[nodiscard]] LogPosition written() const override;
   [[nodiscard]] LogPosition synced() const override;
   void request_sync() override;

@@ -166,6 +166,7 @@ Frozen ShardData::freeze(LogPosition position) {
     frozen.counts[partition] = counts_.encode(partition, root_of(partition));
   }
   active_ = memory_.make_overlay();
+  frozen_before_ = std::exchange(frozen_, position);
   return frozen;
 }
 

@@ -54,6 +54,11 @@ class ShardData {
     return find(space, key) != nullptr;
   }
 
+  /// See Store::in_table().
+  [[nodiscard]] LogPosition in_table() const {
+    return checkpointer_.frozen() != nullptr ? frozen_before_ : frozen_;
+  }
+
   /// Returns the leaf hash of a record that the log has in its stored form.
   [[nodiscard]] std::uint64_t leaf_hash_of(const Write& write) const;
 
@@ -94,6 +99,9 @@ class ShardData {
   std::unique_ptr<Overlay> active_;
   ShardTrees trees_;
   ShardCounts counts_;
+  // The positions of the last two calls of freeze().
+  LogPosition frozen_;
+  LogPosition frozen_before_;
 };
 
 }  // namespace coterie

@@ -123,6 +123,8 @@ TEST_CASE_TEMPLATE("an erased key is gone, whether table or overlay had it", Wor
   world.checkpoint();
   CHECK(store.get(Space::meta, "a")->has_value() == false);
   CHECK(*store.get(Space::meta, "b") == "");
+  CHECK(std::max(store.read(Space::meta, "a")->rests_on, store.in_table()) >= erased);
+  CHECK(store.in_table() < append_meta(store, "c", "1"));
 }
 
 TEST_CASE_TEMPLATE("a scan merges what is where, in order, and stops when told", World, OverMemory,
