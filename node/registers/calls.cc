@@ -28,8 +28,8 @@ const Error* known_excess(const Draft& draft, const std::optional<Answer>& earli
   return is_known ? &earlier->result.error() : nullptr;
 }
 
-/// Runs a call's function as one change. Returns nullopt if it has missed another register or one
-/// of its pages. The writes of a member then stay, so that the next members guess well.
+}  // namespace
+
 std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, const Queued& each) {
   const Call& call = each.call;
   draft.set_revision_base(call.revision_base);
@@ -59,6 +59,8 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
   if (is_kept) draft.outcomes().remember(call.id, draft.revision(), result);
   return result;
 }
+
+namespace {
 
 /// Returns the error for a call whose answer the register cannot remember. The client knows whether
 /// its earlier attempts are in doubt, so the error speaks only about this attempt.

@@ -10,6 +10,11 @@
 
 namespace coterie::registers {
 
+/// Runs a call's function as one change. Returns nullopt if it has missed another register or one
+/// of its pages. The writes of a member then stay, so that the next members guess well.
+[[nodiscard]] std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others,
+                                                        const Queued& each);
+
 /// The unanswered calls on one register, in the order of their arrival. A *round* is one attempt to
 /// decide several calls together. A call that meets a lock, or needs other registers, stays for a
 /// later round. Nothing is remembered of such a run.

@@ -1,5 +1,6 @@
 registers_lib = static_library('coterie_registers',
-  'backup.cc', 'calls.cc', 'draft.cc', 'flush.cc', 'functions.cc', 'outcomes.cc', 'page_traffic.cc',
+  'backup.cc', 'calls.cc', 'draft.cc', 'flush.cc', 'functions.cc', 'glance.cc',
+  'outcomes.cc', 'page_traffic.cc',
   'page_tree.cc', 'pages.cc', 'proposer.cc', 'rehearsal.cc',
   'transactions/borrower.cc', 'transactions/errands.cc', 'transactions/loan.cc',
   'transactions/graft.cc', 'transactions/large_change.cc', 'transactions/large_errands.cc',

@@ -1,7 +1,6 @@
 #include "node/registers/proposer.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/codec.h"
@@ -16,10 +15,6 @@ Result<Register> contents_of(BytesView key, BytesView record) {
   return record.empty() ? Register{} : decode_register(key, record);
 }
 
-std::uint32_t majority_of(transition::Places group) {
-  return static_cast<std::uint32_t>(std::popcount(group) / 2 + 1);
-}
-
 }  // namespace
 
 Orders Proposer::begin(Situation situation) {
@@ -27,11 +22,10 @@ Orders Proposer::begin(Situation situation) {
   // A round always needs a majority of the old owners and a majority of the new ones. With smaller
   // quorums, two coordinators could decide different things. With a quorum of only one group, a
   // coordinator would miss what the other group has chosen.
-  const transition::Needed majority{majority_of(situation_.groups.old_owners),
-                                    majority_of(situation_.groups.new_owners)};
-  quorum_ = transition::PlaceQuorum::of_write(situation_.groups, majority);
+  quorum_ = transition::PlaceQuorum::of_register(situation_.groups);
   if (is_planted("one group")) {
-    quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority.of_old);
+    quorum_ = transition::PlaceQuorum::of_read(
+        situation_.groups, transition::majority_among(situation_.groups.old_owners));
   }
   base_ = std::move(situation_.local);
   has_proposed_ = is_chosen_ = is_kept_ = false;

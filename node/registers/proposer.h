@@ -116,6 +116,7 @@ class Proposer {
   void withdraw();
   /// Makes the next attempt go on with the cleanup that give_up() has ended.
   void resume_tidying() { is_tidying_ = true; }
+  [[nodiscard]] const transition::PlaceQuorum& quorum() const { return quorum_; }
   /// Returns true if the other owners of the last attempt are a quorum.
   [[nodiscard]] bool can_do_without(transition::Places owners) const {
     return quorum_.is_reachable_without(owners);

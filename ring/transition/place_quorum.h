@@ -116,6 +116,10 @@ class PlaceQuorum {
     if (groups.new_owners != 0) out.need_majorities(groups.new_sites.asked_by(w.sites));
     return out;
   }
+  /// Returns a majority of the old owners and a majority of the new ones.
+  [[nodiscard]] static PlaceQuorum of_register(const Groups& groups) {
+    return of_write(groups, {majority_among(groups.old_owners), majority_among(groups.new_owners)});
+  }
   [[nodiscard]] static PlaceQuorum of_read(const Groups& groups, std::uint32_t r,
                                            SiteQuorum sites = SiteQuorum::none) {
     PlaceQuorum out({r, r}, groups.readers(), 0);

@@ -78,7 +78,7 @@ explore_transactions_lib = static_library('coterie_explore_transactions',
   'transactions/world.cc', '../sim/oracles/serializability.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, ring, replica, registers])
-explore_transactions = executable('explore_transactions', 'transactions_test.cc',
+explore_transactions = executable('explore_transactions', 'glances_test.cc', 'transactions_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
 test('unit explore transactions', explore_transactions, timeout: 900)
@@ -95,6 +95,8 @@ foreach bug, cases : {
   'locked home': 'two crossing*',
   'unsettled release': '*unknown outcome*',
   'one look': '*only reads*',
+  'glance without positions': 'a glance*',
+  'glance of any run': 'a glance*',
   'large change ignores the bar': 'a large change is whole*',
   'graft stays unused': 'a large change is whole*',
   'staged pages are erased': 'a large change is whole*',

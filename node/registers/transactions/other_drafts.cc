@@ -17,7 +17,7 @@ std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options) {
     const auto page = sight.pages.find(name);
     return page == sight.pages.end() ? Bytes() : page->second;
   };
-  auto root = decode_register(sight.key, sight.record);
+  auto root = sight.record.empty() ? Register{} : decode_register(sight.key, sight.record);
   const std::optional<Error> error = root ? std::nullopt : std::optional(root.error());
   auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
   if (error) draft->pages().refuse(*error);
