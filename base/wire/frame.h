@@ -103,6 +103,9 @@ enum class Kind : std::uint16_t {
 
   log_in = 110,
   log_in_reply = 111,
+
+  glance = 120,
+  glance_reply = 121,
 };
 
 /// The header of every frame. It has these 24 bytes, little-endian:

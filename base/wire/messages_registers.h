@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/wire/messages.h"
 
@@ -60,6 +62,28 @@ struct RegisterPrepareReply {
   /// if `is_granted` is true.
   std::uint64_t promised = 0;
   BytesView record;  ///< the owner's encoded copy of the register; empty if it stores none
+};
+
+/// Asks one shard about its copies of several registers. Needs glances_feature.
+struct Glance {
+  static constexpr std::size_t questions_most = 256;
+
+  std::vector<ReplicaRead> questions;  ///< `stands_in` is ignored
+};
+
+struct GlanceReply {
+  struct Vote {
+    bool is_given = false;      ///< false if the copy does not vote
+    std::uint64_t digest = 0;   ///< as in ReplicaReadReply
+    std::uint64_t changed = 0;  ///< the copy has not changed after this position of the log
+    Generation generation;
+    BytesView record;
+    bool is_too_large = false;  ///< true if the record is left out for its size
+  };
+
+  RunId run;
+  std::uint64_t position = 0;  ///< the end of the shard's log
+  std::vector<Vote> votes;     ///< one for each question
 };
 
 }  // namespace coterie::wire

@@ -59,6 +59,7 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) { return e.uses_autopilot(); }},
     {wire::large_changes_feature, "size limits of buckets, or large changes of Redis keys",
      [](const EpochContents& e) { return e.has_large_changes; }},
+    {wire::glances_feature, "glances"},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

@@ -199,6 +199,13 @@ void add_registers(std::vector<SampleFrame>& out) {
       {"register_prepare_reply",
        encode(RegisterPrepareReply{.is_granted = true, .promised = 4, .record = "a register"},
               envelope)});
+  const Glance glance{{{.scope = scope, .key = stored_key, .digest_only = true, .flush_step = 2}}};
+  out.push_back({"glance", encode(glance, envelope)});
+  const GlanceReply::Vote vote{
+      .is_given = true, .digest = 3, .changed = 4, .generation = Generation{5}, .record = "ab"};
+  out.push_back(
+      {"glance_reply",
+       encode(GlanceReply{.run = RunId{6}, .position = 7, .votes = {vote, {}}}, envelope)});
 }
 
 void add_log_ins(std::vector<SampleFrame>& out) {
