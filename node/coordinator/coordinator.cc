@@ -4,6 +4,8 @@
 #include <array>
 #include <vector>
 
+#include "node/coordinator/linearizable/apply_calls.h"
+
 namespace coterie::coordinator {
 namespace {
 
@@ -71,9 +73,13 @@ void Coordinator::apply(const Request& request, BytesView key, const wire::Apply
   applies_.start(start_of(request, key, apply), now);
 }
 
-void Coordinator::read_as_guest(const Request& request, BytesView key, const wire::Apply& apply,
-                                const Now& now) {
-  applies_.read_as_guest(start_of(request, key, apply), now);
+Result<registers::Call> Coordinator::guest_call(const Request& request, BytesView key,
+                                                const wire::Apply& apply, const Now& now) {
+  ++parts_.counters.applies;
+  const Applies::Start start = start_of(request, key, apply);
+  const auto function = function_of(start, parts_.options);
+  if (!function) return std::unexpected(function.error());
+  return call_of(start, **function, true, now);
 }
 
 void Coordinator::rehearse(const Request& request, BytesView key, const wire::Apply& apply,

@@ -65,10 +65,9 @@ class Coordinator {
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
   /// stored key with an empty sort key.
   void apply(const Request& request, BytesView key, const wire::Apply& apply, const Now& now);
-  /// Like apply(), for a read of a register that another owner usually coordinates. It fails with
-  /// not_owner if it needs more than the digests of a majority.
-  void read_as_guest(const Request& request, BytesView key, const wire::Apply& apply,
-                     const Now& now);
+  /// Returns the call that apply() would run, for a read that a guest serves without a coordinator.
+  [[nodiscard]] Result<registers::Call> guest_call(const Request& request, BytesView key,
+                                                   const wire::Apply& apply, const Now& now);
   /// Asks `stored` for the records that apply() will read. See registers::rehearse().
   void rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                 const registers::StoredRecord& stored, const Now& now) const;

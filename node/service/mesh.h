@@ -10,6 +10,7 @@
 #include "node/coordinator/admission.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/service/client_protocol.h"
+#include "node/service/guest.h"
 
 namespace coterie {
 
@@ -28,7 +29,7 @@ struct PassedRequest {
   service::OwnedRequest request;
   /// True for a change that the first shard has already forwarded to an owner that did not answer.
   bool may_have_run = false;
-  bool may_be_guest = false;
+  service::Guest guest = service::Guest::none;
 };
 
 /// Passes messages between the threads of one node.

@@ -184,8 +184,12 @@ void RetryingClient::try_once(std::uint64_t id) {
     take_number(pending);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
-  pending.may_be_guest = pending.call.is_plain_read && pending.call.until_revision == 0 &&
-                         pending.tries == 1 && guest_pause_of(pending.call) <= parts_.turns.began();
+  const Call& call = pending.call;
+  pending.guest = call.transaction_keys > 1 ? Guest::any_node : Guest::owner;
+  if (!call.is_plain_read || call.until_revision != 0 || pending.tries > 1 ||
+      guest_pause_of(call) > parts_.turns.began()) {
+    pending.guest = Guest::none;
+  }
   serve(id, pending);
   parts_.service.settle();
 }
@@ -221,7 +225,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .bytes =
           wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
-      .may_be_guest = pending.may_be_guest,
+      .guest = pending.guest,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
@@ -279,7 +283,7 @@ void RetryingClient::deliver() {
 
 void RetryingClient::on_error(std::uint64_t id, Error error) {
   Pending& pending = *pending_.find(id);
-  if (pending.may_be_guest && error.code == ErrorCode::not_owner) {
+  if (pending.guest != Guest::none && error.code == ErrorCode::not_owner) {
     guest_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
   }

@@ -73,7 +73,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     unsigned tries = 0;
     bool may_have_run = false;
     bool runs_once = false;     // a change that no second attempt can replace
-    bool may_be_guest = false;  // as in Service::Call, for the current attempt
+    Guest guest = Guest::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
     coordinator::Admission::Connection load;

@@ -284,10 +284,14 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .uses = is_heard ? evictions_ : nullptr};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
-  if (in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false)) {
-    return parts_.coordinator.read_as_guest(request, *key, apply, now());
-  }
-  parts_.coordinator.apply(request, *key, apply, now());
+  if (in.call.guest == Guest::none) return parts_.coordinator.apply(request, *key, apply, now());
+  auto call = parts_.coordinator.guest_call(request, *key, apply, now());
+  if (!call) return fail(*client, call.error());
+  call->request = client->value;
+  parts_.read_as_guest({.call = *std::move(call),
+                        .key = *std::move(key),
+                        .deadline = request.deadline,
+                        .has_others = in.call.guest == Guest::any_node});
 }
 
 /// Parks a call that needs pages of its register which are not in memory. Returns false if it needs
@@ -482,11 +486,11 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   // has become an owner since. Only the node that got the first attempt can detect the duplicate.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
-  const bool is_owner = std::is_same_v<Request, wire::Apply> && !in.call.may_be_guest
+  const bool is_owner = std::is_same_v<Request, wire::Apply> && in.call.guest == Guest::none
                             ? parts_.placements.coordinates(partition, request.forwarded)
                             : parts_.placements.owns(partition, request.forwarded);
-  const bool is_served_here =
-      is_owner || (place.asked.is_sloppy && parts_.placements.stands_in(partition));
+  const bool is_served_here = is_owner || in.call.guest == Guest::any_node ||
+                              (place.asked.is_sloppy && parts_.placements.stands_in(partition));
   if (!is_elsewhere && is_served_here) {
     const ShardIndex shard{static_cast<std::uint16_t>(partition.value % options_.shards)};
     if (shard == options_.shard) return true;
@@ -548,7 +552,7 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
                                                   .bytes = in.call.bytes,
                                                   .request = OwnedRequest(request),
                                                   .may_have_run = in.may_have_run,
-                                                  .may_be_guest = in.call.may_be_guest});
+                                                  .guest = in.call.guest});
   if (!passed) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
@@ -615,13 +619,13 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.moves = 0;
   client.paced = {};
   client.may_have_run = in.may_have_run;
-  client.may_be_guest = in.call.may_be_guest;
+  client.guest = in.call.guest;
   client.is_repeatable = in.call.is_repeatable;
   client.timing.begin(request, route, now);
   // Any owner serves a guest's read, and a request to an eventual bucket. But a node that is no
-  // owner forwards both to the first one.
+  // owner forwards them to the first one, unless the read names further registers.
   client.timing.is_led =
-      request.forwarded || (std::is_same_v<Request, wire::Apply> && !in.call.may_be_guest);
+      request.forwarded || (std::is_same_v<Request, wire::Apply> && in.call.guest == Guest::none);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
   return ClientHandle{*id};
@@ -651,7 +655,10 @@ bool Service::waits_for_eviction(const Incoming& in, const Request& request, Cli
   constexpr std::size_t record_overhead_bytes = 64;
   Evictions::Write& write = clients_.find(handle.value)->paced;
   if (write.bytes != 0) return false;
-  write = {.bucket = request.key.bucket, .bytes = in.call.bytes + record_overhead_bytes};
+  // A request need not add as much as it brings, so it gets at most a tenth of the limit.
+  const std::uint64_t tenth = view_->epoch->bucket(request.key.bucket)->max_bytes / 10 + 1;
+  write = {.bucket = request.key.bucket,
+           .bytes = std::min<std::uint64_t>(in.call.bytes + record_overhead_bytes, tenth)};
   if (evictions_->begin(write)) return false;
   const Instant now = parts_.clock.now();
   const Duration most = longest_delay(deadline_of(in.call) - now, request.not_after_ms, wall_now());
@@ -691,7 +698,7 @@ void Service::on_passed(const PassedRequest& passed) {
                     .deadline_ms = passed.deadline_ms,
                     .bytes = passed.bytes,
                     .arrived = passed.arrived,
-                    .may_be_guest = passed.may_be_guest},
+                    .guest = passed.guest},
            .from = {.shard = passed.from, .client = passed.client, .connection = {}},
            .may_have_run = passed.may_have_run},
           passed.request);
@@ -706,7 +713,7 @@ void Service::on_passed_answer(ClientHandle client, Answer answer) {
 void Service::fail(ClientHandle client, const Error& error) {
   const Client* found = clients_.find(client.value);
   const bool is_dismissed =
-      found != nullptr && found->may_be_guest && error.code == ErrorCode::not_owner;
+      found != nullptr && found->guest != Guest::none && error.code == ErrorCode::not_owner;
   if (!is_dismissed) ++counters_.failed;
   if (found == nullptr) return;
   const Error told = found->may_have_run ? in_doubt(error) : error;
@@ -774,7 +781,7 @@ void Service::measure(const Client& client, Ending ending) {
   meter_.note_slow(timing,
                    {.protocol = client.protocol.value,
                     .total = total,
-                    .waits = parts_.coordinator.answered_waits(),
+                    .waits = ending.waits ? ending.waits : parts_.coordinator.answered_waits(),
                     .forwarded_to = forwards_.last_owner(),
                     .error = ending.error},
                    end, parts_.clock.wall_now());

@@ -51,6 +51,8 @@ class Service {
     /// shard's timer. The service uses it after handling a request that had to wait or came from
     /// another shard.
     std::function<void()> settle;
+    /// Serves a read without a coordinator. It must end with answer() or fail().
+    std::function<void(GuestRead)> read_as_guest;
     /// Refuses a put that would make a full bucket grow. May be empty.
     std::function<Result<void>(BytesView key, const wire::Put& put)> check_room = {};
   };
@@ -86,9 +88,8 @@ class Service {
     std::uint32_t deadline_ms = 0;
     std::size_t bytes = 0;  // the size of the request, for the limits of admission control
     coordinator::Arrival arrived;
-    /// If true, any owner may coordinate this read of a register. If that fails with not_owner, the
-    /// caller must repeat the request without this flag.
-    bool may_be_guest = false;
+    /// If a guest's read fails with not_owner, the caller must repeat it with Guest::none.
+    Guest guest = Guest::none;
     /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
     /// the caller can repeat it at another owner.
     bool is_repeatable = false;
@@ -134,14 +135,17 @@ class Service {
   void on_passed(const PassedRequest& passed);
   void on_passed_answer(coordinator::ClientHandle client, Answer answer);
 
-  // The coordinator calls these functions to answer a request.
+  // The coordinator calls these functions to answer a request. Only a guest passes `waits`.
   template <class Reply>
-  void answer(coordinator::ClientHandle client, const Reply& reply) {
+  void answer(coordinator::ClientHandle client, const Reply& reply,
+              const coordinator::Waits* waits = nullptr) {
     const Client* found = clients_.find(client.value);
     if (found == nullptr) return;
     auto made = protocol_of(*found).to_answer(reply);
     if (!made) return fail(client, made.error());
-    send(client, *found, *std::move(made), ending_of(reply));
+    Ending ending = ending_of(reply);
+    ending.waits = waits;
+    send(client, *found, *std::move(made), ending);
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
@@ -198,7 +202,7 @@ class Service {
     activity::Timing timing;
     std::uint8_t moves = 0;      // how often the request was taken away from a silent owner
     bool may_have_run = false;   // true for a change that such an owner may have executed
-    bool may_be_guest = false;   // as in Call
+    Guest guest = Guest::none;   // as in Call
     bool is_repeatable = false;  // as in Call
     Evictions::Write paced;      // has no bytes unless this is a write to a bucket that evicts
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
@@ -212,6 +216,7 @@ class Service {
     // for all other answers.
     std::size_t siblings = 0;
     bool is_dismissed = false;  // true for a guest that will come again, and is counted then
+    const coordinator::Waits* waits = nullptr;
   };
   struct Incoming {
     Call call;

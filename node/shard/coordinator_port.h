@@ -52,6 +52,8 @@ class CoordinatorPort final : public coordinator::Outbox {
   /// coordinator's requests.
   bool on_frame(NodeId from, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] std::uint64_t hints_left() const { return hints_left_; }
+  /// Counts a frame that the shard could not decode, like the replies of that kind.
+  void count_undecodable() { ++undecodable_; }
   [[nodiscard]] std::uint64_t undecodable() const { return undecodable_; }
   [[nodiscard]] const UnconfirmedChanges& unconfirmed() const { return unconfirmed_; }
 

@@ -47,6 +47,14 @@ WantedRecords wanted_by(const wire::ReplicaRead& message, std::uint32_t /*partit
   return {
       {.key = Bytes(message.key), .detail = message.digest_only ? Detail::outline : Detail::whole}};
 }
+WantedRecords wanted_by(const wire::Glance& message, std::uint32_t /*partitions*/) {
+  WantedRecords out;
+  for (const wire::ReplicaRead& each : message.questions) {
+    out.push_back(
+        {.key = Bytes(each.key), .detail = each.digest_only ? Detail::outline : Detail::whole});
+  }
+  return out;
+}
 WantedRecords wanted_by(const wire::RegisterPrepare& message, std::uint32_t /*partitions*/) {
   return {{.key = Bytes(message.key)}};
 }
@@ -146,6 +154,7 @@ struct PeerRequests::Table {
             scope_of<wire::ReplicaWrite>},
         Row{replica_read, decoded<wire::ReplicaRead>, wanted_of<wire::ReplicaRead>, quorums,
             scope_of<wire::ReplicaRead>},
+        Row{glance, decoded<wire::Glance>, wanted_of<wire::Glance>, quorums},
         Row{replica_scan, decoded<wire::ReplicaScan>, wanted_of<wire::ReplicaScan>, quorums,
             scope_of<wire::ReplicaScan>},
         Row{register_prepare, decoded<wire::RegisterPrepare>, wanted_of<wire::RegisterPrepare>,
@@ -248,7 +257,8 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
   const std::size_t bytes = answer->frame.size();
   // The overlays bound the memory of writes, but a small read may have a large answer. A digest
   // must pass: if it were refused, a register's coordinator would ask all owners for whole records.
-  if (bytes > MemoryBrake::small_answer_bytes && row.kind == wire::Kind::replica_read &&
+  if (bytes > MemoryBrake::small_answer_bytes &&
+      (row.kind == wire::Kind::replica_read || row.kind == wire::Kind::glance) &&
       parts_.is_short_of_memory && parts_.is_short_of_memory()) {
     return refuse(connection, header.request_id, MemoryBrake::refusal());
   }
@@ -329,6 +339,12 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& messag
   Answer answer{.rests = read->rests, .frame = wire::encode(reply, envelope)};
   give_back(std::move(read->record));
   return answer;
+}
+
+Result<PeerRequests::Answer> PeerRequests::serve(const wire::Glance& message,
+                                                 const Envelope& envelope) {
+  auto reply = parts_.glances.answer(message, envelope, true);
+  return Answer{.rests = {.position = reply.rests_on}, .frame = std::move(reply.frame)};
 }
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& message,

@@ -14,6 +14,7 @@
 #include "node/service/parked_frames.h"
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
+#include "node/shard/glances/own_votes.h"
 #include "node/shard/waiting_requests.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
 #include "node/transfer/stream/stream_source.h"
@@ -31,6 +32,7 @@ class PeerRequests {
     const Turns& turns;
     Store& store;
     LocalReplicas& replicas;
+    glances::OwnVotes& glances;
     transfer::ComparisonAnswers& comparisons;
     transfer::StreamSource& streams;
     DurableGate& gate;
@@ -76,6 +78,7 @@ class PeerRequests {
   using Envelope = wire::Envelope;
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaWrite& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaRead& message, const Envelope& envelope);
+  [[nodiscard]] Result<Answer> serve(const wire::Glance& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaScan& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::ReplicaInspect& message, const Envelope& envelope);
   [[nodiscard]] Result<Answer> serve(const wire::RegisterPrepare& message,

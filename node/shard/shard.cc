@@ -59,6 +59,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
                .service = service_}),
       port_(port_parts()),
       coordinator_(options_.node, replicas_, port_, coordinator_options()),
+      glances_(glances_parts()),
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
       peer_requests_(peer_requests_parts()),
@@ -111,6 +112,7 @@ service::Service::Parts Shard::service_parts() {
           .coordinator = coordinator_,
           .log = env_.log,
           .settle = [this] { settle(); },
+          .read_as_guest = [this](service::GuestRead read) { glances_.add(std::move(read)); },
           .check_room = [this](BytesView key,
                                const wire::Put& put) { return sizes().check_put(key, put); }};
 }
@@ -161,6 +163,28 @@ bool Shard::keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target) {
   return true;
 }
 
+glances::Glances::Parts Shard::glances_parts() {
+  const auto post = [this](ShardIndex to, glances::Questions::Task task) {
+    return env_.mesh.run_on(
+        to, [run = std::move(task)](Shard& there) { run(there.glances_.questions()); });
+  };
+  return {.questions = {.self = options_.node,
+                        .run = options_.run,
+                        .shard = options_.shard,
+                        .store = env_.store,
+                        .replicas = replicas_,
+                        .gate = gate_,
+                        .calls = calls_,
+                        .post = post},
+          .shards = options_.shards,
+          .clock = clock_,
+          .timers = env_.timers,
+          .links = links_,
+          .placements = placements_,
+          .service = service_,
+          .is_short_of_memory = options_.is_short_of_memory};
+}
+
 Upkeep::Parts Shard::upkeep_parts() {
   return {.clock = env_.clock,
           .timers = env_.timers,
@@ -198,6 +222,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .turns = env_.turns,
           .store = env_.store,
           .replicas = replicas_,
+          .glances = glances_.questions().own_votes(),
           .comparisons = upkeep_.repair().answers(),
           .streams = upkeep_.streams().source(),
           .gate = gate_,
@@ -255,6 +280,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   service_.set_view(view_);
   native_.set_view(view_);
   port_.set_view(view_);
+  glances_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
     feeds_.set_epoch(view_->epoch);
@@ -308,13 +334,13 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
   if (connections_.holds_back(connection, header, body)) return;
   if (header.kind == wire::Kind::bundle && transport_.is_node(connection)) {
     const auto take = std::bind_front(&Shard::on_plain_frame, this, connection);
-    if (!Bundles::open(body, take)) ++frames_undecodable_;
+    if (!Bundles::open(body, take)) port_.count_undecodable();
     return;
   }
   if (header.kind != wire::Kind::packed) return on_plain_frame(connection, header, body);
   const auto plain = transport_.unpack(connection, header, body);
   if (plain) return on_plain_frame(connection, plain->header, plain->body);
-  ++frames_undecodable_;
+  port_.count_undecodable();
 }
 
 void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& header,
@@ -327,7 +353,7 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
   } else if (header.kind == wire::Kind::relay || header.kind == wire::Kind::relay_later) {
     const RelayParts parts{options_.node, connections_, calls_, peer_requests_,
                            std::bind_front(&Shard::keep_hint_as_relay, this)};
-    if (!serve_relay(parts, connection, header, body)) ++frames_undecodable_;
+    if (!serve_relay(parts, connection, header, body)) port_.count_undecodable();
   } else if (header.kind == wire::Kind::notes) {
     feeds_.requests().on_frame(connection, header, body);
   } else if (snapshots::Requests::takes(header.kind)) {
@@ -336,7 +362,7 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     on_broadcast(connection, header.request_id, body);
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
-  } else if (header.kind == wire::Kind::apply_reply ||
+  } else if (header.kind == wire::Kind::apply_reply || header.kind == wire::Kind::glance_reply ||
              header.kind == wire::Kind::replica_read_reply) {
     // Handling an answer reads the time several times. `hold` caches the time, so that the system
     // clock is read only once.
@@ -350,24 +376,24 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
 
 /// A node without a Redis port serves its journal and its counts too, because it may own the keys.
 void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body) {
+  using Topic = wire::Broadcast::Topic;
   const auto send = [this, connection](Bytes frame) {
     connections_.send(connection, std::move(frame));
   };
   if (auto reply = sizes().surveys().reply_to(request_id, body)) return send(*std::move(reply));
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && message->topic == wire::Broadcast::Topic::journal && message->words.size() == 1) {
+  if (message && message->topic == Topic::journal && message->words.size() == 1) {
     journal().ask(message->words[0], [send, request_id](BytesView page) {
       send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
     });
-  } else if (message && message->topic == wire::Broadcast::Topic::eviction &&
-             message->words.size() == 2) {
+  } else if (message && message->topic == Topic::eviction && message->words.size() == 2) {
     auto* evictions = service_.evictions();
     if (evictions != nullptr) evictions->on_report(message->words[0], message->words[1]);
     send(wire::encode(wire::BroadcastReply{}, {.request_id = request_id}));
   } else if (ports_.on_broadcast) {
     ports_.on_broadcast(request_id, body, send);
   } else {
-    ++frames_undecodable_;
+    port_.count_undecodable();
   }
 }
 
@@ -376,7 +402,7 @@ void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, 
   if (from && header.kind == wire::Kind::ring_reply) return links_.on_probe_answered(connection);
   if (from && header.kind == wire::Kind::relayed && on_relayed(*from, header, body)) return;
   if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
-  if (!from || !port_.on_frame(*from, header, body)) ++frames_undecodable_;
+  if (!from || !port_.on_frame(*from, header, body)) port_.count_undecodable();
 }
 
 /// Handles the answer as if the recipient had sent it directly. Returns false if it is malformed.
@@ -564,7 +590,7 @@ ShardStatus Shard::status() const {
   out.parked = parked_.size();
   out.snapshots = snapshots_.size();
   out.parked_refused = parked_.refused();
-  out.frames_undecodable = frames_undecodable_ + port_.undecodable();
+  out.frames_undecodable = port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();
   out.feeds = notes().status();
   out.clients_cut_off = connections_.cut_off();
@@ -579,6 +605,7 @@ ShardStatus Shard::status() const {
   out.scrub = upkeep_.repair().scrub().status();
   out.streams = upkeep_.streams().status();
   out.coordinator = coordinator_.counters();
+  out.coordinator.hedges += glances_.hedges();
   out.clock_readings_clamped = clock_.readings_clamped();
   out.wall = clock_.wall_now();
   out.unconfirmed_since = unconfirmed_since();

@@ -36,6 +36,7 @@
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/drain.h"
+#include "node/shard/glances/glances.h"
 #include "node/shard/inspections.h"
 #include "node/shard/peer_requests.h"
 #include "node/shard/shard_feeds.h"
@@ -216,6 +217,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] service::Service::Parts service_parts();
   [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
+  [[nodiscard]] glances::Glances::Parts glances_parts();
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
@@ -240,6 +242,7 @@ class Shard final : public TransportHandler {
   NativeProtocol native_;
   CoordinatorPort port_;
   coordinator::Coordinator coordinator_;
+  glances::Glances glances_;
   Upkeep upkeep_;
   PeerRequests peer_requests_;
   ShardFeeds feeds_;
@@ -247,7 +250,6 @@ class Shard final : public TransportHandler {
   Drain drain_;
   Alarm wakeup_;
   StoreNews store_news_;
-  std::uint64_t frames_undecodable_ = 0;
   Ports ports_;
 };
 

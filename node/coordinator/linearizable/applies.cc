@@ -26,7 +26,7 @@ bool has_room_for_round(const Options& options, std::size_t round_bytes,
 
 }  // namespace
 
-void Applies::admit(ByKey& index, const Start& start, const Now& now) {
+void Applies::start(const Start& start, const Now& now) {
   ++parts_.counters.applies;
   const auto refuse = [&](const Error& error) { refuse_call(parts_, start.client, error); };
   if (start.deadline <= now.time) {
@@ -42,7 +42,7 @@ void Applies::admit(ByKey& index, const Start& start, const Now& now) {
                              : Error{.code = ErrorCode::invalid_argument,
                                      .message = "only a call that reads can wait for a revision"});
   }
-  add(index, start.key,
+  add(start.key,
       {.client = start.client,
        .partition = start.partition,
        .deadline = start.deadline,
@@ -61,15 +61,14 @@ void Applies::rehearse(const Start& start, const registers::StoredRecord& stored
                       call_of(start, **function, only_reads, now), now.wall, stored);
 }
 
-/// Gives a request to the register's driver in `index`. Makes that driver if there is none.
-void Applies::add(ByKey& index, BytesView key, Caller caller, registers::Call call,
-                  const Now& now) {
-  const auto [known, is_new] = index.try_emplace(Bytes(key));
+/// Gives a request to the register's driver. Makes that driver if there is none.
+void Applies::add(BytesView key, Caller caller, registers::Call call, const Now& now) {
+  const auto [known, is_new] = by_key_.try_emplace(Bytes(key));
   if (is_new) {
     const bool has_room = has_room_for_round(parts_.options, shared_.round_bytes, call);
     const auto id = has_room ? slots_.take(parts_.options.operations) : std::nullopt;
     if (!id) {
-      index.erase(known);
+      by_key_.erase(known);
       if (!caller.client) return;
       const Answering answering(parts_, caller.waits);
       return refuse_call(
@@ -80,17 +79,11 @@ void Applies::add(ByKey& index, BytesView key, Caller caller, registers::Call ca
            .retry_after_ms = 10});
     }
     known->second = *id;
-    Slot& slot = *slots_.find(*id);
-    slot.index = &index;
     Round::Subject subject{.driver = *id,
                            .partition = caller.partition,
                            .key = Bytes(key),
                            .bucket = decode_key(key).value_or(KeyParts{}).bucket};
-    if (&index == &guests_) {
-      slot.driver = &slot.storage.emplace<GuestDriver>(parts_, shared_, std::move(subject));
-    } else {
-      slot.driver = &slot.storage.emplace<PaxosDriver>(parts_, shared_, std::move(subject), room_);
-    }
+    slots_.find(*id)->driver.emplace(parts_, shared_, std::move(subject), room_);
   }
   tell(known->second, [&](Driver& driver) { driver.add(std::move(caller), std::move(call), now); });
 }
@@ -100,7 +93,7 @@ void Applies::look_at_watches(const Now& now) {
     for (auto& watch : due.watches) {
       registers::Call call{.function = watch.function, .arguments = watch.arguments};
       call.only_reads = true;
-      add(coordinated_, due.key, std::move(watch), std::move(call), now);
+      add(due.key, std::move(watch), std::move(call), now);
     }
   }
 }
@@ -109,19 +102,19 @@ void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
   // Limit the number of concurrent repairs. If a register is skipped here, anti-entropy or the next
   // purge will find it again.
   if (shared_.repairs >= limits::scan_page_records) return;
-  add(coordinated_, key,
+  add(key,
       {.partition = partition, .deadline = now.time + stretched(limits::request_deadline_default)},
       {.only_reads = true, .repairs = true}, now);
 }
 
 void Applies::on_errand(std::uint64_t id, const registers::Errand& errand,
                         const Result<BytesView>& answer, const Now& now) {
-  tell(id, [&](Driver&) { paxos(id).on_errand(errand, answer, now); });
+  tell(id, [&](PaxosDriver& driver) { driver.on_errand(errand, answer, now); });
 }
 
 void Applies::on_timer(const TagParts& tag, const Now& now) {
-  tell(tag.operation, [&](Driver& driver) {
-    if (tag.purpose == Purpose::overdue) return paxos(tag.operation).on_look(now);
+  tell(tag.operation, [&](PaxosDriver& driver) {
+    if (tag.purpose == Purpose::overdue) return driver.on_look(now);
     tag.purpose == Purpose::hedge ? driver.on_late(now) : driver.on_deadline(now);
   });
 }

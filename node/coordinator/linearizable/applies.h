@@ -1,10 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <unordered_map>
-#include <variant>
 
-#include "node/coordinator/linearizable/guest_driver.h"
 #include "node/coordinator/linearizable/paxos_driver.h"
 #include "node/registers/rehearsal.h"
 #include "ring/bucket.h"
@@ -29,8 +28,7 @@ class Applies {
     bool has_large_changes = false;  ///< see EpochContents::has_large_changes
     registers::RecordUses* uses = nullptr;
   };
-  void start(const Start& start, const Now& now) { admit(coordinated_, start, now); }
-  void read_as_guest(const Start& start, const Now& now) { admit(guests_, start, now); }
+  void start(const Start& start, const Now& now);
   /// See registers::rehearse().
   void rehearse(const Start& start, const registers::StoredRecord& stored, const Now& now) const;
   /// Updates all copies of a register to the newest contents. Call this when the copies differ.
@@ -65,27 +63,20 @@ class Applies {
   [[nodiscard]] std::size_t size() const { return shared_.calls + shared_.watches.size(); }
 
  private:
-  using ByKey = std::unordered_map<Bytes, std::uint64_t>;
   struct Slot {
-    std::variant<std::monostate, PaxosDriver, GuestDriver> storage;
-    Driver* driver = nullptr;  // points into `storage`
-    ByKey* index = nullptr;    // the map that lists this slot
-    void reset() {}            // add() overwrites all members
+    std::optional<PaxosDriver> driver;
+    void reset() {}  // add() overwrites the driver
   };
 
-  void admit(ByKey& index, const Start& start, const Now& now);
-  void add(ByKey& index, BytesView key, Caller caller, registers::Call call, const Now& now);
-  [[nodiscard]] PaxosDriver& paxos(std::uint64_t id) {
-    return std::get<PaxosDriver>(slots_.find(id)->storage);
-  }
+  void add(BytesView key, Caller caller, registers::Call call, const Now& now);
   /// Gives an event to a driver that still exists. Frees the slot if the driver closes.
   template <class Event>
   void tell(std::uint64_t id, const Event& event) {
-    const Slot* slot = slots_.find(id);
+    Slot* slot = slots_.find(id);
     if (slot == nullptr) return;
     event(*slot->driver);
     if (!slot->driver->is_closed()) return;
-    slot->index->erase(slot->driver->subject().key);
+    by_key_.erase(slot->driver->subject().key);
     slots_.release(id);
   }
 
@@ -93,9 +84,7 @@ class Applies {
   Driver::Shared shared_;
   PaxosDriver::Room room_;
   Slab<Slot> slots_;
-  // A register may have a driver of each kind at the same time.
-  ByKey coordinated_;
-  ByKey guests_;
+  std::unordered_map<Bytes, std::uint64_t> by_key_;
 };
 
 }  // namespace coterie::coordinator

@@ -207,15 +207,6 @@ void Driver::shed_reads() {
   });
 }
 
-void Driver::dismiss_all() {
-  for (const Caller& caller : std::exchange(callers_, {})) {
-    --shared_.calls;
-    parts_.outbox.fail(*caller.client, {.code = ErrorCode::not_owner,
-                                        .message = "the first owner must serve this read"});
-  }
-  close();
-}
-
 void Driver::end(const Caller& caller, const Error& error) {
   --(caller.client ? shared_.calls : shared_.repairs);
   const Answering answering(parts_, caller.waits);

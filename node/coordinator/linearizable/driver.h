@@ -79,8 +79,6 @@ class Driver {
   void give_up_all(const Error& error);
   /// Refuses the waiting reads if memory is short, because a round holds all their answers.
   void shed_reads();
-  /// Tells all clients to ask elsewhere, and closes. This does not count as a failure.
-  void dismiss_all();
   /// Gives the requests to the preferred coordinator, if that is another node and takes them.
   void pass_on_all(const Now& now);
   void pass_on_or_give_up(registers::RequestNumber request, const Now& now);

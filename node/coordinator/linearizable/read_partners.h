@@ -6,7 +6,6 @@
 
 #include "base/limits.h"
 #include "node/coordinator/common/parts.h"
-#include "node/registers/proposer.h"
 
 namespace coterie::coordinator {
 
@@ -14,10 +13,12 @@ namespace coterie::coordinator {
 /// have answered first in recent races are preferred.
 class ReadPartners {
  public:
-  /// Returns the owners that the next read need not ask. `unlikely` are those that may not answer.
+  /// Returns true if the next read should be a *race*, which asks all owners.
+  [[nodiscard]] bool is_race() { return ++reads_ % limits::register_race_period == 0; }
+
+  /// Returns the owners that a read need not ask. `unlikely` are those that may not answer.
   [[nodiscard]] transition::Places spare(const Owners& owners, transition::Places unlikely,
-                                         const registers::Proposer& proposer) {
-    if (++reads_ % limits::register_race_period == 0) return 0;
+                                         const transition::PlaceQuorum& quorum) const {
     transition::Places late = 0;
     for (std::size_t place = 0; place < owners.count; ++place) {
       if (std::ranges::binary_search(late_, owners.nodes[place])) late |= 1U << place;
@@ -27,17 +28,16 @@ class ReadPartners {
     for (const transition::Places kind : {unlikely, late, others}) {
       for (std::size_t place = owners.count; place-- > 0;) {
         const transition::Places owner = (1U << place) & kind & others & ~spared;
-        if (owner != 0 && proposer.can_do_without(spared | owner)) spared |= owner;
+        if (owner != 0 && quorum.is_reachable_without(spared | owner)) spared |= owner;
       }
     }
     return (unlikely & others & ~spared) == 0 ? spared : 0;
   }
 
-  /// Notes a read that has got its majority. `unheard` are the owners that have not answered it.
-  /// A read is a race if it has asked all owners.
-  void note(const Owners& owners, transition::Places unheard, bool is_race, Duration took) {
-    latency_.add(took);
-    if (!is_race) return;
+  /// Notes how long a read has waited for its majority.
+  void note_time(Duration took) { latency_.add(took); }
+  /// `unheard` are the owners that had not answered when a race had its majority.
+  void note_race(const Owners& owners, transition::Places unheard) {
     if (late_.size() >= limits::register_late_owners) late_.clear();
     for (std::size_t place = 0; place < owners.count; ++place) {
       const NodeId node = owners.nodes[place];

@@ -72,8 +72,9 @@ Round::Orders Round::ask(const Orders& orders, Instant now) {
   const Instant sent = parts_.options.running_now ? parts_.options.running_now() : now;
   late_at_ = sent + stretched(limits::register_patience);
   hedge_at_ = std::min(sent + shared_.partners.patience(), late_at_);
-  const bool may_spare = orders.ask == Ask::read && copy_ != Copy::unreadable;
-  spared_ = may_spare ? shared_.partners.spare(owners_, unlikely_, proposer_) : 0;
+  const bool may_spare =
+      orders.ask == Ask::read && copy_ != Copy::unreadable && !shared_.partners.is_race();
+  spared_ = may_spare ? shared_.partners.spare(owners_, unlikely_, proposer_.quorum()) : 0;
   wake_at(spared_ == 0 ? late_at_ : hedge_at_);
   for (std::size_t page = 0; page < std::max<std::size_t>(orders.pages.size(), 1); ++page) {
     const auto message = shared_.messages.take(parts_.options.operations);
@@ -252,7 +253,8 @@ Round::Orders Round::time_out() {
 }
 
 void Round::finish(Instant now) {
-  if (asked_ == Ask::read) shared_.partners.note(owners_, awaited_, spared_ == 0, now - asked_at_);
+  if (asked_ == Ask::read) shared_.partners.note_time(now - asked_at_);
+  if (asked_ == Ask::read && spared_ == 0) shared_.partners.note_race(owners_, awaited_);
   full_.use_reserve(false);
   stop();
 }

@@ -75,7 +75,6 @@ class Round {
   [[nodiscard]] const wire::ReplicaScope& scope() const { return scope_; }
   /// Returns the flushes of the bucket as find_owners() has found them.
   [[nodiscard]] const FlushState& flush() const { return flush_; }
-  [[nodiscard]] bool has_own_copy() const { return copy_ != Copy::unreadable; }
   [[nodiscard]] bool is_refused() const { return is_refused_; }
   [[nodiscard]] bool awaits(std::size_t place) const { return (awaited_ >> place & 1) != 0; }
   [[nodiscard]] bool spares(std::size_t place) const { return (spared_ >> place & 1) != 0; }

@@ -43,7 +43,7 @@ service::LocalClient::Call Reach::call(Context& context, const Database& databas
   if (database.may_spread && (size() > 1 || has_open_end_)) {
     out.transaction_keys = std::clamp<std::size_t>(size(), 1, limits::transaction_keys);
   }
-  out.is_plain_read = out.only_reads && out.transaction_keys == 0;
+  out.is_plain_read = out.only_reads && !(has_open_end_ && database.may_spread);
   return out;
 }
 

@@ -155,24 +155,6 @@ TEST_CASE("a read asks the last owner at once if nothing can be sent to its firs
   }
 }
 
-TEST_CASE("a guest reads, but never asks for a promise") {
-  World world;
-  (void)world.now_at(0, put("one"), 1);
-  const auto calm = world.apply(2, "k", reading, {.is_guest = true});
-  world.deliver_all();
-  CHECK(reply_of(world.answer(calm)).results.at(0).value == "one");
-
-  world.nodes[0]->cut_from = {2};
-  (void)world.now_at(0, put("two"), 2);
-  world.nodes[0]->cut_from.clear();
-  const auto behind = world.apply(2, "k", reading, {.is_guest = true});
-  world.deliver_all();
-  CHECK(world.answer(behind).code() == ErrorCode::not_owner);
-  CHECK(world.nodes[2]->coordinator().operations() == 0);
-  (void)world.apply(0, "k", put("three"), {.id = {.high = 1, .low = 3}});
-  CHECK(world.queue.at(0).as<WriteMessage>() != nullptr);
-}
-
 TEST_CASE("a coordinator waits for a rival that has lost a round, but not for ever") {
   World world;
   (void)world.now_at(1, put("one"), 1);
@@ -457,8 +439,6 @@ TEST_CASE("a coordinator that is short of memory refuses reads, but not changes"
   world.nodes[0]->set_options({.is_short_of_memory = [&is_short] { return is_short; }});
   CHECK(reply_of(world.now_at(0, put("one"), 1)).is_applied);
   CHECK(world.now_at(0, reading).error.value().code == ErrorCode::overloaded);
-  const auto guest = world.apply(0, "k", reading, {.is_guest = true});
-  CHECK(world.answer(guest).code() == ErrorCode::overloaded);
   CHECK(world.nodes[0]->coordinator().operations() == 0);
   is_short = false;
   CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");

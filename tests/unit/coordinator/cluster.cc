@@ -584,7 +584,6 @@ std::uint64_t Cluster::apply(std::size_t at, BytesView partition_key, const wire
         .answered_through = options.answered_through,
         .age_ms = options.age_ms,
         .until_revision = options.until_revision};
-    if (options.is_guest) return coordinator.read_as_guest(request, key(partition_key), call, now);
     coordinator.apply(request, key(partition_key), call, now);
   });
 }

@@ -253,7 +253,6 @@ struct ApplyOptions {
   std::uint32_t age_ms = 0;
   std::uint64_t until_revision = 0;
   Duration deadline = std::chrono::seconds(1);
-  bool is_guest = false;
 };
 
 struct GetOptions {

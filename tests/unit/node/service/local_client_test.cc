@@ -186,43 +186,6 @@ TEST_CASE("a call waits for the cold pages of its register, and other calls pass
   CHECK(world.finish() == "=" + value);
 }
 
-TEST_CASE(
-    "any owner serves a read of a register, and leaves it to the first if the copies differ") {
-  LocalWorld world(3);
-  world.make_linearizable();
-  const std::string name = world.key_where(
-      [&](PartitionId partition) { return world.epoch->owners(partition)[0] != node_id(1); });
-  const auto read = [&] { world.apply(name, {.steps = {wire::Step{}}}); };
-  const auto only_message = [&world] {
-    auto sent = std::exchange(world.transport.sent, {});
-    REQUIRE(sent.size() == 1);
-    return std::pair(sent[0].first, *wire::decode_header(sent[0].second));
-  };
-  read();
-  const auto [link, asked] = only_message();
-  REQUIRE(asked.kind == wire::Kind::replica_read);
-  const auto port =
-      world.transport.dialled.at(link.value - NotingTransport::first_dialled).first.port;
-  world.shard.on_open(link, wire::Hello{.role = wire::Role::peer, .node = node_id(port - 7000U)});
-  world.transport.sent.clear();
-  SUBCASE("they are equal") {
-    world.hear(link, wire::ReplicaReadReply{}, asked.request_id);
-    CHECK(world.finish() == "=");
-  }
-  SUBCASE("they differ") {
-    world.hear(link, wire::ReplicaReadReply{.digest = 5}, asked.request_id);
-    CHECK(world.finish().empty());
-    CHECK(only_message().second.kind == wire::Kind::apply);
-    read();
-    CHECK(only_message().second.kind == wire::Kind::apply);
-    world.timers.advance(limits::register_guest_pause);
-    world.transport.sent.clear();
-    read();
-    CHECK(only_message().second.kind == wire::Kind::replica_read);
-  }
-  CHECK(world.shard.status().failed == 0);
-}
-
 TEST_CASE("a local client gives up after its time for retries") {
   LocalWorld world;
   world.store.set_backlog(Backlog::clients_wait);

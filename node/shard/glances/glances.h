@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "node/common/alarm.h"
+#include "node/coordinator/linearizable/read_partners.h"
+#include "node/registers/glance.h"
+#include "node/service/service.h"
+#include "node/shard/glances/questions.h"
+
+namespace coterie::glances {
+
+/// Serves the reads that the Service hands to a guest. A read gets at most two glances: one with
+/// the fewest owners, and one with all. Then it is dismissed with not_owner, so that its caller
+/// sends it to the coordinator. Used by the shard's thread.
+class Glances {
+ public:
+  struct Parts {
+    Questions::Parts questions;
+    std::uint16_t shards = 1;
+    ClampedClock& clock;
+    Timers& timers;
+    PeerLinks& links;
+    service::Placements& placements;
+    service::Service& service;
+    std::function<bool()> is_short_of_memory = {};  ///< may be empty
+  };
+
+  explicit Glances(Parts parts);
+
+  void set_view(std::shared_ptr<const RingView> view);
+  /// The read is answered in a later event.
+  void add(service::GuestRead read);
+  [[nodiscard]] Questions& questions() { return questions_; }
+  /// Returns how many glances were repeated because an owner was late.
+  [[nodiscard]] std::uint64_t hedges() const { return hedges_; }
+
+ private:
+  using Subject = registers::Glance::Subject;
+  /// The reads that share one glance. They have the same register.
+  struct Group {
+    std::vector<registers::Queued> calls;
+    service::GuestRead first;  // its call has moved to `calls`
+    registers::Glance glance;
+    std::size_t subjects = 0;
+    std::size_t awaited = 0;  // the votes that have not come
+    bool is_decided = false;
+    std::size_t held_bytes = 0;  // as counted in held_bytes_
+    bool is_second = false;
+    bool is_race = false;  // true if it asks all owners
+    Instant began;
+    Instant late_at = Instant::max();
+    coordinator::Waits waits;
+    void reset() { calls.clear(); }
+  };
+
+  void begin_all();
+  void form_groups();
+  [[nodiscard]] bool begin(std::uint64_t id, Group& group);
+  [[nodiscard]] bool add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
+                                 std::vector<Subject>& subjects);
+  void ask(std::uint64_t id, Group& group, std::size_t subject, std::uint64_t flush_step);
+  void on_vote(const Questions::Ticket& ticket, const registers::Glance::Vote* vote);
+  void note_success(const Group& group, std::size_t last_subject);
+  void end_decided();
+  void look_at_late();
+  void repeat(std::uint64_t id);
+  void answer(std::uint64_t id);
+  void dismiss(std::uint64_t id);
+  void release(std::uint64_t id);
+  [[nodiscard]] PartitionId partition_of(const Subject& subject) const;
+
+  Parts parts_;
+  std::shared_ptr<const RingView> view_;
+  std::vector<NodeId> older_;  // the nodes that do not know glances, sorted
+  Questions questions_;
+  coordinator::ReadPartners partners_;
+  std::vector<service::GuestRead> added_;
+  coordinator::Slab<Group> groups_;
+  std::vector<std::uint64_t> due_;      // the groups whose glance has yet to begin
+  std::vector<std::uint64_t> decided_;  // those whose glance is no longer open
+  std::size_t subjects_ = 0;
+  std::size_t held_bytes_ = 0;
+  std::uint64_t hedges_ = 0;
+  Alarm begin_due_;
+  Alarm late_due_;
+};
+
+}  // namespace coterie::glances

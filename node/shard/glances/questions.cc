@@ -1,0 +1,124 @@
+#include "node/shard/glances/questions.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/spare_buffers.h"
+#include "base/wire/stretched.h"
+#include "node/replica/register_votes.h"
+#include "node/shard/glances/limits.h"
+
+namespace coterie::glances {
+namespace {
+
+using Vote = registers::Glance::Vote;
+
+/// Returns a copy, which is aligned as wire::decode() needs it.
+Bytes body_of(BytesView frame) {
+  return Bytes(frame.substr(wire::header_bytes));
+}
+
+}  // namespace
+
+Questions::Questions(Parts parts, Listener listener)
+    : parts_(std::move(parts)),
+      listener_(std::move(listener)),
+      own_(parts_.run, parts_.store, parts_.replicas) {}
+
+void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
+                    const wire::ReplicaRead& question) {
+  if (owner.node == parts_.self && owner.shard == parts_.shard) return ask_self(ticket, question);
+  auto open = std::ranges::find_if(unsent_, [&owner](const Message& each) {
+    return each.to == owner && each.asked.size() < wire::Glance::questions_most;
+  });
+  if (open == unsent_.end()) open = unsent_.insert(open, {.to = owner, .heard = heard_[owner]});
+  open->asked.push_back({ticket, !question.digest_only});
+  open->glance.questions.push_back(question);
+}
+
+/// The copy is read at the moment of the glance, so its vote needs no positions.
+void Questions::ask_self(const Ticket& ticket, const wire::ReplicaRead& question) {
+  auto copy = own_.read(question);
+  if (!copy) return listener_.on_vote(ticket, nullptr);
+  const LogPosition position = copy->rests.position;
+  const bool is_durable = parts_.gate.is_durable(position, Durability::commit);
+  if (copy->record.size() > limits::glance_record_bytes && (ticket.subject != 0 || !is_durable)) {
+    const Vote large{.digest = copy->digest, .is_too_large = true};
+    return listener_.on_vote(ticket, &large);
+  }
+  const auto vote = [this, ticket](const CopyRead& read) {
+    const Vote own{.digest = read.digest,
+                   .record = read.record,
+                   .floor = replica::register_floor(read.rests.generation)};
+    listener_.on_vote(ticket, &own);
+  };
+  if (is_durable) {
+    vote(*copy);
+    return give_back(std::move(copy->record));
+  }
+  parts_.gate.call(position, lifeline_.guard([this, vote, read = *std::move(copy)] {
+    vote(read);
+    listener_.after_votes();
+  }));
+}
+
+void Questions::send() {
+  for (Message& each : std::exchange(unsent_, {})) {
+    Bytes frame = wire::encode(std::exchange(each.glance, {}), {});
+    const auto message = std::make_shared<const Message>(std::move(each));
+    if (transmit(message, std::move(frame))) continue;
+    for (const Asked& asked : message->asked) listener_.on_vote(asked.ticket, nullptr);
+  }
+}
+
+bool Questions::transmit(const std::shared_ptr<const Message>& message, Bytes frame) {
+  if (message->to.node != parts_.self) {
+    const auto done = [this, message](const Result<BytesView>& body) {
+      --in_flight_;
+      on_reply(*message, body);
+    };
+    const bool is_sent =
+        in_flight_ < limits::glance_messages &&
+        parts_.calls.ask_for_client(message->to, std::move(frame),
+                                    stretched(limits::register_patience), lifeline_.guard(done));
+    if (is_sent) ++in_flight_;
+    return is_sent;
+  }
+  const auto serve = [message, asker = parts_.shard, body = body_of(frame)](Questions& there) {
+    const auto glance = wire::decode<wire::Glance>(body).value_or(wire::Glance());
+    const OwnVotes::Reply reply = there.own_.answer(glance, {}, false);
+    Task deliver = [message, votes = body_of(reply.frame)](Questions& here) {
+      here.on_reply(*message, votes);
+    };
+    there.parts_.gate.call(reply.rests_on, [&there, asker, deliver = std::move(deliver)] {
+      (void)there.parts_.post(asker, deliver);
+    });
+  };
+  return parts_.post(message->to.shard, serve);
+}
+
+void Questions::on_reply(const Message& message, const Result<BytesView>& body) {
+  wire::GlanceReply reply;
+  if (body) reply = wire::decode<wire::GlanceReply>(*body).value_or(wire::GlanceReply());
+  if (reply.votes.size() == message.asked.size()) {
+    heard_[message.to] = registers::LogMark{reply.run, reply.position};
+  } else {
+    reply.votes.assign(message.asked.size(), {});
+  }
+  for (std::size_t i = 0; i < message.asked.size(); ++i) {
+    const wire::GlanceReply::Vote& given = reply.votes[i];
+    const bool has_record = message.asked[i].wants_record && !given.is_too_large;
+    const Vote vote{.digest = given.digest,
+                    .record = has_record ? std::optional(given.record) : std::nullopt,
+                    .is_too_large = given.is_too_large,
+                    .floor = replica::register_floor(given.generation),
+                    .changed = {reply.run, given.changed},
+                    .heard = message.heard};
+    listener_.on_vote(message.asked[i].ticket, given.is_given ? &vote : nullptr);
+  }
+  listener_.after_votes();
+}
+
+}  // namespace coterie::glances

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "base/lifeline.h"
+#include "node/peers/peer_calls.h"
+#include "node/registers/glance.h"
+#include "node/shard/copies/durable_gate.h"
+#include "node/shard/glances/own_votes.h"
+
+namespace coterie::glances {
+
+/// Takes the questions of one shard's glances to the owners, and brings back their votes. All
+/// questions of a turn to one shard share a message. Used by the shard's thread.
+class Questions {
+ public:
+  /// Says for which glance, register and owner a vote is meant.
+  struct Ticket {
+    std::uint64_t glance = 0;
+    std::size_t subject = 0;
+    std::size_t place = 0;
+    NodeId node;
+  };
+  using Task = std::function<void(Questions&)>;
+  struct Parts {
+    NodeId self;
+    RunId run;
+    ShardIndex shard;
+    const Store& store;
+    LocalReplicas& replicas;
+    DurableGate& gate;
+    PeerCalls& calls;
+    /// Runs a task on another shard of this node. Returns false if its mailbox is full.
+    std::function<bool(ShardIndex, Task)> post;
+  };
+  struct Listener {
+    /// The vote is null if the owner has refused, or cannot be asked. A vote may also never come.
+    std::function<void(const Ticket&, const registers::Glance::Vote*)> on_vote;
+    /// Is called after the votes of one event, unless they have come within ask() or send().
+    std::function<void()> after_votes;
+  };
+
+  Questions(Parts parts, Listener listener);
+
+  /// The question's key must stay valid until send(). This shard's own copy is read at once.
+  void ask(const PeerLinks::Target& owner, const Ticket& ticket, const wire::ReplicaRead& question);
+  void send();
+  void forget_positions() { heard_.clear(); }
+  [[nodiscard]] OwnVotes& own_votes() { return own_; }
+
+ private:
+  struct Asked {
+    Ticket ticket;
+    bool wants_record = false;
+  };
+  struct Message {
+    PeerLinks::Target to;
+    wire::Glance glance = {};
+    std::vector<Asked> asked = {};
+    registers::LogMark heard = {};
+  };
+
+  void ask_self(const Ticket& ticket, const wire::ReplicaRead& question);
+  [[nodiscard]] bool transmit(const std::shared_ptr<const Message>& message, Bytes frame);
+  void on_reply(const Message& message, const Result<BytesView>& body);
+
+  Parts parts_;
+  Listener listener_;
+  OwnVotes own_;
+  std::vector<Message> unsent_;
+  std::map<PeerLinks::Target, registers::LogMark> heard_;  // from each shard's last reply
+  std::size_t in_flight_ = 0;                              // the messages to other nodes
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::glances
