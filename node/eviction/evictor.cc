@@ -135,7 +135,12 @@ bool Evictor::begin(const Write& write) {
 }
 
 void Evictor::delay(const Write& write, Instant until, std::move_only_function<void()> resume) {
-  paces_[write.bucket].pacer.delay(write.bytes, until, std::move(resume));
+  // The low bits tell the shards apart.
+  const auto now_ms =
+      static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
+  const Shard::Options& self = shard_.options();
+  const std::uint64_t ticket = (now_ms << 16) + (self.node.low + self.shard.value) % 65535 + 1;
+  paces_[write.bucket].pacer.delay(write.bytes, until, ticket, std::move(resume));
 }
 
 std::uint64_t Evictor::leftover_bytes() const {
@@ -188,6 +193,7 @@ bool Evictor::step_caches() {
     own.waiting_bytes = pace.pacer.waiting_bytes();
     own.saved_bytes = pace.pacer.saved_bytes();
     own.coming_bytes = pace.pacer.coming_bytes();
+    own.ticket = pace.pacer.ticket();
     std::vector<HeardPortion> portions{{.portion = &own}};
     for (const Posted& other : others) {
       if (other.at < heard_since_) continue;
@@ -223,7 +229,12 @@ std::uint64_t Evictor::room_for(const Bucket& bucket, const Assessment& assessme
   // Far above its limit, a bucket takes half as much as it loses.
   if (assessment.bytes >= most) return freed_bytes / 2;
   // Once a bucket is half full, its keys show which shards get the writes.
-  const std::size_t writers = assessment.bytes < most / 2 ? alive_shards_ : assessment.holders;
+  std::size_t writers = assessment.bytes < most / 2 ? alive_shards_ : assessment.holders;
+  // If many large writes saved up side by side, they would empty the bucket before any began.
+  if (assessment.saved_bytes > bucket.max_bytes / 100 * limits::eviction_ahead_percent) {
+    if (!assessment.has_first_ticket) return 0;
+    writers = 1;
+  }
   const std::size_t parts = std::max<std::size_t>(writers, 1) * limits::eviction_lag_steps;
   return (most - std::min(most, kept_bytes + assessment.coming_bytes)) / parts + 1;
 }

@@ -27,9 +27,10 @@ class Pacer {
     start(bytes);
     return true;
   }
-  /// Keeps a write until there is room, or until the time `until`.
-  void delay(std::size_t bytes, Instant until, Resume resume) {
-    held_.push_back({.bytes = bytes, .until = until, .resume = std::move(resume)});
+  /// Keeps a write until there is room, or until the time `until`. See Portion for `ticket`.
+  void delay(std::size_t bytes, Instant until, std::uint64_t ticket, Resume resume) {
+    held_.push_back(
+        {.bytes = bytes, .until = until, .ticket = ticket, .resume = std::move(resume)});
   }
   void end(std::size_t bytes) {
     running_bytes_ -= bytes;
@@ -66,12 +67,14 @@ class Pacer {
   }
   /// Returns the size of the writes that have begun, and that the reports may not show yet.
   [[nodiscard]] std::uint64_t coming_bytes() const { return announced_bytes() + ended_.sum(); }
+  [[nodiscard]] std::uint64_t ticket() const { return held_.empty() ? 0 : held_.front().ticket; }
   [[nodiscard]] bool is_idle() const { return held_.empty() && running_bytes_ == 0; }
 
  private:
   struct Held {
     std::size_t bytes = 0;
     Instant until;
+    std::uint64_t ticket = 0;
     Resume resume;
   };
 

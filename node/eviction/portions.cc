@@ -38,6 +38,7 @@ bool read_portion(ByteReader& reader, Portion& portion) {
   portion.waiting_bytes = reader.varint();
   portion.saved_bytes = reader.varint();
   portion.coming_bytes = reader.varint();
+  portion.ticket = reader.varint();
   for (unsigned left = reader.u8(); left > 0 && reader.ok(); --left) {
     const Slice slice{
         .oldest_ms = reader.varint(), .newest_ms = reader.varint(), .bytes = reader.varint()};
@@ -72,6 +73,7 @@ Bytes encode(const Report& report) {
     writer.varint(portion.waiting_bytes);
     writer.varint(portion.saved_bytes);
     writer.varint(portion.coming_bytes);
+    writer.varint(portion.ticket);
     writer.u8(static_cast<std::uint8_t>(portion.slices.size()));
     for (const Slice& slice : portion.slices) {
       writer.varint(slice.oldest_ms);
@@ -95,7 +97,8 @@ std::optional<Report> decode_report(BytesView bytes) {
 }
 
 Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_bytes) {
-  Assessment assessment;
+  const std::uint64_t ticket = portions.front().portion->ticket;
+  Assessment assessment{.has_first_ticket = ticket != 0};
   std::uint64_t waiting_bytes = 0;
   for (const HeardPortion& heard : portions) {
     assessment.bytes += heard.portion->bytes;
@@ -104,10 +107,13 @@ Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_byte
     waiting_bytes += heard.portion->waiting_bytes;
     assessment.saved_bytes += heard.portion->saved_bytes;
     assessment.coming_bytes += heard.portion->coming_bytes;
+    if (heard.portion->ticket != 0 && heard.portion->ticket < ticket) {
+      assessment.has_first_ticket = false;
+    }
     if (!heard.portion->slices.empty()) assessment.has_victims = true;
   }
   const std::uint64_t ahead_bytes =
-      std::min(assessment.saved_bytes, max_bytes / 2) +
+      assessment.saved_bytes +
       std::min(waiting_bytes, max_bytes / 100 * limits::eviction_ahead_percent);
   max_bytes -= std::min(ahead_bytes, max_bytes);
   if (assessment.bytes <= max_bytes) return assessment;

@@ -35,6 +35,7 @@ struct Portion {
   std::uint64_t waiting_bytes = 0;
   std::uint64_t saved_bytes = 0;
   std::uint64_t coming_bytes = 0;
+  std::uint64_t ticket = 0;  ///< of the first waiting write, or 0; an older write has a lower one
   std::vector<Slice> slices = {};
 
   bool operator==(const Portion&) const = default;
@@ -65,6 +66,7 @@ struct Assessment {
   std::uint64_t coming_bytes = 0;  ///< the sum of Portion::coming_bytes
   std::uint64_t owed_bytes = 0;    ///< what the asking shard must evict, with the keys that leave
   std::size_t holders = 0;         ///< the number of portions that are not empty
+  bool has_first_ticket = false;   ///< true if the oldest waiting write is at the asking shard
   bool has_victims = false;        ///< false if no shard has anything to evict
 };
 /// Finds the age above which all keys must go, so that the bucket fits into `max_bytes`. The first

@@ -82,10 +82,10 @@ class Caches(unittest.TestCase):
                 self.settles(db)
                 self.assertFalse(client.exists("unread"))
 
-    def flood(self, commands):
+    def flood(self, commands, connections=1):
         """Sends the commands to all nodes at once. Returns the sizes that the bucket has had."""
         client = self.cache(PLAIN)
-        ports = self.cluster.redis_ports
+        ports = self.cluster.redis_ports * connections
         floods = [redis.Connection("127.0.0.1", port, socket_timeout=PATIENCE) for port in ports]
         for flood in floods:
             self.addCleanup(flood.disconnect)
@@ -110,8 +110,9 @@ class Caches(unittest.TestCase):
     def test_large_writes_wait_for_their_room(self):
         def tenth():
             return [word for _ in range(ROOM // 10) for word in (f"cold:{next(NUMBERS)}", VALUE)]
-        sizes = self.flood(lambda: [("MSET", *tenth()) for _ in range(6)])
+        sizes = self.flood(lambda: [("MSET", *tenth()) for _ in range(2)], connections=3)
         self.assertLessEqual(max(sizes), 1.1 * LIMIT)
+        self.settles(PLAIN)
 
     def test_a_new_limit_evicts_keys_that_nobody_has_used_since(self):
         for db in (PLAIN, ATOMIC):

@@ -15,7 +15,7 @@ struct Paced {
   }
   void delay(char name, std::size_t bytes, Duration until = 900ms) {
     REQUIRE_FALSE(pacer.begin(bytes));
-    pacer.delay(bytes, Instant(until), [this, name] { resumed += name; });
+    pacer.delay(bytes, Instant(until), 1, [this, name] { resumed += name; });
   }
 
   Pacer pacer;

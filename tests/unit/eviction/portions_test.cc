@@ -49,6 +49,16 @@ TEST_CASE("eviction makes all the room that a large write has saved up") {
   CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 30, .saved_bytes = 300}, 1000) == 330);
 }
 
+TEST_CASE("the shard with the oldest waiting write has the first ticket") {
+  const auto is_first = [](std::uint64_t own, std::uint64_t other) {
+    const std::vector<Portion> both{{.ticket = own}, {.ticket = other}};
+    const std::vector<HeardPortion> heard{{.portion = both.data()}, {.portion = &both[1]}};
+    return assess(heard, 1000).has_first_ticket;
+  };
+  CHECK((is_first(5, 0) && is_first(5, 6)));
+  CHECK_FALSE((is_first(0, 0) || is_first(6, 5)));
+}
+
 TEST_CASE("a report survives its encoding, and impossible ages are refused") {
   Report report{.node = {1, 2}, .shard = ShardIndex{3}, .division = 4, .portions = {old_keys, {}}};
   const Bytes encoded = encode(report);
