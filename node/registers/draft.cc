@@ -90,23 +90,36 @@ bool Draft::keeps_journal() const {
 }
 
 void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
+  if (may_read(count, elements)) tree_.probe(first, first + count);
+}
+
+void Draft::want_each(std::size_t first, std::span<const std::size_t> offsets) {
+  if (!may_read(offsets.size(), offsets.size())) return;
+  // Records that are this near each other mostly share a page.
+  constexpr std::size_t near = 4;
+  for (std::size_t from = 0, to = 1; from < offsets.size(); from = to++) {
+    while (to < offsets.size() && offsets[to] - offsets[to - 1] <= near) ++to;
+    tree_.probe(first + offsets[from], first + offsets[to - 1] + 1);
+  }
+}
+
+/// Counts records that the function wants. Returns true if their pages should be fetched now.
+bool Draft::may_read(std::size_t count, std::size_t elements) {
   // A few records lie in a few pages, which at() finds as quickly.
   constexpr std::size_t few = 32;
-  if (count <= few || pages_.error()) return;
+  if (count <= few || pages_.error()) return false;
   std::size_t& wanted = (home_ == nullptr ? this : home_)->wanted_;
   wanted += elements;
   if (wanted > limits::large_change_elements) {
-    return pages_.refuse(
-        {.code = ErrorCode::too_large,
-         .message = "one request may go through at most " +
-                    std::to_string(limits::large_change_elements) +
-                    " elements; work on smaller ranges, or use HSCAN, SSCAN or ZSCAN"});
+    pages_.refuse({.code = ErrorCode::too_large,
+                   .message = "one request may go through at most " +
+                              std::to_string(limits::large_change_elements) +
+                              " elements; work on smaller ranges, or use HSCAN, SSCAN or ZSCAN"});
+  } else if (pages_.is_hurried() &&
+             std::max(count, wanted) * limits::round_lookup_bytes > limits::round_work_bytes / 2) {
+    pages_.count_work(limits::round_work_bytes + 1);
   }
-  if (pages_.is_hurried() &&
-      std::max(count, wanted) * limits::round_lookup_bytes > limits::round_work_bytes / 2) {
-    return pages_.count_work(limits::round_work_bytes + 1);
-  }
-  tree_.probe(first, first + count);
+  return !pages_.error();
 }
 
 void Draft::note_use(RecordUse::Kind kind, BytesView sort_key, std::uint64_t expires_ms) {

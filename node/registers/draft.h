@@ -76,6 +76,8 @@ class Draft {
   /// are fetched together. Users know these records as so many `elements`. If the change has too
   /// many, it is stuck at once.
   void want(std::size_t first, std::size_t count, std::size_t elements);
+  /// Like want(), for single records. `offsets` must ascend, and count from index `first`.
+  void want_each(std::size_t first, std::span<const std::size_t> offsets);
   /// Removes a record. Returns false if there was no such record.
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
@@ -207,6 +209,7 @@ class Draft {
 
   void erase(BytesView from, BytesView to);
   void expire(const RegisterEntry& entry);
+  [[nodiscard]] bool may_read(std::size_t count, std::size_t elements);
   void note_lookup();
   void note_write();
   [[nodiscard]] bool keeps_journal() const;

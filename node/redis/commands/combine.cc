@@ -131,8 +131,17 @@ class Combiner {
       first.members.want_all();
     }
     std::size_t looks = 0;
-    for (std::size_t i = 0; i < first.members.size() && (limit == 0 || kept.size() < limit); ++i) {
-      const Members::Entry member = first.members.at(i);
+    // Lookups go on after a missing page, but at() does not. So it reads ahead, in growing steps.
+    std::vector<Members::Entry> members;
+    for (std::size_t i = 0; i < first.size && (limit == 0 || kept.size() < limit); ++i) {
+      if (i == members.size()) {
+        const std::size_t end = limit == 0 ? first.size : 2 * i + 1;
+        while (members.size() < std::min(end, first.members.size())) {
+          members.push_back(first.members.at(members.size()));
+        }
+        if (first.members.size() == 0) return {};
+      }
+      const Members::Entry member = members[i];
       // Each member is looked for in a few sets, usually. That must not multiply without a bound.
       if (!may_look_at(std::max(i, looks / 4))) return {};
       double score = nan_to_zero(first.score(member.value));

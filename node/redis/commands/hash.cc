@@ -35,14 +35,25 @@ std::optional<Hash::Field> Hash::at(std::size_t index) const {
   return body && body->expires_ms == timer.expires_ms ? body : std::nullopt;
 }
 
+void Hash::want_each(std::span<const std::size_t> indexes) const {
+  elements_.want_each(indexes);
+  if (!has_timers() || indexes.size() < 2) return;
+  std::vector<BytesView> timers;
+  for (const std::size_t index : indexes) timers.push_back(elements_.at(index).key);
+  if (elements_.empty()) return;
+  // Unlike at(), these lookups go on after a missing page.
+  for (const BytesView timer : timers) {
+    if (timer.starts_with(hashes::timer_mark)) (void)body_of(hashes::timer_in(timer).name);
+  }
+}
+
 std::vector<Hash::Field> Hash::all() const {
   std::vector<Field> fields;
   const std::size_t count = size();
   // If most bodies have expired, it is cheaper to look up the others one by one.
   const bool wants_bodies = has_timers() && elements_.size() <= 3 * count;
   elements_.want(0, wants_bodies ? elements_.size() : count, wants_bodies ? 2 : 1);
-  fields.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
+  for (std::size_t i = 0; i < count && !elements_.empty(); ++i) {
     if (const auto field = at(i)) fields.push_back(*field);
   }
   return fields;

@@ -26,8 +26,8 @@ class Hash {
   /// Returns nullopt if the field's body is gone, because a node with a clock far ahead removed it.
   [[nodiscard]] std::optional<Field> at(std::size_t index) const;
   [[nodiscard]] std::vector<Field> all() const;
-  /// Says that `count` fields from all over the hash will be read. `count` must not be 0.
-  void want_sample(std::size_t count) const { elements_.want(0, size(), size() / count + 1); }
+  /// Call this before many calls of at(). The indexes must ascend.
+  void want_each(std::span<const std::size_t> indexes) const;
   [[nodiscard]] std::optional<Field> find(BytesView name) const;
   [[nodiscard]] std::optional<BytesView> value_of(BytesView name) const;
   /// Returns about `count` lasting fields and as many expiring ones, from `cursor` on.

@@ -159,9 +159,14 @@ void memory(Invocation& call) {
   const Elements elements = call.data.open(key, present->type);
   const std::size_t size = elements.size();
   samples = samples == 0 ? size : std::min(samples, size);
+  std::vector<std::size_t> indexes;
+  if (samples == size) elements.want(0, size, present->type == Type::sorted_set ? 2 : 1);
+  for (std::size_t i = 0; i < samples && !elements.empty(); ++i)
+    indexes.push_back(i * size / samples);
+  if (samples < size) elements.want_each(indexes);
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < samples; ++i) {
-    const auto element = elements.at(i * size / samples);
+  for (const std::size_t index : indexes) {
+    const auto element = elements.at(index);
     bytes += overhead_bytes + element.key.size() + element.value.size();
   }
   call.reply.count(head_bytes + (samples == 0 ? 0 : bytes * size / samples));

@@ -27,6 +27,8 @@ class List {
   [[nodiscard]] BytesView at(std::size_t index) const { return elements_.at(index).value; }
   /// Call this before a walk over these elements.
   void want(Slice slice) const { elements_.want(slice.first, slice.count); }
+  /// Like want(), if the walk may end early. The elements do not count towards the request's limit.
+  void may_want(Slice slice) const { elements_.want(slice.first, slice.count, SIZE_MAX); }
   void want_all() const { want({.first = 0, .count = size()}); }
 
   /// Adds the elements of a list that is empty.

@@ -41,7 +41,8 @@ void take(Invocation& call, BytesView key, List list, End end, std::optional<std
   const Slice taken{.first = end == End::front ? 0 : size - count, .count = count};
   list.want(taken);
   if (wanted) reply.array(count);
-  for (std::size_t i = 0; i < count; ++i) reply.bulk(list.at(end == End::front ? i : size - 1 - i));
+  for (std::size_t i = 0; i < count && !list.empty(); ++i)
+    reply.bulk(list.at(end == End::front ? i : size - 1 - i));
   list.remove(taken);
   if (count > 0) notify_pop(call, key, end);
 }
@@ -147,7 +148,8 @@ void lrange(Invocation& call) {
   const Slice slice = slice_of(start, stop, list->size());
   list->want(slice);
   call.reply.array(slice.count);
-  for (std::size_t i = slice.first; i < slice.end(); ++i) call.reply.bulk(list->at(i));
+  for (std::size_t i = slice.first; i < slice.end() && !list->empty(); ++i)
+    call.reply.bulk(list->at(i));
 }
 
 void ltrim(Invocation& call) {
@@ -174,10 +176,17 @@ struct Search {
 std::vector<std::size_t> indexes_of(const List& list, const Search& search) {
   const std::size_t size = list.size();
   const std::size_t end = search.most_compared == 0 ? size : std::min(size, search.most_compared);
-  if (search.most_found == 0)
-    list.want({.first = search.is_backward ? size - end : 0, .count = end});
+  // A search that may end early wants its elements in growing steps.
+  constexpr std::size_t first_step = 32;
+  constexpr std::size_t largest_step = 65536;
   std::vector<std::size_t> found;
-  for (std::size_t i = 0, seen = 0; i < end; ++i) {
+  for (std::size_t i = 0, seen = 0, wanted = 0; i < end && !list.empty(); ++i) {
+    if (i == wanted) {
+      wanted =
+          search.most_found == 0 ? end : std::min(end, i + std::clamp(i, first_step, largest_step));
+      const Slice step{.first = search.is_backward ? size - wanted : i, .count = wanted - i};
+      search.most_found == 0 ? list.want(step) : list.may_want(step);
+    }
     const std::size_t index = search.is_backward ? size - 1 - i : i;
     if (list.at(index) != search.value || ++seen <= search.skipped) continue;
     found.push_back(index);

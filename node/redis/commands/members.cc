@@ -50,14 +50,9 @@ std::int64_t read_random_count(Invocation& call, Type type) {
   return count;
 }
 
-/// Returns true if so many random members lie in most pages of their collection.
-bool is_dense(std::size_t size, std::size_t count) {
-  return count >= std::max<std::size_t>(size / 128, 32);
-}
-
 /// Chooses `count` different indexes below `size`, or all of them. The result is sorted.
 std::vector<std::size_t> sample_indexes(std::size_t size, std::size_t count, Random& random) {
-  if (is_dense(size, count)) {
+  if (count > size / 128) {
     std::vector<std::size_t> indexes;
     for (std::size_t index = 0; index < size; ++index) {
       if (random.below(size - index) < count - indexes.size()) indexes.push_back(index);
@@ -165,9 +160,10 @@ Members::Page Members::scan(std::uint64_t cursor, std::size_t count) const {
 }
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
-  if (is_dense(size(), count)) want_sample(count);
+  const auto indexes = sample_indexes(size(), count, random);
+  want_each(indexes);
   std::vector<Entry> chosen;
-  for (const std::size_t index : sample_indexes(size(), count, random)) chosen.push_back(at(index));
+  for (std::size_t i = 0; i < indexes.size() && size() > 0; ++i) chosen.push_back(at(indexes[i]));
   return chosen;
 }
 
@@ -250,10 +246,12 @@ void random_members(Invocation& call, Type type) {
   const std::int64_t count = has_count ? read_random_count(call, type) : 1;
   std::vector<Members::Entry> chosen;
   use_members(call, type, [&](const auto& members) {
-    if (is_dense(members.size(), magnitude(count))) members.want_sample(magnitude(count));
-    for (const std::size_t index : draw_indexes(call, members.size(), count)) {
-      add_member_at(members, index, chosen);
-    }
+    const auto indexes = draw_indexes(call, members.size(), count);
+    auto ascending = indexes;
+    if (count < 0) std::ranges::sort(ascending);
+    members.want_each(ascending);
+    if (members.size() == 0) return;
+    for (const std::size_t index : indexes) add_member_at(members, index, chosen);
   });
   if (call.has_failed) return;
   if (!has_count) return chosen.empty() ? call.reply.null() : call.reply.bulk(chosen[0].name);

@@ -42,8 +42,7 @@ class Members {
   [[nodiscard]] Page scan(std::uint64_t cursor, std::size_t count) const;
   /// Call this before a walk over all members.
   void want_all() const { elements_.want(0, size()); }
-  /// Says that `count` members from all over the collection will be read. `count` must not be 0.
-  void want_sample(std::size_t count) const { elements_.want(0, size(), size() / count + 1); }
+  void want_each(std::span<const std::size_t> indexes) const { elements_.want_each(indexes); }
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
   }

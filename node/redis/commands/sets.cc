@@ -31,7 +31,7 @@ void smembers(Invocation& call) {
   const std::size_t size = set->size();
   set->want_all();
   call.reply.set(size);
-  for (std::size_t i = 0; i < size; ++i) call.reply.bulk(set->at(i).name);
+  for (std::size_t i = 0; i < set->size(); ++i) call.reply.bulk(set->at(i).name);
 }
 
 void smismember(Invocation& call) {

@@ -116,7 +116,7 @@ std::vector<Weighed> elements_to_sort(Invocation& call) {
                        " elements; keep so many in a sorted set");
     }
     if (size > 0) collection->want_all();
-    for (std::size_t i = 0; i < size && !call.data.is_stuck(); ++i)
+    for (std::size_t i = 0; i < size && collection->size() > 0; ++i)
       all.push_back({.text = {}, .name = text_of(collection->at(i))});
   };
   const auto name = [](const auto& member) { return member.name; };

@@ -78,6 +78,10 @@ class Elements {
   /// Call this before a walk over many elements; see Draft::want(). `each` says how many of them
   /// users count as one.
   void want(std::size_t first, std::size_t count, std::size_t each = 1) const;
+  /// The same for single elements, whose indexes must ascend.
+  void want_each(std::span<const std::size_t> indexes) const {
+    if (!empty()) draft_.want_each(begin_, indexes);
+  }
   /// Returns the index of the first element whose key is not less than `element_key`.
   [[nodiscard]] std::size_t position(BytesView element_key) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView element_key) const;

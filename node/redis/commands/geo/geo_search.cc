@@ -147,7 +147,7 @@ std::vector<Found> find_places(Invocation& call, const SortedSet& set, const Que
   std::size_t seen = 0;
   for (const auto [from, to] : cover(query.area)) {
     const std::size_t end = set.rank({.score = to});
-    for (std::size_t i = set.rank({.score = from}); i < end && !call.data.is_stuck(); ++i) {
+    for (std::size_t i = set.rank({.score = from}); i < std::min(end, set.size()); ++i) {
       if (query.takes_any && found.size() == query.most) return found;
       if (++seen > limits::redis_combined_elements) {
         call.fail("ERR a search looks at " + std::to_string(limits::redis_combined_elements) +

@@ -221,9 +221,16 @@ void xpending(Invocation& call) {
   const Slice places =
       group->pending_in(ids, at + 3 < words.size() ? std::optional(words[at + 3]) : std::nullopt);
   std::vector<Pending> found;
-  for (std::size_t i = 0; i < places.count && found.size() < most && !call.data.is_stuck(); ++i) {
-    const Pending pending = group->pending_at(places.first + i);
-    if (idle_ms(call, pending.delivered_ms) >= least_idle_ms) found.push_back(pending);
+  for (std::size_t done = 0; done < places.count && found.size() < most;) {
+    const auto part =
+        group->pending_list({.first = places.first + done, .count = places.count - done},
+                            std::max(most - found.size(), done));
+    if (part.empty()) break;
+    done += part.size();
+    for (const Pending& pending : part) {
+      const bool is_idle = idle_ms(call, pending.delivered_ms) >= least_idle_ms;
+      if (is_idle && found.size() < most) found.push_back(pending);
+    }
   }
   call.reply.array(found.size());
   for (const Pending& pending : found) {

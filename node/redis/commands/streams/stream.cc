@@ -115,7 +115,11 @@ Slice ConsumerGroup::pending_in(IdRange ids, std::optional<BytesView> consumer) 
 }
 
 ConsumerGroup::Pending ConsumerGroup::pending_at(std::size_t place) const {
-  const auto [key, value] = elements_.at(place);
+  return pending_of(elements_.at(place));
+}
+
+ConsumerGroup::Pending ConsumerGroup::pending_of(const Elements::Element& element) const {
+  const auto [key, value] = element;
   if (key.starts_with(streams::held_mark))
     return pending(streams::id_at_end(key)).value_or(Pending{});
   return streams::pending_from(streams::id_at_end(key), value);
@@ -123,10 +127,17 @@ ConsumerGroup::Pending ConsumerGroup::pending_at(std::size_t place) const {
 
 std::vector<ConsumerGroup::Pending> ConsumerGroup::pending_list(Slice places,
                                                                 std::size_t most) const {
-  std::vector<Pending> out;
-  for (std::size_t i = 0; i < std::min(places.count, most) && !elements_.empty(); ++i) {
-    out.push_back(pending_at(places.first + i));
+  const std::size_t count = std::min(places.count, most);
+  elements_.want(places.first, count);
+  // The walk comes first, because only lookups go on after a missing page.
+  std::vector<Elements::Element> walked;
+  for (std::size_t i = 0; i < count && !elements_.empty(); ++i) {
+    walked.push_back(elements_.at(places.first + i));
   }
+  std::vector<Pending> out;
+  if (elements_.empty()) return out;
+  out.reserve(count);
+  for (const Elements::Element& element : walked) out.push_back(pending_of(element));
   return out;
 }
 

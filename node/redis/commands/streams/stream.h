@@ -52,6 +52,7 @@ class ConsumerGroup {
   bool acknowledge(StreamId id);
 
  private:
+  [[nodiscard]] Pending pending_of(const Elements::Element& element) const;
   [[nodiscard]] Bytes prefix(char mark) const;
   [[nodiscard]] Bytes prefix_of_held(BytesView consumer) const;
 

@@ -135,6 +135,22 @@ class Filled {
     return !draft.is_stuck();
   }
 
+  /// Returns how often the command runs if each run gets only the pages that earlier ones missed.
+  int runs_for(BytesView line) {
+    std::set<std::uint64_t> fetched;
+    const auto source = [&](const PageName& page) -> Result<Bytes> {
+      return fetched.contains(page.number) ? pages.at(page.number) : Bytes();
+    };
+    for (int runs = 1;; ++runs) {
+      registers::Draft draft(
+          *decode_register("key", root_),
+          {.page_bytes = page_bytes_, .key = "key", .source = source, .probes = true});
+      answer_to(draft, line);
+      if (draft.pages().missing().empty()) return runs;
+      for (const PageName& page : draft.pages().missing()) fetched.insert(page.number);
+    }
+  }
+
   std::map<std::uint64_t, Bytes> pages;
 
  private:
@@ -205,19 +221,16 @@ TEST_CASE("a transaction fetches many pages in few round trips") {
   CHECK(bucket.stored["one"].pages.size() > 1000);
 }
 
-TEST_CASE("a large sample fetches its pages like a read of the whole collection") {
-  registers::TestBucket bucket;
-  auto large = filling(2000);
-  large.resize(4);
-  transact(bucket, large, true);
-  const auto fetches = [&bucket](const Bytes& line) {
-    bucket.errands.clear();
-    CHECK(transact(bucket, {line}, true).starts_with("*1\r\n*"));
-    return bucket.errands[registers::Errand::Kind::pages];
-  };
-  CHECK(fetches("srandmember s 1000") <= fetches("smembers s"));
-  CHECK(fetches("hrandfield h -1000") <= fetches("hkeys h"));
-  CHECK(transact(bucket, {"zrandmember z 1999"}, true).starts_with("*1\r\n*1999\r\n"));
+TEST_CASE("a command that jumps through a large collection finds many missing pages in one run") {
+  Filled filled(2000, 400);
+  for (const BytesView line :
+       {"srandmember s 1000", "srandmember s -40", "spop s 40", "hrandfield e 1000", "sinter s s",
+        "zdiff 2 z n", "zintercard 2 z n limit 1500", "lpos l none", "lrem l -1 none",
+        "memory usage z samples 0", "memory usage z samples 100", "xpending x g - + 2000 c",
+        "xpending x g idle 9 - + 1 c"}) {
+    CHECK_MESSAGE(filled.runs_for(line) < 60, line);
+  }
+  CHECK(filled.is_enough("srandmember s 33", 80));
 }
 
 TEST_CASE("every command on data ends, whichever page is missing") {
