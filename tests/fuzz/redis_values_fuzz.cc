@@ -19,7 +19,8 @@ namespace {
 /// Runs a script in which `...` are the two texts. It may raise errors, but must not crash.
 void run_with(BytesView script, BytesView first, BytesView second) {
   // Most of the budget counts as used, so that no input takes long.
-  redis::lua::Sandbox sandbox(limits::redis_script_steps - 100'000);
+  redis::lua::Sandbox sandbox;
+  sandbox.begin(limits::redis_script_steps - 100'000, nullptr);
   (void)sandbox.protect([&](lua_State* state) {
     redis::lua::open_message_pack(state);
     redis::lua::open_structs(state);
