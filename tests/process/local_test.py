@@ -17,7 +17,7 @@ import urllib.request
 import redis
 
 import namespaces
-from cluster import ADMIN, BUILD, COTERIE, PATIENCE, run
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, run, wait_until
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 
@@ -88,6 +88,15 @@ class Local(unittest.TestCase):
         config = pathlib.Path(self.local("start --nodes 2 --free-ports")[0]["config"])
         config.write_text(config.read_text() + "[limits]\nvalue_bytes = 5000\n")
         self.local("restart 1")
+        self.assertEqual(running(self.local("restart 2")), [1, 2])
+
+    def test_a_restart_does_not_wait_for_room_in_a_full_bucket(self):
+        addresses = self.local("start --nodes 2 --free-ports")[0]["addresses"]
+        with redis.Redis.from_url("redis://" + addresses["redis"]) as client:
+            client.set("large", "x" * 100_000)
+        node = ["--node", addresses["admin"]]
+        self.assertEqual(run([ADMIN, "bucket", "set", "redis", "--max-size", "64kB", *node])[0], 0)
+        wait_until(lambda: "bucket_full" in run([ADMIN, "status", "--json", *node])[1], "a warning")
         self.assertEqual(running(self.local("restart 2")), [1, 2])
 
     def test_only_its_own_nodes_get_signals(self):
