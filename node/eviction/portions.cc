@@ -97,6 +97,7 @@ std::optional<Report> decode_report(BytesView bytes) {
 }
 
 Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_bytes) {
+  if (portions.empty()) return {};
   const std::uint64_t ticket = portions.front().portion->ticket;
   Assessment assessment{.has_first_ticket = ticket != 0};
   std::uint64_t waiting_bytes = 0;
