@@ -107,7 +107,7 @@ class World {
     const registers::Queued call{.call = {.function = &revisions, .only_reads = true}};
     unsigned seen = 0;
     Glance(glance_).run({&call, 1}, {}, [&seen](auto, const auto& answer) {
-      seen = static_cast<unsigned>(answer.value().result->front());
+      seen = static_cast<unsigned char>(answer.value().result->front());
     });
     return (moments_ >> seen & 1) != 0 ? "" : "the glance shows a state that never was";
   }
