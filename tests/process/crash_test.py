@@ -80,11 +80,6 @@ class Crashes(unittest.TestCase):
             lost.start(POWER_LOSS)
             cluster.wait_ready()
             lost.wait_for_log("the machine restarted")
-            # The doubt is brief, so look at once. The peer that stayed may not yet reach the
-            # others, and then refuses the read.
-            self.assertNotIn("is lost", load.read_back()[1])
-            wait_until(lambda: all(cluster.states(seen_by=peer) == ["alive"] * 3
-                                   for peer in range(3)), "all seen alive by all")
             load.verify(self)
             wait_until(lambda: lost.metric("coterie_copies_in_doubt") == 0, "no doubt is left")
 

@@ -40,10 +40,7 @@ class Load:
         report = dict(part.split("=") for part in out.split())
         return {name: float(value) for name, value in report.items()}
 
-    def read_back(self):
-        return run([LOAD, "verify", "--bucket", self.bucket, "--acknowledged", self.file,
-                    *self.cluster.seeds()], env=self.env)
-
     def verify(self, test):
-        code, out, errors = self.read_back()
+        code, out, errors = run([LOAD, "verify", "--bucket", self.bucket, "--acknowledged",
+                                 self.file, *self.cluster.seeds()], env=self.env)
         test.assertEqual(code, 0, out + errors)
