@@ -14,9 +14,10 @@
 
 namespace coterie::eviction {
 
-/// Slows the writes to one bucket down to the speed of eviction. Each step brings some room, and a
-/// write may begin if it fits. Other writes wait in the order of their arrival, and the first of
-/// them saves up the room of several steps. The service's limit for requests bounds their number.
+/// Delays the writes to one bucket, so that they do not add data faster than eviction removes it.
+/// Each call of step() allows a number of bytes, called room. A write begins if it fits into the
+/// room, and otherwise waits in a queue. Unused room adds up for the first write in the queue.
+/// The service's limit for requests in progress bounds the length of the queue.
 class Pacer {
  public:
   using Resume = std::move_only_function<void()>;
@@ -78,7 +79,7 @@ class Pacer {
     Resume resume;
   };
 
-  /// Has a number for each of the last steps.
+  /// Holds a count of bytes for each of the last steps.
   template <std::size_t Steps>
   struct Recent {
     std::array<std::uint64_t, Steps> bytes = {};

@@ -95,7 +95,7 @@ void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
 
 void Draft::want_each(std::size_t first, std::span<const std::size_t> offsets) {
   if (!may_read(offsets.size(), offsets.size())) return;
-  // Records that are this near each other mostly share a page.
+  // Records whose indexes differ by at most this number usually lie in the same page.
   constexpr std::size_t near = 4;
   for (std::size_t from = 0, to = 1; from < offsets.size(); from = to++) {
     while (to < offsets.size() && offsets[to] - offsets[to - 1] <= near) ++to;

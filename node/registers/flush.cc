@@ -147,7 +147,7 @@ void remove_redis_keys(Draft& draft) {
   const HeadSearch search(draft.pages());
   const bool has_heads = !search.ranges().empty();
   if (search.has_lost_page()) {
-    // A flush is the way out if all owners have lost a page, so it must not fail.
+    // No owner has the page. Users flush to get rid of such damage, so the flush must succeed.
     if (has_heads || shows_redis_keys(draft.pages().root())) draft.clear();
     return;
   }

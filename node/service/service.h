@@ -135,7 +135,8 @@ class Service {
   void on_passed(const PassedRequest& passed);
   void on_passed_answer(coordinator::ClientHandle client, Answer answer);
 
-  // The coordinator calls these functions to answer a request. Only a guest passes `waits`.
+  // The coordinator and Glances call these functions to answer a request. `waits` says which
+  // owners the request has waited for; if it is null, the coordinator is asked for that.
   template <class Reply>
   void answer(coordinator::ClientHandle client, const Reply& reply,
               const coordinator::Waits* waits = nullptr) {

@@ -9,9 +9,9 @@
 
 namespace coterie::redis::lua {
 
-/// A Sandbox with its libraries and its compiled scripts, for one script after the other. Nothing
-/// else stays: if a script has changed a table that the next one could reach, the next one gets a
-/// new Sandbox. Used by one thread.
+/// Reuses one Sandbox for many scripts, so that libraries are opened and scripts compiled only
+/// once. If a script changes a shared table, the Sandbox is replaced, so the next script does not
+/// see the change. Used by one thread.
 class Interpreter {
  public:
   /// `spent` and `cpu_clock` are those of Sandbox::begin(). math.random draws from `random`.
@@ -19,9 +19,9 @@ class Interpreter {
   /// Call this after each script. The Sandbox must not be used afterwards.
   void end();
 
-  /// Pushes the function that keep() has got for this text. Returns false if there is none.
+  /// Pushes the cached function for this text. Returns false if there is none.
   [[nodiscard]] bool push_compiled(lua_State* state, BytesView text, bool is_library) const;
-  /// Remembers the function on top of the Lua stack.
+  /// Caches the function on top of the Lua stack as the compiled form of `text`.
   void keep(lua_State* state, BytesView text, bool is_library);
 
  private:

@@ -37,8 +37,8 @@ class Sandbox {
   /// Charges `steps` to the script's step budget. Raises a Lua error if the script has exceeded any
   /// of its limits, now or earlier.
   void spend(std::uint64_t steps);
-  /// Call this after work of an unknown length. The next spend() then reads the clock. After work
-  /// that `is_mostly_short`, it does so only every 16th time.
+  /// Makes the next spend() read the CPU clock. Call this after work that may have taken long. If
+  /// `is_mostly_short` is true, only about one call in 16 has that effect.
   void expect_delay(bool is_mostly_short);
   /// Raises a Lua error if a buffer of this size, outside of Lua, would exceed the memory limit.
   void check_buffer(std::size_t bytes);

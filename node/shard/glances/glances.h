@@ -14,9 +14,9 @@
 
 namespace coterie::glances {
 
-/// Serves the reads that the Service hands to a guest. A read gets at most two glances: one with
-/// the fewest owners, and one with all. Then it is dismissed with not_owner, so that its caller
-/// sends it to the coordinator. Used by the shard's thread.
+/// Serves reads of registers without their coordinator. The first try asks a majority of the
+/// owners, and the second asks all. If both fail, the read ends with not_owner, and its caller
+/// sends it to the coordinator. Only the shard's thread may use this class.
 class Glances {
  public:
   struct Parts {
@@ -36,7 +36,7 @@ class Glances {
   /// The read is answered in a later event.
   void add(service::GuestRead read);
   [[nodiscard]] Questions& questions() { return questions_; }
-  /// Returns how many glances were repeated because an owner was late.
+  /// Returns how often a read was sent again because an owner did not answer in time.
   [[nodiscard]] std::uint64_t hedges() const { return hedges_; }
 
  private:

@@ -40,7 +40,8 @@ class Questions {
   struct Listener {
     /// The vote is null if the owner has refused, or cannot be asked. A vote may also never come.
     std::function<void(const Ticket&, const registers::Glance::Vote*)> on_vote;
-    /// Is called after the votes of one event, unless they have come within ask() or send().
+    /// Called after on_vote has got all votes of a reply, or a vote that waited for the disk. It is
+    /// not called for the votes that ask() and send() deliver themselves.
     std::function<void()> after_votes;
   };
 

@@ -14,7 +14,7 @@ namespace coterie::glances_test {
 using namespace std::chrono_literals;
 using Vote = wire::GlanceReply::Vote;
 
-/// One of several nodes with a linearizable bucket. The test answers for the others.
+/// One node of a cluster with a linearizable bucket. The test writes the other nodes' replies.
 struct Reader : ShardWorld {
   struct Sent {
     ConnectionId link;
