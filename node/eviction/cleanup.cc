@@ -61,7 +61,8 @@ bool Cleanup::enter(PartitionId partition) {
     // A test suite flushes again and again, and mostly writes the same keys in between.
     const Instant calm = std::min<Instant>(watched.last_flush + limits::cleanup_after_flush,
                                            watched.first_flush + limits::cleanup_after_flush_most);
-    const bool has_leftovers = remover_ != nullptr && sum.leftovers.redis_keys != 0;
+    const bool has_leftovers =
+        remover_ != nullptr && sum.leftovers.records + sum.leftovers.redis_keys != 0;
     watched.is_visited = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
     watched.first_expiry_ms = 0;
     if (watched.is_visited) counts.begin_expiry_search(partition, bucket);

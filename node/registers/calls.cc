@@ -194,10 +194,10 @@ void Calls::begin_round() {
 // run before the next transaction takes it. A commit that is ready comes before its settlement.
 Calls::Next Calls::run(Draft& draft) {
   Run run{.draft = draft};
-  is_cut_ = false;
   borrower_.begin_run();
   run_passing(run);
   catch_up_with_flushes(draft, calls_);
+  is_cut_ = run.must_propose = draft.is_flushing();
   if (!run_members(run)) return Next::again;
   run_plain(run);
   run_settling(run);
@@ -290,7 +290,8 @@ void Calls::run_locking(Run& run) {
   const std::uint64_t rival = borrower_.oldest_waiting(calls_, run.draft);
   for (const auto& [terms, each] : askers) {
     const auto& lock = run.draft.marks().lock;
-    run_own(run, *each, lock ? lock->holder == terms.holder : terms.priority <= rival);
+    const bool is_free = terms.priority <= rival && !run.draft.is_flushing();
+    run_own(run, *each, lock ? lock->holder == terms.holder : is_free);
   }
 }
 

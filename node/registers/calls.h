@@ -84,7 +84,7 @@ class Calls {
   std::size_t errands_in_flight_ = 0;
   bool is_due_ = false;  // true if something has happened since the last round began
   bool is_in_round_ = false;
-  bool is_cut_ = false;       // true if the last run has left calls out because of its size
+  bool is_cut_ = false;       // true if the last run has left calls for the next round
   bool doubts_lock_ = false;  // true if the lock may be only in this node's outdated copy
 };
 

@@ -244,13 +244,22 @@ void Draft::replay(BytesView journal, std::uint64_t revision) {
   }
 }
 
-void Draft::apply_flush() {
-  if (register_.flushes >= flushes() || is_stuck()) return;
-  if (marks().lock && !is_planted("flush passes locks")) return;
-  remove_redis_keys(*this);
+bool Draft::is_flushing() const {
+  return register_.flushes < flushes() && (!marks().lock || is_planted("flush passes locks"));
+}
+
+void Draft::apply_flush(std::size_t most_bytes) {
+  if (!is_flushing() || is_stuck()) return;
+  const Swept swept = remove_redis_keys(tree_, pages_, most_bytes);
+  tree_.forget_position();
   if (is_stuck()) return undo();
+  swept == Swept::nothing ? undo() : note_write();
   finish();
+  if (swept == Swept::part) return;
   register_.flushes = flushes();
+  // The records of a tree that is not fully counted look like flushed keys until it has this stamp.
+  const auto lacks_counts = [](const PageLink& link) { return link.counts.records < link.records; };
+  is_changed_ = is_changed_ || std::ranges::any_of(pages_.root().links, lacks_counts);
 }
 
 Bytes Draft::journal_of_root(BytesView encoded) {

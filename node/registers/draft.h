@@ -184,9 +184,12 @@ class Draft {
   }
   /// Returns the last flush that the records have undergone (Register::flushes).
   [[nodiscard]] std::uint64_t flush_stamp() const { return register_.flushes; }
-  /// Removes the Redis keys as one change if the bucket was flushed since flush_stamp(), and raises
-  /// that. Does nothing while the register is locked, because the lock's writes come first.
-  void apply_flush();
+  /// Returns true if the register has yet to lose flushed keys, so that no function may read it. A
+  /// locked register keeps them for now, because the lock's writes come first.
+  [[nodiscard]] bool is_flushing() const;
+  /// If is_flushing(), removes Redis keys as one change of about `most_bytes` at most. If that
+  /// suffices, flush_stamp() rises.
+  void apply_flush(std::size_t most_bytes = limits::register_round_bytes);
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
   [[nodiscard]] const Error* no_room() const { return no_room_; }
 

@@ -1,7 +1,8 @@
 #include "node/registers/flush.h"
 
 #include <algorithm>
-#include <utility>
+#include <array>
+#include <optional>
 #include <vector>
 
 #include "base/limits.h"
@@ -11,114 +12,131 @@
 namespace coterie::registers {
 namespace {
 
-/// A search for heads reads at most this many pages.
-constexpr std::size_t searched_pages = 512;
-/// It also stops when it has read this many bytes.
-constexpr std::size_t searched_bytes = 4U << 20;
+/// A page uses up at least this much of a sweep's budget, so that one fetch brings a round's pages.
+constexpr std::size_t least_page_cost = limits::register_round_bytes / limits::register_step;
 
 bool is_redis_head(const RegisterEntry& entry) {
   return redis::head_in(entry.sort_key, entry.value).has_value();
 }
 
-Bytes heads_begin() {
-  return {redis::key_mark};
-}
-Bytes heads_end() {
-  return {redis::key_mark + 1};
-}
+/// The sort keys from `from` up to but not including `to`. Without `to`, the range has no end.
+struct Range {
+  BytesView from = {};
+  std::optional<BytesView> to = {};
 
-/// Returns the bounds of the sort keys of all elements. Their second byte is a length up to 8.
-Bytes elements_begin() {
-  return {redis::element_mark, '\0'};
-}
-Bytes elements_end() {
-  return {redis::element_mark, '\x09'};
-}
-
-/// Finds the ranges of sort keys that hold nothing but heads. It reads a page only if the counts in
-/// its link leave that open.
-class HeadSearch {
- public:
-  struct Range {
-    Bytes from;
-    Bytes to;
-  };
-
-  explicit HeadSearch(Pages& pages) : pages_(pages) {
-    search(pages.root(), heads_begin(), heads_end());
+  [[nodiscard]] bool has(BytesView key) const { return key >= from && (!to || key < *to); }
+  [[nodiscard]] bool meets(const Range& other) const { return has(other.from) || other.has(from); }
+  [[nodiscard]] bool covers(const Range& other) const {
+    return other.from >= from && other.to && other.to <= to;
   }
-  [[nodiscard]] const std::vector<Range>& ranges() const { return ranges_; }
-  /// Returns true if some pages were left out because of the limits.
-  [[nodiscard]] bool is_cut() const { return is_cut_; }
-  [[nodiscard]] bool has_lost_page() const { return has_lost_page_; }
-
- private:
-  void search(const Page& page, BytesView from, BytesView to) {
-    for (const RegisterEntry& entry : page.entries) {
-      is_redis_head(entry) ? add(entry.sort_key, Bytes(entry.sort_key) + '\0') : end_range();
-    }
-    for (std::size_t i = 0; i < page.links.size(); ++i) {
-      const PageLink& link = page.links[i];
-      const BytesView low = i == 0 ? from : std::max(from, link.from);
-      const BytesView high = i + 1 == page.links.size() ? to : std::min(to, page.links[i + 1].from);
-      // The counts of a page that this draft has changed are not up to date yet.
-      const bool is_counted =
-          link.counts.records == link.records && link.page.version != pages_.version();
-      if (low >= high || (is_counted && link.counts.redis_keys == 0)) {
-        end_range();
-      } else if (is_counted && link.counts.redis_keys == link.records) {
-        add(low, high);
-      } else if (read_pages_ >= searched_pages || read_bytes_ >= searched_bytes) {
-        is_cut_ = true;
-      } else if (const Page* child = read(link, page)) {
-        search(*child, low, high);
-      }
-    }
-  }
-  const Page* read(const PageLink& link, const Page& parent) {
-    const Page* child = pages_.read(link.page, static_cast<std::uint8_t>(parent.height - 1));
-    ++read_pages_;
-    if (child != nullptr) read_bytes_ += bytes_of(*child);
-    if (pages_.error()) {
-      has_lost_page_ = true;
-      pages_.undo();  // the other pages may still show heads
-    }
-    return child;
-  }
-  void add(BytesView from, BytesView to) {
-    if (!std::exchange(is_in_range_, true)) ranges_.push_back({.from = Bytes(from)});
-    ranges_.back().to = to;
-  }
-  void end_range() { is_in_range_ = false; }
-
-  Pages& pages_;
-  std::vector<Range> ranges_;
-  std::size_t read_pages_ = 0;
-  std::size_t read_bytes_ = 0;
-  bool has_lost_page_ = false;
-  bool is_in_range_ = false;
-  bool is_cut_ = false;
 };
 
-/// Removes these ranges and all elements. Returns false, and changes nothing, if that is too large
-/// a change or needs a lost page.
-bool remove_with_elements(Draft& draft, std::span<const HeadSearch::Range> ranges) {
-  for (const auto& [from, to] : ranges) draft.remove_range(from, to);
-  draft.remove_range(elements_begin(), elements_end());
-  const bool fits =
-      !draft.pages().error() &&
-      (ranges.size() == 1 || draft.pages().change_bytes() <= limits::register_change_bytes);
-  if (!fits) draft.undo();
-  return fits;
+constexpr std::array<char, 2> head_bounds = {redis::key_mark, redis::key_mark + 1};
+constexpr Range heads{BytesView(head_bounds.data(), 1), BytesView(&head_bounds[1], 1)};
+// The second byte of an element's sort key is a length up to 8.
+constexpr std::array<char, 4> element_bounds = {redis::element_mark, 0, redis::element_mark, 9};
+constexpr Range elements{BytesView(element_bounds.data(), 2), BytesView(&element_bounds[2], 2)};
+
+bool is_element(const RegisterEntry& entry) {
+  return elements.has(entry.sort_key);
 }
 
-/// Returns true if the root alone proves that its register holds Redis keys.
-bool shows_redis_keys(const Page& root) {
-  return std::ranges::any_of(root.links, [](const PageLink& link) {
-    return link.counts.redis_keys != 0 ||
-           (link.from >= elements_begin() && link.from < elements_end());
-  });
-}
+/// Removes heads and elements from a tree. It reads a page only if its link leaves open what the
+/// page holds. Each leaf that it reads for heads gets counts, so the next sweep passes that leaf.
+class Sweep {
+ public:
+  Sweep(PageTree& tree, Pages& pages, std::size_t most_bytes)
+      : tree_(tree), pages_(pages), most_bytes_(most_bytes), spent_bytes_(pages.held_bytes()) {}
+
+  Swept run() {
+    pages_.allow_counts();
+    const Page& root = pages_.root();
+    has_keys_ = std::ranges::any_of(root.links, [](const PageLink& link) {
+      return link.counts.redis_keys != 0 || elements.has(link.from);
+    });
+    sweep(Prey::heads);
+    if (has_keys_ && has_spared_lost_page_) sweep(Prey::heads);
+    // The elements go with the first heads, because the next sweep may find no head.
+    if (has_keys_) sweep(Prey::elements);
+    if (!has_removed_ && !is_cut_) return Swept::nothing;
+    // Owners may hold pages of lost changes, under the numbers that come next.
+    if (root.height > 0) pages_.skip_numbers();
+    tree_.lower_root();
+    (void)pages_.forgive_lost_page();
+    return is_cut_ ? Swept::part : Swept::all;
+  }
+
+ private:
+  enum class Prey : std::uint8_t { heads, elements };
+  enum class Fate : std::uint8_t { kept, changed, dropped };
+
+  void sweep(Prey prey) {
+    prey_ = prey;
+    pages_.count_changes();
+    (void)sweep_page(0, pages_.root(), {});
+  }
+
+  /// Returns true if the page has changed.
+  bool sweep_page(std::uint64_t number, const Page& page, Range range) {
+    if (page.height == 0) return sweep_leaf(number, page);
+    bool has_changed = false;
+    // Go backwards, so that a change moves no link that is yet to come.
+    for (std::size_t i = page.links.size(); i-- > 0 && !pages_.error();) {
+      const PageLink link = page.links[i];
+      const auto height = static_cast<std::uint8_t>(page.height - 1);
+      const Fate fate = sweep_link(link, height, {i == 0 ? range.from : link.from, range.to});
+      range.to = link.from;
+      if (fate == Fate::kept) continue;
+      Page& changed = pages_.change(number);
+      has_changed = true;
+      has_removed_ = has_removed_ || fate == Fate::dropped;
+      fate == Fate::dropped ? tree_.drop_link(changed, i) : tree_.mend_link(changed, i);
+    }
+    return has_changed;
+  }
+
+  Fate sweep_link(const PageLink& link, std::uint8_t height, const Range& range) {
+    if (!range.meets(prey_ == Prey::heads ? heads : elements)) return Fate::kept;
+    if (prey_ == Prey::elements && elements.covers(range)) return Fate::dropped;
+    if (prey_ == Prey::heads) {
+      if (link.counts.redis_keys == link.records) return Fate::dropped;
+      if (link.counts.redis_keys == 0 && link.counts.records == link.records) return Fate::kept;
+      is_cut_ = is_cut_ || spent_bytes_ >= most_bytes_;
+      if (is_cut_) return Fate::kept;
+    }
+    if (const Page* child = pages_.read(link.page, height)) {
+      return sweep_page(link.page.number, *child, range) ? Fate::changed : Fate::kept;
+    }
+    if (!pages_.forgive_lost_page()) {
+      spent_bytes_ += least_page_cost;
+      return Fate::kept;
+    }
+    // Users flush to get rid of such damage. Without a sign of Redis keys, it is not theirs.
+    has_spared_lost_page_ = has_spared_lost_page_ || !has_keys_;
+    return has_keys_ ? Fate::dropped : Fate::kept;
+  }
+
+  bool sweep_leaf(std::uint64_t number, const Page& leaf) {
+    const auto is_prey = prey_ == Prey::heads ? is_redis_head : is_element;
+    const bool has_prey = std::ranges::any_of(leaf.entries, is_prey);
+    if (!has_prey && (prey_ == Prey::elements || number == 0)) return false;
+    has_keys_ = has_keys_ || has_prey;
+    has_removed_ = has_removed_ || has_prey;
+    spent_bytes_ += std::max(bytes_of(leaf), least_page_cost);
+    std::erase_if(pages_.change(number).entries, is_prey);
+    return true;
+  }
+
+  PageTree& tree_;
+  Pages& pages_;
+  std::size_t most_bytes_;
+  std::size_t spent_bytes_;
+  Prey prey_ = Prey::heads;
+  bool has_keys_ = false;  // true once something proves that the register has Redis keys
+  bool has_removed_ = false;
+  bool has_spared_lost_page_ = false;
+  bool is_cut_ = false;
+};
 
 }  // namespace
 
@@ -143,25 +161,13 @@ void catch_up_with_flushes(Draft& draft, std::span<Queued> calls) {
   draft.apply_flush();
 }
 
-void remove_redis_keys(Draft& draft) {
-  const HeadSearch search(draft.pages());
-  const bool has_heads = !search.ranges().empty();
-  if (search.has_lost_page()) {
-    // No owner has the page. Users flush to get rid of such damage, so the flush must succeed.
-    if (has_heads || shows_redis_keys(draft.pages().root())) draft.clear();
-    return;
-  }
-  if (!has_heads || (!search.is_cut() && remove_with_elements(draft, search.ranges()))) return;
-  const HeadSearch::Range all{heads_begin(), heads_end()};
-  if (!remove_with_elements(draft, {&all, 1})) draft.clear();
+Swept remove_redis_keys(PageTree& tree, Pages& pages, std::size_t most_bytes) {
+  return Sweep(tree, pages, most_bytes).run();
 }
 
 void hide_flushed_keys(Register& contents, std::uint64_t flushes) {
   if (contents.flushes >= flushes || std::erase_if(contents.entries, is_redis_head) == 0) return;
-  std::erase_if(contents.entries,
-                [from = elements_begin(), to = elements_end()](const RegisterEntry& entry) {
-                  return entry.sort_key >= from && entry.sort_key < to;
-                });
+  std::erase_if(contents.entries, is_element);
 }
 
 }  // namespace coterie::registers

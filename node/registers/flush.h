@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 
@@ -10,12 +11,16 @@
 /// register. Each one loses its Redis keys when it is next used.
 namespace coterie::registers {
 
-/// Brings the draft up to its bucket's last flush, before `calls` run on it.
+/// Brings the draft up to its bucket's last flush. `calls` must wait while Draft::is_flushing().
 void catch_up_with_flushes(Draft& draft, std::span<Queued> calls);
 
-/// Removes the Redis keys of a draft as the current change. Other records
-/// stay, with two exceptions in large registers (docs/internals/flushes.md).
-void remove_redis_keys(Draft& draft);
+enum class Swept : std::uint8_t {
+  nothing,  ///< the register has no Redis key, and the change may be undone
+  part,     ///< a further change must follow
+  all,
+};
+/// Removes Redis keys as the current change, until the changed pages have about `most_bytes`.
+[[nodiscard]] Swept remove_redis_keys(PageTree& tree, Pages& pages, std::size_t most_bytes);
 
 /// Removes the flushed keys from a register without pages, for a reader that changes nothing.
 /// `flushes` is the number of its bucket.

@@ -183,8 +183,12 @@ void PageTree::put(Page& page, std::span<const RegisterEntry> entries) {
 void PageTree::remove(BytesView from, BytesView to) {
   if (pages_.is_stuck() || from >= to) return;
   last_leaf_ = nullptr;
+  remove(pages_.change(0), from, to);
+  lower_root();
+}
+
+void PageTree::lower_root() {
   Page& root = pages_.change(0);
-  remove(root, from, to);
   while (root.links.size() == 1) {
     const Page* only = below(root, 0);
     if (only == nullptr) return;
@@ -231,7 +235,11 @@ void PageTree::undo() {
   pages_.undo();
 }
 
-/// Updates a page's entry for a child that has changed. Splits or erases the child if necessary.
+void PageTree::drop_link(Page& page, std::size_t link) {
+  pages_.drop({.page = page.links[link].page, .height = height_below(page)});
+  page.links.erase(nth(page.links, link));
+}
+
 void PageTree::mend_link(Page& page, std::size_t link) {
   const std::uint64_t number = page.links[link].page.number;
   Page& child = pages_.change(number);

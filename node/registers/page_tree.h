@@ -46,8 +46,17 @@ class PageTree {
   void clear();
   /// Undoes all modifications that the register's current, unfinished change has made to this tree.
   void undo();
-  /// Call this when somebody else has replaced the root.
+
+  // The methods below are for code that changes pages by itself.
+
+  /// Call this after such a change.
   void forget_position() { last_leaf_ = nullptr; }
+  /// Updates the link to a child that has changed. Splits or erases the child if necessary.
+  void mend_link(Page& page, std::size_t link);
+  /// Removes a link with all pages below it, and reads none of them.
+  void drop_link(Page& page, std::size_t link);
+  /// Replaces a root that has a single child by that child.
+  void lower_root();
 
  private:
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
@@ -59,7 +68,6 @@ class PageTree {
   /// the page.
   using Bound = std::optional<BytesView>;
   void remove(Page& page, Bound from, Bound to);
-  void mend_link(Page& page, std::size_t link);
   [[nodiscard]] bool must_split(const Page& page) const;
 
   Pages& pages_;

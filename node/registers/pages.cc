@@ -238,6 +238,12 @@ void Pages::count_work(std::size_t bytes) {
                                std::to_string(options_.work_bytes) + " bytes of a partition key"});
 }
 
+bool Pages::forgive_lost_page() {
+  const bool is_lost = error_ && error_->code == ErrorCode::corrupt;
+  if (is_lost) error_.reset();
+  return is_lost;
+}
+
 void Pages::finish() {
   for (const auto& [changed, before] : saved_) {
     changed->is_saved = false;

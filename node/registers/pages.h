@@ -112,6 +112,8 @@ class Pages {
   [[nodiscard]] const std::vector<PageName>& missing() const { return missing_; }
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
   void refuse(Error error) { error_ = std::move(error); }
+  /// If error() says that no owner has a page, clears it and returns true.
+  [[nodiscard]] bool forgive_lost_page();
 
   /// Returns the size of the pages that the current change has touched.
   [[nodiscard]] std::size_t change_bytes() const;

@@ -96,7 +96,12 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   if (lock && !is_planted("snapshot without decisions"))
     draft.replay(request.writes, lock->revision);
   if (lock && draft.flush_stamp() < draft.flushes()) draft.change_marks().lock.reset();
-  draft.apply_flush();
+  draft.apply_flush(limits::register_work_bytes / 2);
+  if (draft.is_flushing() && !draft.is_stuck()) {
+    return fail(ErrorCode::too_large,
+                "a large partition key has yet to lose the keys of a FLUSHDB; try again in a "
+                "minute");
+  }
   auto changes = registers::run_backup(draft, request.arguments);
   if (!changes) return std::unexpected(changes.error());
   if (draft.pages().error()) return std::unexpected(*draft.pages().error());

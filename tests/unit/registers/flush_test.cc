@@ -2,14 +2,23 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "base/hash.h"
+#include "node/registers/calls.h"
 #include "redis_formats/records.h"
 #include "tests/unit/registers/stored.h"
 
 namespace coterie::registers::flush_test {
 namespace {
+
+Result<Bytes> list_records(Draft& draft, BytesView /*arguments*/) {
+  Bytes out;
+  for (std::size_t i = 0; i < draft.size(); ++i) ByteWriter(out).sized(draft.at(i).sort_key);
+  return out;
+}
 
 struct Database : Stored {
   /// Writes strings, a set with as many members, and some plain records.
@@ -25,17 +34,49 @@ struct Database : Stored {
       for (const Bytes& key : plain) draft.put(key, "plain", 0);
     });
   }
+  /// Returns the sort keys as a call sees them, after as many rounds as it has to wait.
   std::vector<Bytes> sort_keys() {
+    static constexpr Function list{.name = "list", .run = list_records};
+    Calls calls;
+    calls.add({.function = &list, .only_reads = true});
+    std::vector<Answer> answers;
+    for (rounds = 0; answers.empty(); ++rounds) {
+      REQUIRE((calls.has_work() && rounds < 100));
+      calls.begin_round();
+      round([&](Draft& draft) { (void)calls.run(draft); });
+      answers = calls.end_round();
+    }
     std::vector<Bytes> out;
-    round([&](Draft& draft) {
-      draft.apply_flush();
-      for (std::size_t i = 0; i < draft.size(); ++i) out.emplace_back(draft.at(i).sort_key);
-    });
+    for (ByteReader reader(answers[0].result.value()); reader.left() > 0;) {
+      out.emplace_back(reader.sized());
+    }
     return out;
+  }
+  /// Loses the leaf that holds this record on all owners. Returns the sort keys in it.
+  std::vector<Bytes> lose_leaf_of(BytesView sort_key) {
+    for (const auto& [number, record] : pages) {
+      const Page page = decode_register(page_key("key", number), record).value();
+      std::vector<Bytes> keys;
+      for (const RegisterEntry& entry : page.entries) keys.emplace_back(entry.sort_key);
+      if (std::ranges::count(keys, sort_key) == 0) continue;
+      lost.insert(number);
+      return keys;
+    }
+    FAIL("no page has the record");
+    return {};
   }
 
   bool is_counted = true;  // false for the pages of an earlier release
+  int rounds = 0;
 };
+
+/// Returns sorted keys that lie evenly among the heads.
+std::vector<Bytes> keys_among_heads(int count) {
+  std::vector<Bytes> keys;
+  for (int i = 0; i < count; ++i) keys.push_back(redis::head_prefix(hash64(std::to_string(i), 1)));
+  std::ranges::sort(keys);
+  return keys;
+}
 
 }  // namespace
 
@@ -92,33 +133,98 @@ TEST_CASE_FIXTURE(Database, "a flush tells heads from many plain records that be
   }
 }
 
-TEST_CASE_FIXTURE(Database, "a flush takes all heads of an earlier release, and reads only some") {
-  is_counted = false;
-  write(3000, {"a"});
+TEST_CASE_FIXTURE(Database, "a flush takes several rounds if many pages need a look") {
+  const std::vector<Bytes> plain = keys_among_heads(3000);
+  for (const bool counts : {true, false}) {
+    for (const int keys : {0, 1, 2000}) {
+      CAPTURE(counts);
+      CAPTURE(keys);
+      root.clear();
+      is_counted = counts;
+      flush.flushes = 0;
+      write(keys, plain);
+      flush.flushes = 1;
+      CHECK(sort_keys() == plain);
+      CHECK((rounds > 1) == (!counts || keys > 1));
+      flush.flushes = 2;
+      CHECK(sort_keys() == plain);
+      CHECK(rounds == 1);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Database, "a flush among large plain records changes little in each round") {
+  const std::vector<Bytes> plain = keys_among_heads(60);
+  page_bytes = 1U << 20;
+  write(600, {});
+  for (const Bytes& key : plain) {
+    round([&](Draft& draft) { draft.put(key, Bytes(300'000, 'x'), 0); });
+  }
   flush.flushes = 1;
-  round([this](Draft& draft) {
-    draft.apply_flush();
-    CHECK(loaded < 600);
-  });
-  CHECK(sort_keys() == std::vector<Bytes>{"a"});
+  for (int i = 0; i < 100 && contents().flushes == 0; ++i) {
+    round([](Draft& draft) {
+      draft.apply_flush();
+      CHECK(draft.pages().held_bytes() < 2 * limits::register_round_bytes);
+    });
+  }
+  round([&](Draft& draft) { CHECK(draft.size() == plain.size()); });
+  round([&](Draft& draft) { CHECK(draft.position("l") == plain.size()); });
+}
+
+TEST_CASE_FIXTURE(Database, "a register takes no lock in the middle of a flush") {
+  write(2000, keys_among_heads(2000));
+  flush.flushes = 1;
+  Calls calls;
+  calls.add({.function = &function_of(Errand::Kind::lock),
+             .arguments = lock_arguments({.home = "home"}),
+             .only_reads = true});
+  for (rounds = 0; rounds < 100 && !contents().marks.lock; ++rounds) {
+    calls.begin_round();
+    round([&](Draft& draft) { (void)calls.run(draft); });
+    (void)calls.end_round();
+  }
+  CHECK(rounds > 1);
+  CHECK((contents().marks.lock && contents().flushes == 1 && records_in(contents()) == 2000));
+}
+
+TEST_CASE_FIXTURE(Database, "a flush drops a lost page, and no plain record of another page") {
+  std::vector<Bytes> all = keys_among_heads(100);
+  for (int i = 100; i < 200; ++i) all.push_back("order " + std::to_string(i));
+  for (const bool counts : {true, false}) {
+    for (const Bytes& key : {redis::head_key("7"), redis::element_prefix(0) + "99"}) {
+      CAPTURE(counts);
+      root.clear();
+      pages.clear();
+      lost.clear();
+      is_counted = counts;
+      flush.flushes = 0;
+      write(100, all);
+      const std::vector<Bytes> gone = lose_leaf_of(key);
+      std::vector<Bytes> plain = all;
+      std::erase_if(plain, [&](const Bytes& each) { return std::ranges::count(gone, each) > 0; });
+      flush.flushes = 1;
+      CHECK(sort_keys() == plain);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Database, "new pages after a flush get numbers that no lost change has used") {
+  write(100, {});
+  const std::uint64_t before = contents().page_counter;
+  flush.flushes = 1;
+  CHECK(sort_keys().empty());
+  CHECK(contents().page_counter > before + 1'000'000);
 }
 
 TEST_CASE_FIXTURE(Database, "a flush takes the heads behind a lost page") {
   is_counted = false;
   round([](Draft& draft) {
-    for (int i = 0; i < 100; ++i) draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
+    for (int i = 0; i < 150; ++i) draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
   });
-  const PageName lost = contents().links.at(0).page;
-  const auto source = [&](const PageName& name) -> Result<Bytes> {
-    if (name == lost) return fail(ErrorCode::corrupt, "no owner has the page");
-    return pages[name.number];
-  };
-  Draft draft(contents(), {.key = "key",
-                           .stored_through = contents().page_counter,
-                           .source = source,
-                           .flush = {.flushes = 1}});
-  draft.apply_flush();
-  CHECK((draft.flush_stamp() == 1 && draft.size() == 0));
+  lost = {contents().links.front().page.number, contents().links.back().page.number};
+  REQUIRE(contents().links.size() > 2);
+  flush.flushes = 1;
+  CHECK(sort_keys().empty());
 }
 
 TEST_CASE_FIXTURE(Database, "a lost page does not make a flush take plain records") {
@@ -151,8 +257,8 @@ TEST_CASE_FIXTURE(Database, "a locked register is flushed when its lock has gone
   write(1, {});
   round([](Draft& draft) { draft.change_marks().lock = RegisterLock{.home = "home"}; });
   flush.flushes = 1;
-  CHECK(sort_keys().size() == 3);
-  CHECK(contents().flushes == 0);
+  round([](Draft& draft) { draft.apply_flush(); });
+  CHECK((records_in(contents()) == 3 && contents().flushes == 0));
   round([](Draft& draft) { draft.change_marks().lock.reset(); });
   CHECK(sort_keys().empty());
 }

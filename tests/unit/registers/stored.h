@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/registers/draft.h"
@@ -19,6 +20,7 @@ struct Stored {
                        .stored_through = base.page_counter,
                        .source = [this](const PageName& page) -> Result<Bytes> {
                          ++loaded;
+                         if (lost.contains(page.number)) return fail(ErrorCode::corrupt, "lost");
                          return pages[page.number];
                        },
                        .flush = flush});
@@ -52,6 +54,7 @@ struct Stored {
   FlushState flush;
   Bytes root;
   std::map<std::uint64_t, Bytes> pages;
+  std::set<std::uint64_t> lost;  // the numbers of pages that no owner has
   std::size_t loaded = 0;
 };
 
