@@ -126,6 +126,16 @@ class Sizes(unittest.TestCase):
         self.assertEqual(client.delete(*(f"key{number}" for number in range(50))), 50)
         wait_until(lambda: self.works(lambda: client.set("again", VALUE)), "room after deletes")
 
+    def test_a_bucket_that_refuses_is_full_for_all_shards(self):
+        self.limit(PLAIN)
+        client = self.client()
+        for _ in range(8):
+            client.flushdb()
+            self.fill(PLAIN, lambda number: client.set(f"key{number}", VALUE))
+            taken = [number for number in range(40)
+                     if self.works(lambda: client.set(f"more{number}", VALUE))]
+            self.assertEqual(taken, [])
+
     def test_the_limit_holds_for_data_in_one_partition(self):
         self.limit(ATOMIC, "--evict", "volatile")
         client = self.client(ATOMIC)

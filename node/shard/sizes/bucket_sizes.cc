@@ -71,7 +71,7 @@ BucketSizes::BucketSizes(const Surveys::Parts& parts)
     : clock_(parts.clock),
       store_(parts.store),
       held_(parts.held),
-      surveys_(parts),
+      surveys_(parts, [this] { on_alert(); }),
       alarm_(parts.clock, parts.timers, [this] { begin_survey(); }) {}
 
 void BucketSizes::set_view(const std::shared_ptr<const RingView>& view) {
@@ -96,8 +96,12 @@ std::uint64_t BucketSizes::own_bytes(const Limited& limited) const {
 }
 
 std::uint64_t BucketSizes::estimate(const Limited& limited) const {
-  const std::uint64_t sum = limited.surveyed_bytes + own_bytes(limited);
-  return sum - std::min(sum, limited.own_bytes);
+  // Other owners may have shown the survey a write that reached this shard later. So growth counts
+  // only as far as the own copies exceed what the survey has found in their partitions.
+  const std::uint64_t own = own_bytes(limited);
+  const std::uint64_t known = std::max(limited.own_bytes, std::min(own, limited.held_bytes));
+  const std::uint64_t sum = limited.surveyed_bytes + own;
+  return sum - std::min(sum, known);
 }
 
 bool BucketSizes::is_full(const Limited& limited) const {
@@ -115,7 +119,7 @@ std::optional<std::uint64_t> BucketSizes::bytes_of(BucketId bucket) {
   const std::uint64_t bytes = estimate(limited);
   const std::uint64_t most = limited.bucket->max_bytes;
   // If the writes are spread over all partitions, this shard sees only a part of them.
-  const std::uint64_t change = distance_between(bytes, limited.surveyed_bytes) *
+  const std::uint64_t change = distance_between(own_bytes(limited), limited.own_bytes) *
                                epoch_->partitions() / std::max<std::size_t>(held_.copies(), 1);
   if (change >= std::max(distance_between(most, limited.surveyed_bytes) / 4, most / 128)) {
     survey_after(shards_ * limits::survey_hurried_pause_a_shard);
@@ -128,6 +132,7 @@ std::optional<Error> BucketSizes::refusal(BucketId bucket) {
   if (found == limited_.end() || found->second.bucket->eviction == Eviction::lru) return {};
   (void)bytes_of(bucket);
   if (!is_full(found->second)) return {};
+  alert_once(found->second);
   // Deletes on other shards may have made room.
   survey_after(std::max<Duration>(limits::survey_refusing_pause,
                                   shards_ * limits::survey_hurried_pause_a_shard));
@@ -152,12 +157,23 @@ std::vector<BucketId> BucketSizes::full_buckets() const {
   return out;
 }
 
+void BucketSizes::alert_once(Limited& limited) {
+  if (!std::exchange(limited.has_alerted, true)) surveys_.alert();
+}
+
+void BucketSizes::on_alert() {
+  if (limited_.empty()) return;
+  owed_surveys_ = limits::alerted_surveys;
+  survey_after(shards_ * limits::survey_hurried_pause_a_shard);
+}
+
 void BucketSizes::survey_after(Duration pause) {
   if (!is_surveying_) alarm_.set(surveyed_at_ + pause);
 }
 
 void BucketSizes::begin_survey() {
   if (limited_.empty() || std::exchange(is_surveying_, true)) return;
+  if (owed_surveys_ > 0) --owed_surveys_;
   std::vector<BucketId> buckets;
   for (auto& [id, limited] : limited_) {
     buckets.push_back(id);
@@ -179,11 +195,14 @@ void BucketSizes::on_survey(const std::vector<BucketCount>& counts) {
     // A partition whose owners are all away still holds its data.
     limited.surveyed_bytes = std::max(count.bytes, count.is_complete ? 0 : limited.surveyed_bytes);
     limited.own_bytes = limited.next_own_bytes;
+    limited.held_bytes = count.held_bytes;
     limited.has_expiring = count.expiring != 0;
     if (is_full(limited)) pause = limits::survey_full_pause;
+    if (!is_full(limited)) limited.has_alerted = false;
   }
   if (updated < limited_.size()) pause = limits::survey_refusing_pause;
   survey_after(std::max<Duration>(pause, shards_ * limits::survey_pause_a_shard));
+  if (owed_surveys_ > 0) survey_after(shards_ * limits::survey_hurried_pause_a_shard);
   for (const auto& [id, limited] : limited_) {
     if (limited.bucket->eviction != Eviction::lru) (void)bytes_of(id);
   }

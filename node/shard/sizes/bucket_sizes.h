@@ -38,7 +38,9 @@ class BucketSizes {
     const Bucket* bucket = nullptr;  // points into epoch_
     std::uint64_t flushes = 0;
     std::uint64_t surveyed_bytes = 0;
+    std::uint64_t held_bytes = 0;  // the part of `surveyed_bytes` in this shard's partitions
     bool has_expiring = true;
+    bool has_alerted = false;          // true if the other shards were told that the bucket is full
     std::uint64_t own_bytes = 0;       // this shard's bytes when the last survey began
     std::uint64_t next_own_bytes = 0;  // the same for the running survey
   };
@@ -46,6 +48,8 @@ class BucketSizes {
   [[nodiscard]] std::uint64_t own_bytes(const Limited& limited) const;
   [[nodiscard]] std::uint64_t estimate(const Limited& limited) const;
   [[nodiscard]] bool is_full(const Limited& limited) const;
+  void alert_once(Limited& limited);
+  void on_alert();
   void survey_after(Duration pause);
   void begin_survey();
   void on_survey(const std::vector<BucketCount>& counts);
@@ -58,6 +62,7 @@ class BucketSizes {
   std::map<BucketId, Limited> limited_;
   std::int64_t shards_ = 1;  // in the cluster
   bool is_surveying_ = false;
+  unsigned owed_surveys_ = 0;  // because of an alert
   Instant surveyed_at_;
   Alarm alarm_;
 };

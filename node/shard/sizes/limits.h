@@ -21,6 +21,9 @@ inline constexpr auto survey_pause_a_shard = std::chrono::milliseconds(10);
 inline constexpr auto survey_hurried_pause_a_shard = std::chrono::microseconds(500);
 /// The pause between two surveys while requests come for a full bucket.
 inline constexpr auto survey_refusing_pause = std::chrono::milliseconds(40);
+/// A shard makes this many surveys when another one begins to refuse data. The first may meet a
+/// copy that has yet to get the last write.
+inline constexpr unsigned alerted_surveys = 2;
 
 /// DBSIZE reads partitions whose count is in doubt, as long as they have this many keys in all.
 inline constexpr std::uint64_t recounted_keys = 10'000;

@@ -193,6 +193,7 @@ std::vector<BucketCount> SurveySheet::result() const {
       count.is_changing =
           count.is_changing || row.doubt == Doubt::passing || row.doubt == Doubt::flush;
       const auto& copies = copies_[number];
+      if (!copies.empty() && copies[0].answer == 0) count.held_bytes += row.bytes;
       count.partitions.push_back({.keys = row.keys,
                                   .stored_records = copies.empty() ? 0 : copies[0].stored_records,
                                   .doubt = row.doubt});

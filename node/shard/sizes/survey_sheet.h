@@ -37,8 +37,9 @@ struct BucketCount {
   std::uint64_t keys = 0;
   std::uint64_t expiring = 0;
   std::uint64_t bytes = 0;
-  bool is_complete = true;   ///< false if some partition has Doubt::unknown
-  bool is_changing = false;  ///< true if some partition has a doubt that will pass soon
+  std::uint64_t held_bytes = 0;  ///< the part of `bytes` in the partitions of the first answer
+  bool is_complete = true;       ///< false if some partition has Doubt::unknown
+  bool is_changing = false;      ///< true if some partition has a doubt that will pass soon
   std::vector<PartitionCount> partitions = {};  ///< empty for a calm one of several buckets
 };
 

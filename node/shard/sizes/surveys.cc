@@ -67,6 +67,10 @@ std::size_t Surveys::ask_shards(std::uint64_t id, const Bytes& question) {
 
 /// Returns empty bytes if this shard cannot answer.
 Bytes Surveys::answer(BytesView question) {
+  if (question.empty()) {
+    on_alert_();
+    return {};
+  }
   const ShardCounts* counts = parts_.store.counts();
   if (counts == nullptr || !parts_.held.check_serving()) return {};
   const Epoch& epoch = parts_.held.epoch();

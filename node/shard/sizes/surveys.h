@@ -37,7 +37,9 @@ class Surveys {
   };
   using Done = std::move_only_function<void(std::vector<BucketCount>)>;
 
-  explicit Surveys(Parts parts) : parts_(std::move(parts)) {}
+  /// `on_alert` hears the alerts of all shards.
+  Surveys(Parts parts, std::function<void()> on_alert)
+      : parts_(std::move(parts)), on_alert_(std::move(on_alert)) {}
   Surveys(const Surveys&) = delete;
   Surveys& operator=(const Surveys&) = delete;
   ~Surveys();
@@ -46,6 +48,10 @@ class Surveys {
   /// Begins a survey. `done` gets the counts in the order of the bucket ids, within
   /// limits::survey_patience and never during this call. It lacks the unknown buckets.
   void ask(std::span<const BucketId> buckets, Done done);
+  /// Tells all shards that a bucket has become full. The message is a survey of no bucket.
+  void alert() {
+    ask({}, [](const std::vector<BucketCount>& /*counts*/) {});
+  }
   /// Returns the reply to a wire::Broadcast frame, or nullopt if it has another topic.
   [[nodiscard]] std::optional<Bytes> reply_to(std::uint64_t request_id, BytesView body);
   /// Returns how many shards a survey asks at most.
@@ -67,6 +73,7 @@ class Surveys {
   void end_after(std::uint64_t id, Duration time);
 
   Parts parts_;
+  std::function<void()> on_alert_;
   std::shared_ptr<const RingView> view_;
   std::map<std::uint64_t, Running> running_;
   std::uint64_t last_id_ = 0;
