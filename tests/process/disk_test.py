@@ -150,6 +150,17 @@ class FullDisks(unittest.TestCase):
 
 
 class Compaction(unittest.TestCase):
+    def test_it_frees_the_space_of_a_flush_that_has_just_ended(self):
+        with SmallDisks(300, peers=1, shards=2) as cluster:
+            cluster.start()
+            peer, client = cluster.peers[0], cluster.client()
+            write_small(client, "small", range(5000))
+            self.assertEqual(cluster.admin("compact")[0], 0)
+            self.assertGreater(peer.get("/v1/compact")["file_bytes"], 5000 * len(SMALL))
+            client.flushdb()
+            self.assertEqual(cluster.admin("compact")[0], 0)
+            self.assertLess(peer.get("/v1/compact")["file_bytes"], 1000 * len(SMALL))
+
     def test_it_frees_space_and_keeps_the_writes_made_meanwhile(self):
         with SmallDisks(300, peers=1, shards=2) as cluster:
             cluster.start()

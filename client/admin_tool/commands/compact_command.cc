@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 #include <cstdint>
 
@@ -17,6 +18,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr const char* compact_path = "/v1/compact";
+/// The command compacts anyway if the flushed keys have not become fewer for this long.
+constexpr auto flushed_keys_patience = std::chrono::seconds(10);
 
 struct CompactOptions {
   std::string target;
@@ -88,9 +91,31 @@ std::expected<Json, std::string> compact_answer(const Result<Fetched>& answer) {
   return std::unexpected(error_text(answer->body));
 }
 
+/// Waits while the node removes the keys of a FLUSHDB, because their space is not unused before.
+void await_flushed_keys(const Options& options, const Members& one) {
+  std::uint64_t least_bytes = UINT64_MAX;
+  auto shrunk_at = std::chrono::steady_clock::now();
+  (void)wait_for_end(options, one, compact_path, [&](const std::string& merged) {
+    return read_document<Json>(merged, [&](const Json& document) {
+      Progress out;
+      for (const auto& node : document.at("nodes")) {
+        const auto bytes = node.value<std::uint64_t>("flushed_bytes", 0);
+        const auto now = std::chrono::steady_clock::now();
+        if (bytes < least_bytes) shrunk_at = now;
+        least_bytes = std::min(least_bytes, bytes);
+        out.is_over = bytes == 0 || now > shrunk_at + flushed_keys_patience;
+        out.line = "node " + node.at("name").get<std::string>() +
+                   " is removing flushed keys: " + bytes_text(bytes) + " are left";
+      }
+      return out;
+    });
+  });
+}
+
 /// Compacts one node, and returns its last answer.
 std::expected<Json, std::string> compact_node(const Options& options, const Members& one) {
   const Address& door = one.doors.front();
+  await_flushed_keys(options, one);
   auto told =
       compact_answer(post_patiently(one.access, door, compact_path, R"({"action":"compact"})"));
   if (!told) return told;

@@ -29,11 +29,13 @@ const char* compaction_state(const NodeStatus& status) {
 std::string compact_document(const NodeStatus& status) {
   std::uint64_t file_bytes = 0;
   std::uint64_t reclaimable_bytes = 0;
+  std::uint64_t flushed_bytes = 0;
   Compaction all;
   for (const auto& shard : status.shards) {
     const Compaction& own = shard.store.compaction;
     file_bytes += shard.store.file_bytes;
     reclaimable_bytes += shard.store.reclaimable_bytes;
+    flushed_bytes += shard.leftover_bytes;
     all.progress += own.progress / static_cast<double>(status.shards.size());
     all.bytes_before += own.bytes_before;
     all.bytes_after += own.bytes_after;
@@ -49,6 +51,7 @@ std::string compact_document(const NodeStatus& status) {
                     {"shards_answering", status.shards.size()},
                     {"file_bytes", file_bytes},
                     {"reclaimable_bytes", reclaimable_bytes},
+                    {"flushed_bytes", flushed_bytes},
                     {"state", compaction_state(status)},
                     {"progress", all.progress},
                     {"bytes_before", all.bytes_before},
