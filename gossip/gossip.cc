@@ -200,6 +200,8 @@ void Gossip::set_local_meta(Instant now, Bytes meta, Outbox& out) {
     self.meta = std::move(meta);
     ++self.incarnation;
     parts_->claims.announce_self();
+    // Clients may use a node as soon as it has started, so its peers must not hear of that later.
+    parts_->gossip_tick(now, out);
   }
   parts_->finish(now, out);
 }

@@ -78,7 +78,7 @@ class Gossip {
   /// it is tried again later. Otherwise the next exchange with a random member is brought forward.
   void on_stream_failed(Instant now, const Address& to, Outbox& out);
 
-  /// Changes this node's metadata (Options::meta) and tells all members.
+  /// Changes this node's metadata (Options::meta) and tells all members, some of them at once.
   void set_local_meta(Instant now, Bytes meta, Outbox& out);
   /// Sets the newest epoch that this node knows. Every packet from now on carries it.
   void set_epoch(const EpochMark& epoch);

@@ -145,6 +145,16 @@ TEST_CASE("a changed meta reaches all") {
   for (std::size_t i = 0; i < 30; ++i) CHECK(world.at(i).find(id)->meta == "weight 2");
 }
 
+TEST_CASE("a changed meta does not wait for the next round of gossip") {
+  World world(4, 10);
+  let_settle(world);
+  for (const char* meta : {"starting", "started", "stopping"}) {
+    world.set_meta(0, meta);
+    world.run_for(Network().delay_most);
+    for (std::size_t i = 1; i < 4; ++i) CHECK(world.at(i).find(World::id_of(0))->meta == meta);
+  }
+}
+
 TEST_CASE("two halves that meet again are whole in seconds, however long they were apart") {
   for (const auto apart : {20s, 600s}) {
     for (const std::size_t minority : {1U, 10U}) {
