@@ -13,7 +13,9 @@ namespace coterie::registers {
 namespace {
 
 /// A page uses up at least this much of a sweep's budget, so that one fetch brings a round's pages.
-constexpr std::size_t least_page_cost = limits::register_round_bytes / limits::register_step;
+constexpr std::size_t least_page_bytes = limits::register_round_bytes / limits::register_step;
+/// A dropped link uses up this much, so that a round drops no more pages than it erases.
+constexpr std::size_t dropped_link_bytes = least_page_bytes / 8;
 
 bool is_redis_head(const RegisterEntry& entry) {
   return redis::head_in(entry.sort_key, entry.value).has_value();
@@ -51,13 +53,14 @@ class Sweep {
   Swept run() {
     pages_.allow_counts();
     const Page& root = pages_.root();
-    has_keys_ = std::ranges::any_of(root.links, [](const PageLink& link) {
-      return link.counts.redis_keys != 0 || elements.has(link.from);
-    });
-    sweep(Prey::heads);
-    if (has_keys_ && has_spared_lost_page_) sweep(Prey::heads);
+    for (const PageLink& link : root.links) {
+      has_heads_ = has_heads_ || link.counts.redis_keys != 0;
+      may_have_elements_ = may_have_elements_ || elements.has(link.from);
+    }
+    sweep(Target::heads);
+    if (has_heads_ && has_spared_lost_page_) sweep(Target::heads);
     // The elements go with the first heads, because the next sweep may find no head.
-    if (has_keys_) sweep(Prey::elements);
+    if (has_heads_) sweep(Target::elements);
     if (!has_removed_ && !is_cut_) return Swept::nothing;
     // Owners may hold pages of lost changes, under the numbers that come next.
     if (root.height > 0) pages_.skip_numbers();
@@ -67,11 +70,11 @@ class Sweep {
   }
 
  private:
-  enum class Prey : std::uint8_t { heads, elements };
-  enum class Fate : std::uint8_t { kept, changed, dropped };
+  enum class Target : std::uint8_t { heads, elements };
+  enum class Outcome : std::uint8_t { kept, changed, dropped };
 
-  void sweep(Prey prey) {
-    prey_ = prey;
+  void sweep(Target target) {
+    target_ = target;
     pages_.count_changes();
     (void)sweep_page(0, pages_.root(), {});
   }
@@ -84,46 +87,51 @@ class Sweep {
     for (std::size_t i = page.links.size(); i-- > 0 && !pages_.error();) {
       const PageLink link = page.links[i];
       const auto height = static_cast<std::uint8_t>(page.height - 1);
-      const Fate fate = sweep_link(link, height, {i == 0 ? range.from : link.from, range.to});
+      const Outcome outcome = sweep_link(link, height, {i == 0 ? range.from : link.from, range.to});
       range.to = link.from;
-      if (fate == Fate::kept) continue;
+      if (outcome == Outcome::kept) continue;
       Page& changed = pages_.change(number);
       has_changed = true;
-      has_removed_ = has_removed_ || fate == Fate::dropped;
-      fate == Fate::dropped ? tree_.drop_link(changed, i) : tree_.mend_link(changed, i);
+      if (outcome == Outcome::dropped) {
+        has_removed_ = true;
+        spent_bytes_ += dropped_link_bytes;
+      }
+      outcome == Outcome::dropped ? tree_.drop_link(changed, i) : tree_.mend_link(changed, i);
     }
+    if (has_changed) spent_bytes_ += std::max(bytes_of(page), least_page_bytes);
     return has_changed;
   }
 
-  Fate sweep_link(const PageLink& link, std::uint8_t height, const Range& range) {
-    if (!range.meets(prey_ == Prey::heads ? heads : elements)) return Fate::kept;
-    if (prey_ == Prey::elements && elements.covers(range)) return Fate::dropped;
-    if (prey_ == Prey::heads) {
-      if (link.counts.redis_keys == link.records) return Fate::dropped;
-      if (link.counts.redis_keys == 0 && link.counts.records == link.records) return Fate::kept;
+  Outcome sweep_link(const PageLink& link, std::uint8_t height, const Range& range) {
+    if (!range.meets(target_ == Target::heads ? heads : elements)) return Outcome::kept;
+    if (target_ == Target::elements && elements.covers(range)) return Outcome::dropped;
+    if (target_ == Target::heads) {
+      if (link.counts.redis_keys == 0 && link.counts.records == link.records) return Outcome::kept;
       is_cut_ = is_cut_ || spent_bytes_ >= most_bytes_;
-      if (is_cut_) return Fate::kept;
+      if (is_cut_) return Outcome::kept;
+      if (link.counts.redis_keys == link.records) return Outcome::dropped;
     }
     if (const Page* child = pages_.read(link.page, height)) {
-      return sweep_page(link.page.number, *child, range) ? Fate::changed : Fate::kept;
+      return sweep_page(link.page.number, *child, range) ? Outcome::changed : Outcome::kept;
     }
     if (!pages_.forgive_lost_page()) {
-      spent_bytes_ += least_page_cost;
-      return Fate::kept;
+      spent_bytes_ += least_page_bytes;
+      return Outcome::kept;
     }
     // Users flush to get rid of such damage. Without a sign of Redis keys, it is not theirs.
-    has_spared_lost_page_ = has_spared_lost_page_ || !has_keys_;
-    return has_keys_ ? Fate::dropped : Fate::kept;
+    if (has_heads_ || may_have_elements_) return Outcome::dropped;
+    has_spared_lost_page_ = true;
+    return Outcome::kept;
   }
 
   bool sweep_leaf(std::uint64_t number, const Page& leaf) {
-    const auto is_prey = prey_ == Prey::heads ? is_redis_head : is_element;
-    const bool has_prey = std::ranges::any_of(leaf.entries, is_prey);
-    if (!has_prey && (prey_ == Prey::elements || number == 0)) return false;
-    has_keys_ = has_keys_ || has_prey;
-    has_removed_ = has_removed_ || has_prey;
-    spent_bytes_ += std::max(bytes_of(leaf), least_page_cost);
-    std::erase_if(pages_.change(number).entries, is_prey);
+    const auto is_target = target_ == Target::heads ? is_redis_head : is_element;
+    const bool has_target = std::ranges::any_of(leaf.entries, is_target);
+    if (!has_target && (target_ == Target::elements || number == 0)) return false;
+    has_heads_ = has_heads_ || has_target;
+    has_removed_ = has_removed_ || has_target;
+    spent_bytes_ += std::max(bytes_of(leaf), least_page_bytes);
+    std::erase_if(pages_.change(number).entries, is_target);
     return true;
   }
 
@@ -131,8 +139,9 @@ class Sweep {
   Pages& pages_;
   std::size_t most_bytes_;
   std::size_t spent_bytes_;
-  Prey prey_ = Prey::heads;
-  bool has_keys_ = false;  // true once something proves that the register has Redis keys
+  Target target_ = Target::heads;
+  bool has_heads_ = false;
+  bool may_have_elements_ = false;  // native records may have such sort keys, too
   bool has_removed_ = false;
   bool has_spared_lost_page_ = false;
   bool is_cut_ = false;

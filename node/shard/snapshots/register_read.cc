@@ -99,7 +99,7 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   draft.apply_flush(limits::register_work_bytes / 2);
   if (draft.is_flushing() && !draft.is_stuck()) {
     return fail(ErrorCode::too_large,
-                "a large partition key has yet to lose the keys of a FLUSHDB; try again in a "
+                "a recent FLUSHDB has yet to go through a large partition key; try again in a "
                 "minute");
   }
   auto changes = registers::run_backup(draft, request.arguments);

@@ -171,6 +171,22 @@ TEST_CASE_FIXTURE(Database, "a flush among large plain records changes little in
   round([&](Draft& draft) { CHECK(draft.position("l") == plain.size()); });
 }
 
+TEST_CASE_FIXTURE(Database, "a flush takes several rounds if it drops many single pages") {
+  const std::vector<Bytes> plain = keys_among_heads(5000);
+  for (int part = 0; part < 10; ++part) {
+    round([&](Draft& draft) {
+      draft.set_large_changes(true);
+      for (auto i = static_cast<std::size_t>(part); i < plain.size(); i += 10) {
+        draft.put(redis::head_key(std::to_string(i)), Bytes(page_bytes, '\1'), 0);
+        draft.put(plain[i], Bytes(page_bytes, 'x'), 0);
+      }
+    });
+  }
+  flush.flushes = 1;
+  CHECK(sort_keys() == plain);
+  CHECK(rounds > 1);
+}
+
 TEST_CASE_FIXTURE(Database, "a register takes no lock in the middle of a flush") {
   write(2000, keys_among_heads(2000));
   flush.flushes = 1;
@@ -243,7 +259,7 @@ TEST_CASE_FIXTURE(Database, "a lost page does not make a flush take plain record
 TEST_CASE_FIXTURE(Database, "a register without Redis keys needs no change after a flush") {
   std::vector<Bytes> plain;
   for (int i = 100; i < 200; ++i) plain.push_back("key " + std::to_string(i));
-  plain.push_back(redis::element_prefix(1));
+  for (int i = 100; i < 200; ++i) plain.push_back(redis::element_prefix(1) + std::to_string(i));
   write(0, plain);
   flush.flushes = 1;
   round([](Draft& draft) {
