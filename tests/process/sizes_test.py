@@ -174,8 +174,9 @@ class Sizes(unittest.TestCase):
         expected = (50, 50 * (5 + 5 + 64))
         peer = self.cluster.peers[3]
         peer.kill()
-        wait_until(lambda: self.size(PLAIN) == expected, "the size without one node")
+        # DBSIZE settles the locks that the dead node may have left; a purge would take a minute.
         self.assertEqual(self.client(node=1).dbsize(), 50)
+        wait_until(lambda: self.size(PLAIN) == expected, "the size without one node")
         peer.start()
         self.cluster.wait_ready()
         wait_until(lambda: self.size(PLAIN, node=3) == expected, "the size at the restarted node")

@@ -158,12 +158,16 @@ std::vector<BucketId> BucketSizes::full_buckets() const {
 }
 
 void BucketSizes::alert_once(Limited& limited) {
-  if (!std::exchange(limited.has_alerted, true)) surveys_.alert();
+  // A queue may be full and have room again many times in a second.
+  if (limited.has_alerted || clock_.now() < limited.next_alert) return;
+  limited.has_alerted = true;
+  limited.next_alert = clock_.now() + limits::survey_pause;
+  surveys_.alert();
 }
 
 void BucketSizes::on_alert() {
   if (limited_.empty()) return;
-  owed_surveys_ = limits::alerted_surveys;
+  owed_surveys_ = limits::surveys_an_alert;
   survey_after(shards_ * limits::survey_hurried_pause_a_shard);
 }
 

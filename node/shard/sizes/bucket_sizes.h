@@ -40,7 +40,8 @@ class BucketSizes {
     std::uint64_t surveyed_bytes = 0;
     std::uint64_t held_bytes = 0;  // the part of `surveyed_bytes` in this shard's partitions
     bool has_expiring = true;
-    bool has_alerted = false;          // true if the other shards were told that the bucket is full
+    bool has_alerted = false;  // true if the other shards were told that the bucket is full
+    Instant next_alert = Instant::min();
     std::uint64_t own_bytes = 0;       // this shard's bytes when the last survey began
     std::uint64_t next_own_bytes = 0;  // the same for the running survey
   };

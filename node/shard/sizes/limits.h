@@ -23,7 +23,7 @@ inline constexpr auto survey_hurried_pause_a_shard = std::chrono::microseconds(5
 inline constexpr auto survey_refusing_pause = std::chrono::milliseconds(40);
 /// A shard makes this many surveys when another one begins to refuse data. The first may meet a
 /// copy that has yet to get the last write.
-inline constexpr unsigned alerted_surveys = 2;
+inline constexpr unsigned surveys_an_alert = 2;
 
 /// DBSIZE reads partitions whose count is in doubt, as long as they have this many keys in all.
 inline constexpr std::uint64_t recounted_keys = 10'000;
