@@ -131,7 +131,7 @@ void Evictor::on_report(BytesView report, BytesView uses) {
 
 bool Evictor::begin(const Write& write) {
   stir();
-  return paces_[write.bucket].pacer.begin(write.bytes);
+  return paces_[write.bucket].pacer.begin({write.bytes, write.key_hash});
 }
 
 void Evictor::delay(const Write& write, Instant until, std::move_only_function<void()> resume) {
@@ -140,7 +140,7 @@ void Evictor::delay(const Write& write, Instant until, std::move_only_function<v
       static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
   const Shard::Options& self = shard_.options();
   const std::uint64_t ticket = (now_ms << 16) + (self.node.low + self.shard.value) % 65535 + 1;
-  paces_[write.bucket].pacer.delay(write.bytes, until, ticket, std::move(resume));
+  paces_[write.bucket].pacer.delay({write.bytes, write.key_hash}, until, ticket, std::move(resume));
 }
 
 std::uint64_t Evictor::leftover_bytes() const {

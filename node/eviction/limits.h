@@ -37,6 +37,9 @@ inline constexpr std::uint64_t eviction_slack_percent = 4;
 inline constexpr std::size_t eviction_lag_steps = 3;
 /// Other shards keep room for a write during at most this many steps.
 inline constexpr std::size_t eviction_announced_steps = 32;
+/// Small writes may take this part of a step's room to pass a large one, if at most so many wait.
+inline constexpr std::uint64_t eviction_passing_percent = 25;
+inline constexpr std::size_t eviction_passed_writes = 64;
 /// Eviction makes room for the writes that wait, up to this many percent of the limit.
 inline constexpr std::uint64_t eviction_ahead_percent = 10;
 

@@ -17,21 +17,25 @@ namespace coterie::eviction {
 /// Delays the writes to one bucket, so that they do not add data faster than eviction removes it.
 /// Each call of step() allows a number of bytes, called room. A write begins if it fits into the
 /// room, and otherwise waits in a queue. Unused room adds up for the first write in the queue.
+/// If that write needs several steps, writes to other keys may pass it with a part of the room.
 /// The service's limit for requests in progress bounds the length of the queue.
 class Pacer {
  public:
   using Resume = std::move_only_function<void()>;
+  struct Write {
+    std::size_t bytes = 0;
+    std::uint64_t key_hash = 0;  ///< of the partition key
+  };
 
   /// Returns false if the write must wait. The caller must then call delay().
-  [[nodiscard]] bool begin(std::size_t bytes) {
-    if (!held_.empty() || bytes > room_bytes_) return false;
-    start(bytes);
+  [[nodiscard]] bool begin(const Write& write) {
+    if (!may_begin(write)) return false;
+    start(write.bytes);
     return true;
   }
   /// Keeps a write until there is room, or until the time `until`. See Portion for `ticket`.
-  void delay(std::size_t bytes, Instant until, std::uint64_t ticket, Resume resume) {
-    held_.push_back(
-        {.bytes = bytes, .until = until, .ticket = ticket, .resume = std::move(resume)});
+  void delay(const Write& write, Instant until, std::uint64_t ticket, Resume resume) {
+    held_.push_back({write, until, ticket, std::move(resume)});
   }
   void end(std::size_t bytes) {
     running_bytes_ -= bytes;
@@ -45,9 +49,11 @@ class Pacer {
     // The other shards do not keep room for the writes that hang, so this shard does.
     room_bytes -= std::min(room_bytes, running_bytes_ - announced_bytes());
     room_bytes_ = room_bytes + std::min(saved_bytes(), ~room_bytes);
+    step_bytes_ = room_bytes;
+    passing_bytes_ = room_bytes / 100 * limits::eviction_passing_percent;
     std::vector<Resume> due;
     for (Held& write : std::exchange(held_, {})) {
-      if ((held_.empty() && write.bytes <= room_bytes_) || write.until <= now) {
+      if (may_begin(write) || write.until <= now) {
         start(write.bytes);
         due.push_back(std::move(write.resume));
       } else {
@@ -72,8 +78,7 @@ class Pacer {
   [[nodiscard]] bool is_idle() const { return held_.empty() && running_bytes_ == 0; }
 
  private:
-  struct Held {
-    std::size_t bytes = 0;
+  struct Held : Write {
     Instant until;
     std::uint64_t ticket = 0;
     Resume resume;
@@ -91,7 +96,15 @@ class Pacer {
   [[nodiscard]] std::uint64_t announced_bytes() const {
     return std::min(running_bytes_, begun_.sum());
   }
+  [[nodiscard]] bool may_begin(const Write& write) const {
+    if (write.bytes > room_bytes_) return false;
+    if (held_.empty()) return true;
+    return held_.front().bytes > step_bytes_ && write.bytes <= passing_bytes_ &&
+           held_.size() <= limits::eviction_passed_writes &&
+           std::ranges::count(held_, write.key_hash, &Held::key_hash) == 0;
+  }
   void start(std::size_t bytes) {
+    if (!held_.empty()) passing_bytes_ -= std::min<std::uint64_t>(passing_bytes_, bytes);
     begun_.bytes.back() += bytes;
     room_bytes_ -= std::min<std::uint64_t>(room_bytes_, bytes);
     running_bytes_ += bytes;
@@ -99,6 +112,8 @@ class Pacer {
 
   std::vector<Held> held_;
   std::uint64_t room_bytes_ = 0;
+  std::uint64_t step_bytes_ = 0;     // the room that this step has added
+  std::uint64_t passing_bytes_ = 0;  // what writes may still take in this step to pass the queue
   std::uint64_t running_bytes_ = 0;
   Recent<limits::eviction_announced_steps> begun_;
   Recent<limits::eviction_lag_steps> ended_;

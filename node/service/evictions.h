@@ -42,6 +42,7 @@ class Evictions : public registers::RecordUses {
   struct Write {
     BucketId bucket;
     std::size_t bytes = 0;
+    std::uint64_t key_hash = 0;  ///< writes with the same hash keep their order
   };
   /// Returns false if the write must wait for eviction. The caller must then call delay().
   [[nodiscard]] virtual bool begin(const Write& write) = 0;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/feature_bits.h"
@@ -658,7 +659,8 @@ bool Service::waits_for_eviction(const Incoming& in, const Request& request, Cli
   // A request need not add as much as it brings, so it gets at most a tenth of the limit.
   const std::uint64_t tenth = view_->epoch->bucket(request.key.bucket)->max_bytes / 10 + 1;
   write = {.bucket = request.key.bucket,
-           .bytes = std::min<std::uint64_t>(in.call.bytes + record_overhead_bytes, tenth)};
+           .bytes = std::min<std::uint64_t>(in.call.bytes + record_overhead_bytes, tenth),
+           .key_hash = hash64(request.key.partition_key)};
   if (evictions_->begin(write)) return false;
   const Instant now = parts_.clock.now();
   const Duration most = longest_delay(deadline_of(in.call) - now, request.not_after_ms, wall_now());

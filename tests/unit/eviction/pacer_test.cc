@@ -14,8 +14,8 @@ struct Paced {
     for (auto& resume : pacer.step(room_bytes, Instant(now))) resume();
   }
   void delay(char name, std::size_t bytes, Duration until = 900ms) {
-    REQUIRE_FALSE(pacer.begin(bytes));
-    pacer.delay(bytes, Instant(until), 1, [this, name] { resumed += name; });
+    REQUIRE_FALSE(pacer.begin({bytes}));
+    pacer.delay({bytes}, Instant(until), 1, [this, name] { resumed += name; });
   }
 
   Pacer pacer;
@@ -24,7 +24,7 @@ struct Paced {
 
 TEST_CASE_FIXTURE(Paced, "writes wait for room in their order, but not beyond their time") {
   step(150);
-  CHECK(pacer.begin(100));
+  CHECK(pacer.begin({100}));
   delay('a', 100);
   delay('b', 10);
   delay('c', 100, 500ms);
@@ -58,12 +58,26 @@ TEST_CASE_FIXTURE(Paced, "a large write saves up its room, and stays announced a
   CHECK(pacer.coming_bytes() == 0);
 }
 
+TEST_CASE_FIXTURE(Paced, "small writes to other keys pass a large one, but do not starve it") {
+  step(100);
+  delay('a', 700);
+  delay('b', 1);
+  for (int steps = 0; steps < 8; ++steps) {
+    CHECK(resumed.empty());
+    CHECK(pacer.begin({.bytes = 25, .key_hash = 1}));
+    CHECK_FALSE(pacer.begin({.bytes = 1, .key_hash = 1}));
+    pacer.end(25);
+    step(100);
+  }
+  CHECK(resumed == "ab");
+}
+
 TEST_CASE_FIXTURE(Paced, "a write that hangs holds back only its own shard") {
   step(100);
-  CHECK(pacer.begin(100));
+  CHECK(pacer.begin({100}));
   for (std::size_t i = 0; i < limits::eviction_announced_steps; ++i) step(100);
   CHECK(pacer.coming_bytes() == 0);
-  CHECK_FALSE(pacer.begin(1));
+  CHECK_FALSE(pacer.begin({1}));
 }
 
 }  // namespace coterie::eviction::pacer_test
