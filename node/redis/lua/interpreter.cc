@@ -15,6 +15,8 @@ namespace {
 constexpr const char* originals = "originals";
 /// A larger allocation ends a Sandbox, because a shared table may have grown, and would not shrink.
 constexpr std::size_t kept_allocation_bytes = 1U << 20;
+/// A table that has grown less slows each later script a little, so a Sandbox runs only so many.
+constexpr unsigned scripts_a_sandbox = 4096;
 
 /// Pops a value. If it is a table, notes its entries, and those of all tables that it leads to.
 void note_tables(lua_State* state, int list) {
@@ -98,7 +100,8 @@ Sandbox& Interpreter::begin(std::uint64_t spent, CpuClock cpu_clock, const Rando
 }
 
 void Interpreter::end() {
-  bool may_stay = box_->exceeded().empty() && box_->largest_bytes() <= kept_allocation_bytes &&
+  bool may_stay = ++scripts_ < scripts_a_sandbox && box_->exceeded().empty() &&
+                  box_->largest_bytes() <= kept_allocation_bytes &&
                   box_->bytes() + text_bytes_ <= limits::redis_known_script_bytes;
   const auto inspect = [&](lua_State* state) {
     for (const char* name : {"redis", "KEYS", "ARGV"}) {
@@ -111,6 +114,7 @@ void Interpreter::end() {
   box_.reset();
   compiled_.clear();
   text_bytes_ = 0;
+  scripts_ = 0;
 }
 
 bool Interpreter::push_compiled(lua_State* state, BytesView text, bool is_library) const {

@@ -35,6 +35,7 @@ class Interpreter {
   std::optional<Sandbox> box_;
   std::map<std::uint64_t, Compiled> compiled_;  // by the hash of the text
   std::size_t text_bytes_ = 0;
+  unsigned scripts_ = 0;            // that have run in box_
   std::size_t shared_entries_ = 0;  // in the tables that all scripts can reach
 };
 

@@ -55,6 +55,18 @@ TEST_CASE("nothing that a script has changed stays for the next one") {
   }
 }
 
+TEST_CASE("a shared table that a script has grown and emptied does not stay for ever") {
+  Session session;
+  const auto heap_kib = [&] {
+    return std::stoi(session.run({"eval", "return gcinfo()", "0"}).substr(1));
+  };
+  (void)session.run(
+      {"eval", "for i=1,30000 do math[i]=1 end for i=1,30000 do math[i]=nil end", "0"});
+  int scripts = 0;
+  while (heap_kib() > 400 && scripts < 5000) ++scripts;
+  CHECK(scripts < 5000);
+}
+
 TEST_CASE("scripts share an interpreter, but not their limits") {
   Session session;
   const std::vector<Bytes> address = {"eval", "return tostring(string)", "0"};
