@@ -93,6 +93,14 @@ void Draft::want(std::size_t first, std::size_t count, std::size_t elements) {
   if (may_read(count, elements)) tree_.probe(first, first + count);
 }
 
+bool Draft::has_room_for(std::size_t elements) {
+  std::size_t& wanted = (home_ == nullptr ? this : home_)->wanted_;
+  const std::size_t before = wanted;
+  (void)may_read(elements, elements);
+  wanted = before;
+  return !pages_.error();
+}
+
 void Draft::want_each(std::size_t first, std::span<const std::size_t> offsets) {
   if (!may_read(offsets.size(), offsets.size())) return;
   // Records whose indexes differ by at most this number usually lie in the same page.
@@ -257,7 +265,7 @@ void Draft::apply_flush(std::size_t most_bytes) {
   finish();
   if (swept == Swept::part) return;
   register_.flushes = flushes();
-  // The records of a tree that is not fully counted look like flushed keys until it has this stamp.
+  // A tree without full counts must store the stamp, or the cleanup would visit it for ever.
   const auto lacks_counts = [](const PageLink& link) { return link.counts.records < link.records; };
   is_changed_ = is_changed_ || std::ranges::any_of(pages_.root().links, lacks_counts);
 }

@@ -76,6 +76,8 @@ class Draft {
   /// are fetched together. Users know these records as so many `elements`. If the change has too
   /// many, it is stuck at once.
   void want(std::size_t first, std::size_t count, std::size_t elements);
+  /// Returns false, and is stuck, if the change cannot go through so many further elements.
+  [[nodiscard]] bool has_room_for(std::size_t elements);
   /// Like want(), for single records. `offsets` must ascend, and count from index `first`.
   void want_each(std::size_t first, std::span<const std::size_t> offsets);
   /// Removes a record. Returns false if there was no such record.

@@ -160,6 +160,7 @@ Members::Page Members::scan(std::uint64_t cursor, std::size_t count) const {
 }
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
+  if (!has_room_for(std::min(count, size()))) return {};
   const auto indexes = sample_indexes(size(), count, random);
   want_each(indexes);
   std::vector<Entry> chosen;
@@ -246,6 +247,7 @@ void random_members(Invocation& call, Type type) {
   const std::int64_t count = has_count ? read_random_count(call, type) : 1;
   std::vector<Members::Entry> chosen;
   use_members(call, type, [&](const auto& members) {
+    if (count > 0 && !members.has_room_for(std::min(magnitude(count), members.size()))) return;
     const auto indexes = draw_indexes(call, members.size(), count);
     auto ascending = indexes;
     if (count < 0) std::ranges::sort(ascending);

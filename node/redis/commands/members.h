@@ -42,6 +42,8 @@ class Members {
   [[nodiscard]] Page scan(std::uint64_t cursor, std::size_t count) const;
   /// Call this before a walk over all members.
   void want_all() const { elements_.want(0, size()); }
+  /// See Draft::has_room_for().
+  [[nodiscard]] bool has_room_for(std::size_t count) const { return elements_.has_room_for(count); }
   void want_each(std::span<const std::size_t> indexes) const { elements_.want_each(indexes); }
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));

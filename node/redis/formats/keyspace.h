@@ -79,6 +79,7 @@ class Elements {
   /// users count as one.
   void want(std::size_t first, std::size_t count, std::size_t each = 1) const;
   /// The same for single elements, whose indexes must ascend.
+  [[nodiscard]] bool has_room_for(std::size_t count) const { return draft_.has_room_for(count); }
   void want_each(std::span<const std::size_t> indexes) const {
     if (!empty()) draft_.want_each(begin_, indexes);
   }
