@@ -254,7 +254,7 @@ class Store {
   /// this position to be durable, because its answer may depend on unsynced writes.
   [[nodiscard]] virtual LogPosition last() const = 0;
   /// No key for which read() returns the position 0 was written after this position.
-  [[nodiscard]] virtual LogPosition in_table() const { return {}; }
+  [[nodiscard]] virtual LogPosition in_table() const = 0;
   /// All appends up to and including this position are in the log file and survive a process crash.
   [[nodiscard]] virtual LogPosition written() const = 0;
   /// All appends up to and including this position are synced and survive a power loss.

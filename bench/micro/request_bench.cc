@@ -123,6 +123,7 @@ class CountedStore final : public Store {
     return store_.append(taken);
   }
   LogPosition last() const override { return store_.last(); }
+  LogPosition in_table() const override { return store_.in_table(); }
   LogPosition written() const override { return store_.written(); }
   LogPosition synced() const override { return store_.synced(); }
   void request_sync() override { store_.request_sync(); }

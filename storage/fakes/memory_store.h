@@ -55,6 +55,7 @@ class MemoryStore final : public Store {
                            std::move_only_function<void()> done) override;
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
   [[nodiscard]] LogPosition last() const override { return last_; }
+  [[nodiscard]] LogPosition in_table() const override { return {}; }
   [[nodiscard]] LogPosition written() const override { return written_; }
   [[nodiscard]] LogPosition synced() const override { return synced_; }
   void request_sync() override { is_sync_requested_ = true; }

@@ -7,7 +7,7 @@ namespace coterie::limits {
 
 /// The registers of one glance.
 inline constexpr std::size_t glance_registers = 1024;
-/// The largest register of a glance. Only its first one may be larger, if the guest has it on disk.
+/// The largest register of a glance. Its first one may be larger if the guest's own copy is synced.
 inline constexpr std::size_t glance_record_bytes = 16U << 10;
 /// The unanswered messages of a shard to other nodes.
 inline constexpr std::size_t glance_messages = 1024;
