@@ -26,9 +26,9 @@ class Hash {
   /// Returns nullopt if the field's body is gone, because a node with a clock far ahead removed it.
   [[nodiscard]] std::optional<Field> at(std::size_t index) const;
   [[nodiscard]] std::vector<Field> all() const;
-  /// Call this before many calls of at(). The indexes must ascend.
   /// See Draft::has_room_for().
   [[nodiscard]] bool has_room_for(std::size_t count) const { return elements_.has_room_for(count); }
+  /// Call this before many calls of at(). The indexes must ascend.
   void want_each(std::span<const std::size_t> indexes) const;
   [[nodiscard]] std::optional<Field> find(BytesView name) const;
   [[nodiscard]] std::optional<BytesView> value_of(BytesView name) const;

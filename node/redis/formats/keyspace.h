@@ -78,8 +78,9 @@ class Elements {
   /// Call this before a walk over many elements; see Draft::want(). `each` says how many of them
   /// users count as one.
   void want(std::size_t first, std::size_t count, std::size_t each = 1) const;
-  /// The same for single elements, whose indexes must ascend.
+  /// See Draft::has_room_for().
   [[nodiscard]] bool has_room_for(std::size_t count) const { return draft_.has_room_for(count); }
+  /// The same for single elements, whose indexes must ascend.
   void want_each(std::span<const std::size_t> indexes) const {
     if (!empty()) draft_.want_each(begin_, indexes);
   }
