@@ -42,6 +42,8 @@ class ByteStreams {
   /// the queue from growing too large.
   virtual void send(ConnectionId connection, Bytes bytes) = 0;
   [[nodiscard]] virtual std::size_t queued_bytes(ConnectionId connection) const = 0;
+  /// Asks the kernel to accept only about so many bytes that it cannot send yet.
+  virtual void limit_unsent(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
   /// Pauses or resumes reading from the connection, and with it the on_bytes() callbacks.
   virtual void set_reading(ConnectionId connection, bool is_reading) = 0;
   /// Closes the connection once all queued bytes are delivered, or after a timeout of a few

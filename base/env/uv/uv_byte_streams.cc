@@ -1,5 +1,7 @@
 #include "base/env/uv/uv_byte_streams.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -61,6 +63,11 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
       queue_.push_back(std::move(bytes));
     }
     write();
+  }
+
+  void limit_unsent(std::size_t bytes) const {
+    const int most = static_cast<int>(bytes);
+    (void)::setsockopt(descriptor_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most, sizeof most);
   }
 
   void set_reading(bool is_reading) {
@@ -212,6 +219,10 @@ void UvByteStreams::send(ConnectionId connection, Bytes bytes) {
 std::size_t UvByteStreams::queued_bytes(ConnectionId connection) const {
   const auto* socket = find(connection);
   return socket == nullptr ? 0 : socket->queued_bytes();
+}
+
+void UvByteStreams::limit_unsent(ConnectionId connection, std::size_t bytes) {
+  if (const Socket* socket = find(connection)) socket->limit_unsent(bytes);
 }
 
 void UvByteStreams::set_reading(ConnectionId connection, bool is_reading) {

@@ -33,6 +33,7 @@ class UvByteStreams final : public ByteStreams {
 
   void send(ConnectionId connection, Bytes bytes) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
+  void limit_unsent(ConnectionId connection, std::size_t bytes) override;
   void set_reading(ConnectionId connection, bool is_reading) override;
   void close(ConnectionId connection) override;
   void abort(ConnectionId connection) override;
