@@ -21,6 +21,9 @@ inline constexpr std::size_t s3_bucket_tags = 50;
 inline constexpr std::size_t s3_tag_key_characters = 128;
 inline constexpr std::size_t s3_tag_value_characters = 256;
 inline constexpr std::size_t s3_rule_id_bytes = 255;
+inline constexpr std::size_t s3_policy_bytes = 20U << 10;
+/// The longest default retention.
+inline constexpr std::uint32_t s3_retention_years = 100;
 inline constexpr std::chrono::minutes s3_clock_skew{15};
 inline constexpr std::chrono::days s3_presigned_most{7};
 /// Deleted buckets count until their garbage is gone.
@@ -43,12 +46,23 @@ inline constexpr std::size_t s3_document_depth = 8;
 /// The size of a bucket's CORS rules or lifecycle rules, as XML.
 inline constexpr std::size_t s3_setting_bytes = 64U << 10;
 
+/// The conditions of a policy see this much of a header or parameter.
+inline constexpr std::size_t s3_fact_bytes = 2048;
+
 /// A request needs a *slot* if its body or its answer may be large. Others wait for a free slot.
 inline constexpr std::size_t s3_slots_a_shard = 128;
 inline constexpr std::chrono::seconds s3_slot_wait{20};
 /// The requests of a shard share this many blocks in flight, but each gets at least one.
 inline constexpr std::size_t s3_blocks_a_shard = 64;
 inline constexpr std::size_t s3_blocks_a_request = 4;
+/// A shard has this many downloads for each slot. A further one ends the one that has paused
+/// longest.
+inline constexpr std::size_t s3_viewers_a_slot = 64;
+/// The downloads of a shard may queue this much for each of its blocks, and each at least a piece.
+inline constexpr std::size_t s3_queued_bytes_a_block = 256U << 10;
+inline constexpr std::size_t s3_piece_bytes_least = 16U << 10;
+/// A download keeps its slot for this long, unless a new request needs it.
+inline constexpr std::chrono::milliseconds s3_viewer_turn{250};
 
 /// A copy that takes longer sends a space at this interval, so that its client keeps waiting.
 inline constexpr std::chrono::seconds s3_copy_pulse{10};
@@ -62,6 +76,9 @@ inline constexpr std::chrono::seconds s3_upload_renewal{60};
 /// The collector gives up an upload that has been silent for this long.
 inline constexpr std::chrono::seconds s3_upload_silence{600};
 inline constexpr std::chrono::seconds s3_garbage_wait_default{600};
+/// When a disk was full within the first time, garbage waits only for the second.
+inline constexpr std::chrono::seconds s3_full_disk_memory{30};
+inline constexpr std::chrono::seconds s3_garbage_wait_full{2};
 /// One record of garbage lists at most this many uploads.
 inline constexpr std::size_t s3_garbage_extents = 64;
 /// One change of an index stops after about this many records, and the caller sends another one.

@@ -59,8 +59,16 @@ constexpr FaultText fault_texts[] = {
     {403, "RequestTimeTooSkewed", "the clocks of client and node differ by more than 15 minutes"},
     {400, "TooManyBuckets", "a cluster may have 10,000 S3 buckets"},
     {400, "UnsupportedArgument", "an argument is not supported"},
+    {403, "QuotaExceeded", "the bucket has reached its size limit"},
+    {409, "InvalidBucketState", "the bucket's state does not allow this"},
+    {400, "InvalidRetentionPeriod", "a default retention lasts from one day to 100 years"},
+    {400, "InvalidStorageClass", "Amazon has no storage class with this name"},
+    {400, "MalformedPolicy", "the policy is not valid"},
+    {404, "NoSuchPublicAccessBlockConfiguration", "the bucket has no block on public access"},
+    {404, "NoSuchObjectLockConfiguration", "the version has no such lock"},
+    {404, "NoSuchVersion", "the object has no version with this id"},
 };
-static_assert(std::size(fault_texts) == std::to_underlying(Fault::unsupported_argument) + 1);
+static_assert(std::size(fault_texts) == std::to_underlying(Fault::no_such_version) + 1);
 
 }  // namespace
 
@@ -81,6 +89,10 @@ Failure failure_of(const Error& error) {
       return {Fault::slow_down, error.message};
     case ErrorCode::unknown_outcome:
       return {Fault::service_unavailable, "the request may have taken effect: " + error.message};
+    case ErrorCode::unsupported_version:
+      return {Fault::not_implemented,
+              "a node runs a version that cannot serve this request; upgrade all nodes (" +
+                  error.message + ')'};
     case ErrorCode::unknown_bucket:
       return {Fault::service_unavailable, "the file store was deleted, or replaced by a restore"};
     default:

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "node/s3/formats/text.h"
 
 namespace coterie::s3 {
 
@@ -64,13 +65,24 @@ enum class Fault : std::uint8_t {
   time_too_skewed,
   too_many_buckets,
   unsupported_argument,
+  bucket_full,
+  invalid_bucket_state,
+  invalid_retention_period,
+  invalid_storage_class,
+  malformed_policy,
+  no_such_access_block,
+  no_such_retention,
+  no_such_version,
 };
 
 struct Failure {
   Fault fault = Fault::internal_error;
   std::string message = {};  ///< if empty, the client gets the usual message of the fault
+  /// Further elements of the error document. A name that begins with "x-amz-" is a header.
+  Pairs details = {};
 
   static auto fields(auto& self) { return std::tie(self.fault, self.message); }
+  static auto later(auto& self) { return std::tie(self.details); }
 };
 
 /// Like Result, but with an error that an S3 client understands.

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "node/s3/formats/fault.h"
+#include "node/s3/formats/text.h"
+#include "node/s3/rights/actions.h"
+#include "node/s3/rights/statement.h"
+
+namespace coterie::s3 {
+
+/// The ACL of an object. The numbers are stored.
+enum class Visibility : std::uint8_t {
+  like_bucket,
+  hidden,     ///< no ACL of the bucket opens it
+  shown,      ///< got public-read in a public bucket; it is public only as long as the bucket is
+  published,  ///< got public-read in a private bucket
+};
+
+/// Who sends a request, and what the conditions of a policy can ask about it.
+struct Sender {
+  std::string user = {};  ///< empty without a signature, and without accounts
+  std::vector<std::pair<Role, std::string>> grants = {};  ///< for this bucket, with their prefixes
+  Pairs facts = {};                                       ///< by the key of a condition
+
+  static auto fields(auto& self) { return std::tie(self.user, self.grants, self.facts); }
+};
+
+/// The block on public access, with the four settings of Amazon.
+struct AccessBlock {
+  bool refuses_acls = false;
+  bool ignores_acls = false;
+  bool refuses_policy = false;
+  bool ignores_policy = false;  ///< applies only to the statements that are public
+
+  bool operator==(const AccessBlock&) const = default;
+  static auto fields(auto& self) {
+    return std::tie(self.refuses_acls, self.ignores_acls, self.refuses_policy, self.ignores_policy);
+  }
+};
+
+struct BucketRights {
+  Acl acl = Acl::none;
+  AccessBlock block = {};
+  std::span<const Statement> policy = {};
+};
+
+struct Wish {
+  Action action = Action::none;
+  std::string_view name = {};  ///< of the object, or the prefix of a listing
+  Visibility visibility = Visibility::like_bucket;
+};
+
+/// Decides whether the sender may do something. A statement that denies it outweighs all else.
+/// Otherwise one grant, statement or ACL must allow it. The refusal has a message only if it has a
+/// better reason than the lack of a grant.
+[[nodiscard]] Outcome<void> decide(const Sender& sender, const Wish& wish,
+                                   const BucketRights& bucket);
+
+/// Returns true if the statement may allow something to a request without a signature.
+[[nodiscard]] bool is_public(const Statement& statement);
+/// In `pattern`, `*` stands for any text, and `?` for one character.
+[[nodiscard]] bool is_like(std::string_view text, std::string_view pattern);
+
+}  // namespace coterie::s3
