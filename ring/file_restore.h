@@ -14,8 +14,9 @@ namespace coterie::file_restore {
 inline constexpr char request_mark = '\x7f';
 /// The put of a restored block has this text in place of a context.
 inline constexpr std::string_view block_mark = "restored block";
-/// The first bytes of the sort keys that a restore needs: rules, settings, contents, head, objects.
-inline constexpr std::string_view needed_kinds = "acdeo";
+/// The first bytes of the sort keys that a restore needs: rules, settings, contents, head, objects
+/// and old versions.
+inline constexpr std::string_view needed_kinds = "acdeov";
 inline constexpr std::string_view head_key = "e";
 
 /// The steps of a restore, in their order. Each one is safe to repeat, also after later steps.

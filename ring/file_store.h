@@ -23,6 +23,10 @@ inline constexpr char catalog_hold_mark = 'h';
 /// when the disks are too full for anything to grow.
 inline constexpr std::string_view catalog_spare_key = "room for one hold";
 
+/// The admin port sets the size limit of an S3 bucket with a call of its index. The arguments are
+/// this byte, and the limit as a varint.
+inline constexpr char file_limit_mark = '\x7e';
+
 struct FileStore {
   BucketId index;
   BucketId blocks;

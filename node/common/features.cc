@@ -60,6 +60,7 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
     {wire::large_changes_feature, "size limits of buckets, or large changes of Redis keys",
      [](const EpochContents& e) { return e.has_large_changes; }},
     {wire::glances_feature, "glances"},
+    {wire::file_versions_feature, "policies, versions, locks or size limits of S3 buckets"},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

@@ -26,11 +26,19 @@ Outcome<Done> serve(Index& index, const CreateBucket& call) {
   if (buckets >= limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
     return refusal(Fault::too_many_buckets);
   }
+  if (call.needs_format_2() && index.asker() && !index.asker()->may_upgrade) return needs_upgrade();
   Head& head = index.head();
-  head = {.is_open = true,
+  head = {.format = call.needs_format_2() ? index_format : first_index_format,
+          .is_open = true,
           .is_public = call.is_public,
           .created_ms = index.now_ms(),
-          .sizes = head.sizes};
+          .sizes = head.sizes,
+          .features = {.is_writable = call.is_writable,
+                       .may_publish = index.asker() && index.asker()->may_upgrade}};
+  if (call.has_locking) {
+    head.features.versioning = Versioning::enabled;
+    head.features.locking.emplace();
+  }
   catalog.put(Kind::witness, {}, Done{});
   catalog.put(Kind::entry, call.bucket, head);
   return {};
@@ -39,7 +47,8 @@ Outcome<Done> serve(Index& index, const CreateBucket& call) {
 Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call) {
   if (catalog.has(Kind::witness, {})) return false;
   for (const std::string& name : call.buckets) (void)catalog.draft().announce(name);
-  const Head head{.is_open = true, .created_ms = catalog.now_ms()};
+  const Head head{
+      .is_open = true, .created_ms = catalog.now_ms(), .features = {.may_publish = true}};
   for (const std::string& name : call.buckets) {
     Index index(catalog.draft().other(name));
     if (!index.stored_head()) index.put(Kind::head, {}, head);
@@ -52,6 +61,11 @@ Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call) {
 Outcome<bool> serve(Index& index, const DeleteBucket& call) {
   if (!index.stored_head() || !index.head().is_open) return refusal(Fault::no_such_bucket);
   if (index.has_any(Kind::object)) return refusal(Fault::bucket_not_empty);
+  if (index.has_any(Kind::version)) {
+    return refusal(Fault::bucket_not_empty,
+                   "the bucket has old versions or delete markers; delete them first, for example "
+                   "with `mc rm --recursive --force --versions`");
+  }
   while (const auto row = index.at(Kind::multipart, index.seek(Kind::multipart))) {
     if (index.is_full()) return false;
     abort_multipart(index, row->name);
@@ -71,26 +85,6 @@ Outcome<bool> serve(Index& index, const DeleteBucket& call) {
   forget_restore(index);
   index.head() = {.sizes = index.head().sizes};
   return serve(index, Publish{call.bucket}).has_value();
-}
-
-Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call) {
-  if (!call.setting) return {{index.head(), {}}};
-  return {{index.head(), index.get<Bytes>(Kind::setting, encoded(*call.setting)).value_or("")}};
-}
-
-Outcome<Done> serve(Index& index, const WriteSetting& call) {
-  const Bytes name = encoded(call.setting);
-  call.document.empty() ? index.remove(Kind::setting, name)
-                        : index.put(Kind::setting, name, call.document);
-  if (call.setting != Setting::lifecycle) return {};
-  call.rules.empty() ? index.remove(Kind::rules, {}) : index.put(Kind::rules, {}, call.rules);
-  index.head().rules_revision = call.rules.empty() ? 0 : index.draft().next_revision();
-  return {};
-}
-
-Outcome<Done> serve(Index& index, const SetPublic& call) {
-  index.head().is_public = call.is_public;
-  return {};
 }
 
 Outcome<Catalog> serve(Index& catalog, const ReadCatalog& call) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,6 +32,29 @@ struct Traits {
   static constexpr Reach reach = R;
 };
 
+/// What a call says about the request for which it is made. The index decides on the rights, so a
+/// new policy holds at all nodes at once.
+struct Asker {
+  Sender sender = {};
+  Action action = Action::none;
+  std::string name = {};  ///< see Wish::name
+  /// The time, if the clocks of the cluster confirm it, or else 0. No retention ends before it.
+  std::uint64_t confirmed_ms = 0;
+  bool may_upgrade = false;  ///< true if all members know format 2
+
+  [[nodiscard]] bool is_granted() const {
+    return action == Action::none || decide(sender, {action, name}, {}).has_value();
+  }
+  static auto fields(auto& self) {
+    return std::tie(self.sender, self.action, self.name, self.confirmed_ms, self.may_upgrade);
+  }
+};
+
+/// Returns true if the id is one that an earlier release would take for the current object.
+[[nodiscard]] inline bool is_own_id(const std::optional<VersionId>& version) {
+  return version.value_or(null_version) != null_version;
+}
+
 /// When a lifecycle rule will delete an object.
 struct Expiry {
   std::uint64_t time_ms = 0;
@@ -43,8 +67,10 @@ struct Stored {
   Stamp stamp = {};
   Checksum checksum = {};
   std::optional<Expiry> expiry = {};
+  VersionId version = null_version;
 
   static auto fields(auto& self) { return std::tie(self.stamp, self.checksum, self.expiry); }
+  static auto later(auto& self) { return std::tie(self.version); }
 };
 
 // ---- Buckets
@@ -53,8 +79,12 @@ struct CreateBucket {
   using Is = Traits<Done, Use::changes, Reach::catalog_too>;
   std::string bucket = {};
   bool is_public = false;
+  bool is_writable = false;
+  bool has_locking = false;
 
+  [[nodiscard]] bool needs_format_2() const { return is_writable || has_locking; }
   static auto fields(auto& self) { return std::tie(self.bucket, self.is_public); }
+  static auto later(auto& self) { return std::tie(self.is_writable, self.has_locking); }
 };
 
 /// A call of the catalog. It creates all these buckets, unless the catalog has ever listed a
@@ -75,7 +105,7 @@ struct DeleteBucket {
   static auto fields(auto& self) { return std::tie(self.bucket); }
 };
 
-/// Returns the bucket's head and the XML of one setting. The XML is empty if the bucket lacks it.
+/// Returns the bucket's head and the document of one setting. That is empty if the bucket lacks it.
 struct ReadBucket {
   using Is = Traits<std::pair<Head, Bytes>, Use::reads>;
   std::optional<Setting> setting = {};
@@ -96,8 +126,51 @@ struct WriteSetting {
 struct SetPublic {
   using Is = Traits<Done, Use::changes>;
   bool is_public = false;
+  bool is_writable = false;
 
+  [[nodiscard]] bool needs_format_2() const { return is_writable; }
   static auto fields(auto& self) { return std::tie(self.is_public); }
+  static auto later(auto& self) { return std::tie(self.is_writable); }
+};
+
+/// Only checks the rights of the Asker. Without an action, it fails if only grants allow changes.
+struct Authorize {
+  using Is = Traits<Done, Use::reads>;
+};
+
+/// An empty document removes the policy. If there is none, the bucket's ACL becomes private,
+/// because GetBucketPolicy shows that ACL as a policy.
+struct WritePolicy {
+  using Is = Traits<Done, Use::changes>;
+  Bytes document = {};
+  std::vector<Statement> statements = {};
+
+  static auto fields(auto& self) { return std::tie(self.document, self.statements); }
+};
+
+struct SetAccessBlock {
+  using Is = Traits<Done, Use::changes>;
+  std::optional<AccessBlock> block = {};
+
+  static auto fields(auto& self) { return std::tie(self.block); }
+};
+
+/// Earlier releases have stored lifecycle rules without their parts for old versions. So the call
+/// brings the rules again. They are taken if the bucket still has their document.
+struct SetVersioning {
+  using Is = Traits<Done, Use::changes>;
+  Versioning versioning = Versioning::enabled;
+  WriteSetting lifecycle = {.setting = Setting::lifecycle};
+
+  static auto fields(auto& self) { return std::tie(self.versioning, self.lifecycle); }
+};
+
+/// Turns the object lock on for ever, and sets the default retention.
+struct SetLocking {
+  using Is = Traits<Done, Use::changes>;
+  Locking locking = {};
+
+  static auto fields(auto& self) { return std::tie(self.locking); }
 };
 
 struct Catalog {
@@ -145,7 +218,9 @@ struct Open {
   std::uint64_t bytes = 0;
   std::uint64_t salt = 0;  ///< a random number
   Visibility visibility = Visibility::like_bucket;
+  std::uint64_t least_bytes = 0;  ///< the size of the object, if that is known
 
+  static auto later(auto& self) { return std::tie(self.least_bytes); }
   static auto fields(auto& self) {
     return std::tie(self.name, self.conditions, self.multipart, self.bytes, self.salt,
                     self.visibility);
@@ -179,6 +254,7 @@ struct Commit {
   Object object = {};
   Bytes data = {};
 
+  [[nodiscard]] bool needs_format_2() const { return object.attributes.has_lock(); }
   static auto fields(auto& self) {
     return std::tie(self.name, self.conditions, self.object, self.data);
   }
@@ -205,7 +281,10 @@ struct Found {
   Bytes data = {};               ///< the selected bytes of an inline object
   Extents extents = {};          ///< the selected bytes of any other object
   std::vector<Part> parts = {};  ///< the selected part, or all for Want::parts
+  bool has_versions = false;     ///< true if the bucket has, or once had, versions
+  bool has_locking = false;
 
+  static auto later(auto& self) { return std::tie(self.has_versions, self.has_locking); }
   static auto fields(auto& self) {
     return std::tie(self.object, self.expiry, self.is_public, self.is_partial, self.offset,
                     self.bytes, self.data, self.extents, self.parts);
@@ -221,13 +300,17 @@ struct Read {
   std::optional<Range> range = {};
   std::string if_range = {};  ///< an ETag or a date; the range counts only if the object has it
   std::uint32_t part = 0;     ///< selects this part, counted from 1
+  std::optional<VersionId> version = {};
 
+  [[nodiscard]] bool needs_format_2() const { return is_own_id(version); }
+  static auto later(auto& self) { return std::tie(self.version); }
   static auto fields(auto& self) {
     return std::tie(self.name, self.needs_public, self.want, self.range, self.if_range, self.part);
   }
 };
 
-/// Changes an object's attributes. New headers make it count as modified.
+/// Changes an object's attributes. New headers make it count as modified. In a bucket with
+/// versions, they fail with precondition_failed, because they need a new version.
 struct Amend {
   using Is = Traits<Stored, Use::changes>;
   std::string name = {};
@@ -235,17 +318,40 @@ struct Amend {
   std::optional<Pairs> headers = {};
   std::optional<Pairs> tags = {};
   std::optional<Visibility> visibility = {};
+  std::optional<Retention> retention = {};
+  std::optional<bool> legal_hold = {};
 
+  [[nodiscard]] bool needs_format_2() const {
+    return retention || legal_hold || is_own_id(conditions.version);
+  }
+  static auto later(auto& self) { return std::tie(self.retention, self.legal_hold); }
   static auto fields(auto& self) {
     return std::tie(self.name, self.conditions, self.headers, self.tags, self.visibility);
   }
 };
 
-/// Deletes the first of these objects, as many as fit into one change. Returns a fault for each.
-struct Delete {
-  using Is = Traits<std::vector<Fault>, Use::changes>;
-  std::vector<std::pair<std::string, Conditions>> objects = {};
+/// The outcome of deleting one object or version.
+struct Deleted {
+  Fault fault = Fault::none;
+  std::string message = {};
+  std::optional<VersionId> marker = {};  ///< the delete marker that was made or removed
 
+  static auto fields(auto& self) { return std::tie(self.fault); }
+  static auto later(auto& self) { return std::tie(self.message, self.marker); }
+};
+
+/// Deletes the first of these objects, as many as fit into one change. It checks the rights for
+/// each. In a bucket with versions, a delete without a version's id only adds a delete marker.
+struct Delete {
+  using Is = Traits<std::vector<Deleted>, Use::changes>;
+  std::vector<std::pair<std::string, Conditions>> objects = {};
+  bool lacks_grant = false;  ///< true if only a policy or an ACL can allow one of the deletes
+
+  [[nodiscard]] bool needs_format_2() const {
+    return lacks_grant || std::ranges::any_of(objects, [](const auto& each) {
+             return is_own_id(each.second.version);
+           });
+  }
   static auto fields(auto& self) { return std::tie(self.objects); }
 };
 
@@ -255,7 +361,10 @@ struct Listing {
     Stamp stamp = {};
     UploadId multipart = {};
     bool is_prefix = false;  ///< true for a common prefix, which has only a name
+    Version version = {};
+    std::string storage_class = {};  ///< empty for STANDARD
 
+    static auto later(auto& self) { return std::tie(self.version, self.storage_class); }
     static auto fields(auto& self) {
       return std::tie(self.name, self.stamp, self.multipart, self.is_prefix);
     }
@@ -266,7 +375,7 @@ struct Listing {
   static auto fields(auto& self) { return std::tie(self.entries, self.has_more); }
 };
 
-/// Lists objects, or unfinished multipart uploads.
+/// Lists objects, their versions, or unfinished multipart uploads.
 struct List {
   using Is = Traits<Listing, Use::reads>;
   bool is_of_multiparts = false;
@@ -276,7 +385,10 @@ struct List {
   std::string after = {};
   UploadId after_multipart = {};
   std::uint32_t most = 0;
+  bool is_of_versions = false;
+  std::optional<VersionId> after_version = {};
 
+  static auto later(auto& self) { return std::tie(self.is_of_versions, self.after_version); }
   static auto fields(auto& self) {
     return std::tie(self.is_of_multiparts, self.needs_public, self.prefix, self.delimiter,
                     self.after, self.after_multipart, self.most);
@@ -291,6 +403,7 @@ struct BeginMultipart {
   Multipart multipart = {};
   std::uint64_t salt = 0;
 
+  [[nodiscard]] bool needs_format_2() const { return multipart.attributes.has_lock(); }
   static auto fields(auto& self) { return std::tie(self.name, self.multipart, self.salt); }
 };
 
@@ -402,14 +515,32 @@ struct CallList {
 using Calls = CallList<CreateBucket, DeleteBucket, ReadBucket, WriteSetting, SetPublic, ReadCatalog,
                        ReportSizes, Publish, Open, Renew, Abandon, Commit, Read, Amend, Delete,
                        List, BeginMultipart, CommitPart, Complete, AbortMultipart, ListParts, Tend,
-                       Forget, Expire, FindOrphans, CreateFirstBuckets>;
+                       Forget, Expire, FindOrphans, CreateFirstBuckets, Authorize, WritePolicy,
+                       SetAccessBlock, SetVersioning, SetLocking>;
 
 template <class Call>
 using ReplyTo = typename Call::Is::Reply;
 
+/// A call as it travels. An earlier release ignores the asker.
 template <class Call>
-[[nodiscard]] Bytes arguments_of(const Call& call) {
-  return encoded(call, Bytes(1, Calls::number_of<Call>()));
+struct Envelope {
+  Call call;
+  std::optional<Asker> asker;
+
+  static auto fields(auto& self) { return std::tie(self.call); }
+  static auto later(auto& self) { return std::tie(self.asker); }
+};
+
+/// Arguments begin with this byte if an earlier release would get them wrong. It then refuses them.
+inline constexpr char format_2_mark = '\x7d';
+
+template <class Call>
+[[nodiscard]] Bytes arguments_of(const Call& call, const std::optional<Asker>& asker = {}) {
+  bool is_marked = asker && !asker->is_granted();
+  if constexpr (requires { call.needs_public; }) is_marked = is_marked && !call.needs_public;
+  if constexpr (requires { call.needs_format_2(); }) is_marked = is_marked || call.needs_format_2();
+  Bytes start(is_marked ? 1 : 0, format_2_mark);
+  return encoded(Envelope<const Call&>{call, asker}, start + Calls::number_of<Call>());
 }
 
 /// Decodes the result of a call: a zero byte and the reply, or a Failure.

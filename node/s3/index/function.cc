@@ -1,6 +1,7 @@
 #include "node/s3/index/function.h"
 
 #include <array>
+#include <type_traits>
 
 #include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
@@ -9,15 +10,40 @@
 namespace coterie::s3 {
 namespace {
 
+template <class Call, class... Others>
+constexpr bool is_among = (std::is_same_v<Call, Others> || ...);
+
+template <class Call>
+Outcome<void> check_call(Index& index, const Call& call) {
+  const bool is_open = index.stored_head() && index.head().is_open;
+  if (Call::Is::reach == Reach::bucket && !is_open) return refusal(Fault::no_such_bucket);
+  // An earlier release says in the call that its client has no grant.
+  if constexpr (requires { call.needs_public; }) {
+    if (!index.asker() && call.needs_public) {
+      index.set_asker(
+          {{.action = is_among<Call, List> ? Action::list_objects : Action::get_object}});
+      if (index.head().features.has_policy) return refusal(Fault::access_denied);
+    }
+  }
+  // These two check the rights for each object.
+  if (!is_open || is_among<Call, Read, Delete>) return {};
+  if (const auto& asker = index.asker()) {
+    return asker->action == Action::none ? Outcome<void>()
+                                         : index.permit({asker->action, asker->name});
+  }
+  const bool is_for_client = Call::Is::reach == Reach::bucket || is_among<Call, DeleteBucket>;
+  return is_for_client && !is_among<Call, ReadBucket, Renew, Expire> ? index.permit({})
+                                                                     : Outcome<void>();
+}
+
 template <class Call>
 Result<Bytes> run_call(Index& index, BytesView arguments) {
-  const auto call = decoded<Call>(arguments);
-  if (!call) return fail(ErrorCode::invalid_argument, "a call of the index is malformed");
-  if (Call::Is::reach == Reach::bucket && !(index.stored_head() && index.head().is_open)) {
-    return encoded(Failure{Fault::no_such_bucket});
-  }
+  auto envelope = decoded<Envelope<Call>>(arguments);
+  if (!envelope) return fail(ErrorCode::invalid_argument, "a call of the index is malformed");
+  index.set_asker(std::move(envelope->asker));
   // A failure is a reply, not an error. So it does not count as a fault of the cluster.
-  const auto reply = serve(index, *call);
+  if (auto fine = check_call(index, envelope->call); !fine) return encoded(fine.error());
+  const auto reply = serve(index, envelope->call);
   return reply ? encoded(*reply, Bytes(1, '\0')) : encoded(reply.error());
 }
 
@@ -31,10 +57,14 @@ constexpr auto rows_of(CallList<Call...> /*calls*/) {
   return std::array{CallRow{run_call<Call>, Call::Is::use}...};
 }
 
-const CallRow* row_for(BytesView arguments) {
+/// Also removes the format_2_mark from the arguments.
+const CallRow* row_for(BytesView& arguments) {
   static constexpr auto rows = rows_of(Calls());
   static constexpr CallRow restore{serve_restore, Use::changes};
+  static constexpr CallRow limit{serve_limit, Use::changes};
   if (arguments.starts_with(file_restore::request_mark)) return &restore;
+  if (arguments.starts_with(file_limit_mark)) return &limit;
+  if (arguments.starts_with(format_2_mark)) arguments.remove_prefix(1);
   const std::size_t number = ByteReader(arguments).u8();
   return arguments.empty() || number >= rows.size() ? nullptr : &rows[number];
 }

@@ -18,12 +18,41 @@ std::optional<Index::Row> Index::at(Kind kind, std::size_t position) {
 }
 
 Result<void> Index::finish() {
-  if (head_before_ && head_before_->format != index_format) {
+  if (head_before_ && head_before_->format > index_format) {
     return fail(ErrorCode::unsupported_version, "a newer version has written this index");
   }
   if (is_damaged_) return fail(ErrorCode::corrupt, "a record of the index is malformed");
   if (head_ != head_before_) head_ ? put(Kind::head, {}, *head_) : remove(Kind::head, {});
   return {};
+}
+
+Outcome<void> Index::upgrade() {
+  if (head().format < index_format && asker_ && !asker_->may_upgrade) return needs_upgrade();
+  head().format = std::max(head().format, index_format);
+  return {};
+}
+
+BucketRights Index::rights() {
+  if (!head().features.has_policy) return {head().acl(), head().block()};
+  // A missing record fails the call, like a malformed one.
+  if (!policy_) {
+    const auto entry = draft_.get(sort_key(Kind::rules, policy_name));
+    policy_ = decode<std::vector<Statement>>(entry ? entry->value : BytesView());
+  }
+  return {head().acl(), head().block(), *policy_};
+}
+
+Outcome<void> Index::permit(const Wish& wish) {
+  if (asker_) return decide(asker_->sender, wish, rights());
+  if (!head().features.has_policy) return {};
+  return refusal(Fault::access_denied, "this node is too old to follow the bucket's policy");
+}
+
+Outcome<void> Index::permit_listing(BytesView name) {
+  if (!asker_) return {};
+  Sender sender = asker_->sender;
+  sender.facts.emplace(sender.facts.begin(), "s3:prefix", name);
+  return decide(sender, {Action::list_objects, name}, rights());
 }
 
 UploadId Index::new_id(std::uint64_t salt) const {

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "node/registers/draft.h"
 #include "node/s3/index/calls.h"
@@ -14,7 +16,7 @@ namespace coterie::s3 {
 /// The first byte of a sort key. The head lies next to the newest contents and uploads, so that a
 /// put changes few pages.
 enum class Kind : char {
-  rules = 'a',                 ///< the lifecycle rules
+  rules = 'a',                 ///< the lifecycle rules; with policy_name, the policy's statements
   entry = catalog_entry_mark,  ///< in the catalog: name -> Head
   setting = 'c',               ///< Setting -> document
   contents = 'd',              ///< upload -> the data of an inline object, or the list of parts
@@ -24,15 +26,25 @@ enum class Kind : char {
   hold = catalog_hold_mark,  ///< in the catalog
   kept = 'k',                ///< upload -> nothing; from its commit until its blocks are erased
   multipart = 'm',           ///< name, zero byte, upload -> Multipart
-  object = 'o',              ///< name -> Object
+  object = 'o',              ///< name -> the latest Object, unless that is a delete marker
   part = 'p',                ///< multipart upload, number -> Part
   restoration = 'r',         ///< the latest restore of this bucket
   staged = 's',  ///< sort key in a backup -> its value; `kept`, old upload -> number of the new one
-  witness = 'w',  ///< in the catalog; it stays when the last bucket goes
+  null_number = 'u',  ///< name -> the number of the old version whose id is "null"
+  version = 'v',      ///< name, zero byte, inverted number -> any other Object
+  witness = 'w',      ///< in the catalog; it stays when the last bucket goes
 };
+
+inline constexpr BytesView policy_name = "policy";
 
 [[nodiscard]] inline Bytes sort_key(Kind kind, BytesView name) {
   return Bytes(1, std::to_underlying(kind)).append(name);
+}
+
+[[nodiscard]] inline std::unexpected<Failure> needs_upgrade() {
+  return refusal(Fault::not_implemented,
+                 "this needs all nodes to run a version that knows policies and versions; "
+                 "`cluster-admin members` shows theirs");
 }
 
 /// Reads and writes the records of an index or of the catalog as structs. It lives for one call.
@@ -80,6 +92,21 @@ class Index {
   /// Stores the head. Errors: corrupt.
   [[nodiscard]] Result<void> finish();
 
+  /// Gives the index format 2, if all members know that. Call this after all other checks.
+  [[nodiscard]] Outcome<void> upgrade();
+
+  /// Says for which request the call is made. Without that, the caller has checked the grants.
+  void set_asker(std::optional<Asker> asker) { asker_ = std::move(asker); }
+  [[nodiscard]] const std::optional<Asker>& asker() const { return asker_; }
+  /// Decides whether the asker may do this.
+  [[nodiscard]] Outcome<void> permit(const Wish& wish);
+  /// Decides whether the asker may list this name, and so know that no object has it.
+  [[nodiscard]] Outcome<void> permit_listing(BytesView name);
+  /// Returns a time that has surely come, even if this node's clock is wrong.
+  [[nodiscard]] std::uint64_t confirmed_ms() const {
+    return asker_ ? std::min(asker_->confirmed_ms, now_ms()) : 0;
+  }
+
   [[nodiscard]] UploadId new_id(std::uint64_t salt) const;
   /// Makes whole uploads garbage.
   void discard(const Extents& uploads);
@@ -89,11 +116,15 @@ class Index {
   [[nodiscard]] registers::Draft& draft() { return draft_; }
 
  private:
+  [[nodiscard]] BucketRights rights();
+
   registers::Draft& draft_;
   bool is_damaged_ = false;
   std::optional<Head> head_before_;
   std::optional<Head> head_;
   std::uint64_t writes_before_;
+  std::optional<Asker> asker_;
+  std::optional<std::vector<Statement>> policy_;  // read when it is first needed
 };
 
 }  // namespace coterie::s3

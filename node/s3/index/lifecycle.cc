@@ -1,7 +1,10 @@
 #include <algorithm>
 
 #include "base/s3_limits.h"
+#include "node/s3/index/locks.h"
+#include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
+#include "node/s3/index/versions.h"
 
 namespace coterie::s3 {
 namespace {
@@ -48,9 +51,39 @@ void expire_multipart(Index& index, const std::vector<Rule>& rules, const Index:
 }
 
 void expire_object(Index& index, const std::vector<Rule>& rules, const Index::Row& row) {
+  // A marker needs room. Its refusal would keep the pass from the old versions, which make room.
+  if (index.draft().no_room() != nullptr && index.head().features.versioning != Versioning::never)
+    return;
   const auto object = index.decode<Object>(row.value);
   const auto expiry = first_expiry(rules, row.name, object);
-  if (expiry && expiry->time_ms <= index.now_ms()) remove_object(index, row.name, object);
+  if (expiry && expiry->time_ms <= index.now_ms()) delete_current(index, row.name, object);
+}
+
+/// `position` is that of the row.
+void expire_version(Index& index, const std::vector<Rule>& rules, const Index::Row& row,
+                    std::size_t position) {
+  const BytesView name = cut_at(row.name, '\0').first;
+  const auto object = index.decode<Object>(row.value);
+  const auto is_due = [&](const Rule& rule) {
+    if (!applies(rule, name, object)) return false;
+    if (object.version.replaced_ms == 0) {
+      // The latest marker goes only when it hides nothing, and no restore has more to put below it.
+      if (is_half_restored(index)) return false;
+      const auto next = index.at(Kind::version, position + 1);
+      if (next && cut_at(next->name, '\0').first == name) return false;
+      return rule.removes_markers ||
+             (rule.days && days_after(object.stamp.modified_ms, *rule.days) <= index.now_ms());
+    }
+    if (!rule.old_days && !rule.kept_versions) return false;
+    if (rule.old_days && days_after(object.version.replaced_ms, *rule.old_days) > index.now_ms())
+      return false;
+    const std::size_t first = index.seek(Kind::version, Bytes(name) + '\0');
+    const std::size_t latest = index.has(Kind::object, name) ? 0 : 1;
+    return position - first >= rule.kept_versions.value_or(0) + latest;
+  };
+  if (std::ranges::any_of(rules, is_due) && check_unlocked(index, object)) {
+    erase_version(index, name, object);
+  }
 }
 
 }  // namespace
@@ -59,7 +92,7 @@ std::optional<Expiry> expiry_of(Index& index, BytesView name, const Object& obje
   return first_expiry(rules_of(index), name, object);
 }
 
-// The records of objects follow those of multipart uploads directly.
+// The records of objects follow those of multipart uploads directly. Old versions come later.
 Outcome<Bytes> serve(Index& index, const Expire& call) {
   const auto rules = rules_of(index);
   Bytes next = std::max(call.from, sort_key(Kind::multipart, {}));
@@ -72,6 +105,13 @@ Outcome<Bytes> serve(Index& index, const Expire& call) {
     } else if (const auto object = index.at(Kind::object, position)) {
       next = sort_key(Kind::object, object->name) + '\0';
       expire_object(index, rules, *object);
+    } else if (const auto old = index.at(Kind::version, position)) {
+      next = sort_key(Kind::version, old->name) + '\0';
+      expire_version(index, rules, *old, position);
+    } else if (next < sort_key(Kind::version, {})) {
+      next = sort_key(Kind::version, {});
+      position = index.draft().position(next);
+      continue;
     } else {
       return Bytes();
     }

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/s3_limits.h"
+#include "node/s3/index/locks.h"
 #include "node/s3/index/serve.h"
 
 namespace coterie::s3 {
@@ -116,10 +117,12 @@ void abort_multipart(Index& index, BytesView record_name) {
 }
 
 Outcome<UploadId> serve(Index& index, const BeginMultipart& call) {
-  if (auto fine = check_visibility(index, call.multipart.attributes.visibility); !fine)
-    return std::unexpected(fine.error());
+  const auto visibility = admit_attributes(index, call.name, call.multipart.attributes);
+  if (!visibility) return std::unexpected(visibility.error());
+  if (*visibility == Visibility::published) (void)index.upgrade();
   UploadId id = index.new_id(call.salt);
   Multipart multipart = call.multipart;
+  multipart.attributes.visibility = *visibility;
   multipart.stamp.modified_ms = index.now_ms();
   index.put(Kind::multipart, multipart_name(call.name, id), multipart);
   return id;
@@ -130,15 +133,17 @@ Outcome<Stored> serve(Index& index, const CommitPart& call) {
   auto multipart = index.get<Multipart>(Kind::multipart, record_name);
   if (!multipart) return refusal(Fault::no_such_upload);
   Part part = call.part;
-  if (auto kept = keep_upload(index, part.upload, part.stamp.bytes); !kept) {
-    return std::unexpected(kept.error());
-  }
+  const Bytes name = part_name(call.multipart, part.number);
+  const auto former = index.get<Part>(Kind::part, name);
+  const std::uint64_t freed = std::min(former ? former->stamp.bytes : 0, part.stamp.bytes);
+  auto fine = check_room(index, part.stamp.bytes - freed, std::nullopt);
+  if (fine) fine = keep_upload(index, part.upload, part.stamp.bytes);
+  if (!fine) return std::unexpected(fine.error());
   if (call.is_hidden && multipart->attributes.visibility == Visibility::like_bucket) {
     multipart->attributes.visibility = Visibility::hidden;
     index.put(Kind::multipart, record_name, *multipart);
   }
-  const Bytes name = part_name(call.multipart, part.number);
-  if (const auto former = index.get<Part>(Kind::part, name)) {
+  if (former) {
     index.head().sizes.unfinished_bytes -= former->stamp.bytes;
     index.discard({{.upload = former->upload, .bytes = former->stamp.bytes}});
   }
@@ -154,8 +159,8 @@ Outcome<Stored> serve(Index& index, const Complete& call) {
   const auto former = index.get<Object>(Kind::object, call.name);
   if (!multipart) {
     // A client that has missed the answer sends the request again.
-    if (former && former->upload == call.multipart) return Stored{former->stamp, former->checksum};
-    return refusal(Fault::no_such_upload);
+    if (!former || former->upload != call.multipart) return refusal(Fault::no_such_upload);
+    return Stored{former->stamp, former->checksum, {}, former->version.id()};
   }
   auto fine = check_conditions(call.conditions, former);
   if (fine) fine = check_conditions(multipart->conditions, former);
@@ -166,6 +171,9 @@ Outcome<Stored> serve(Index& index, const Complete& call) {
   if (parts->empty()) return refusal(Fault::malformed_xml, "an object needs at least one part");
   auto object = joined_object(call, *std::move(multipart), *parts);
   if (!object) return std::unexpected(object.error());
+  const auto retention = retention_for(index, object->attributes.retention);
+  if (!retention) return std::unexpected(retention.error());
+  object->attributes.retention = *retention;
   end_multipart(index, record_name, stored, *parts);
   index.put(Kind::contents, call.multipart, *parts);
   return replace_object(index, call.name, former, *std::move(object));

@@ -2,31 +2,13 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "base/s3_limits.h"
+#include "base/text/byte_sizes.h"
+#include "node/s3/index/locks.h"
 #include "node/s3/index/serve.h"
+#include "node/s3/index/versions.h"
 
 namespace coterie::s3 {
 namespace {
-
-std::vector<Part> parts_of(Index& index, const Object& object) {
-  if (object.stamp.parts == 0) return {{1, object.stamp, object.upload, object.checksum}};
-  return index.get<std::vector<Part>>(Kind::contents, object.upload).value_or(std::vector<Part>());
-}
-
-/// Frees the data of an object, but leaves its record.
-void release(Index& index, const Object& object) {
-  Sizes& sizes = index.head().sizes;
-  sizes.objects -= 1;
-  sizes.bytes -= object.stamp.bytes;
-  if (!object.is_inline) {
-    Extents uploads;
-    for (Part& part : parts_of(index, object)) {
-      uploads.push_back({.upload = std::move(part.upload), .bytes = part.stamp.bytes});
-    }
-    index.discard(uploads);
-  }
-  if (object.is_inline || object.stamp.parts != 0) index.remove(Kind::contents, object.upload);
-}
 
 void select_range(const Range& range, Found& found) {
   const std::uint64_t size = found.bytes;
@@ -49,43 +31,135 @@ Extents extents_of(const std::vector<Part>& parts, const Found& found) {
   return out;
 }
 
-/// Returns the first text that sorts behind all names with this prefix. Names are UTF-8, which has
-/// no byte 0xff.
-Bytes behind_prefix(BytesView prefix) {
-  return Bytes(prefix) + '\xff';
+/// Returns the version that a read or an amendment means, or why there is none.
+Outcome<Object> present(std::optional<Object> object, const std::optional<VersionId>& id) {
+  if (!object) return refusal(is_own_id(id) ? Fault::no_such_version : Fault::no_such_key);
+  if (!object->version.is_marker) return *std::move(object);
+  return std::unexpected(Failure{
+      id ? Fault::method_not_allowed : Fault::no_such_key,
+      id ? "this version is a delete marker" : "",
+      {{"x-amz-delete-marker", "true"}, {"x-amz-version-id", version_text(object->version.id())}}});
+}
+
+/// Returns the action of a call that names this version. Without versions, the version "null" is
+/// just the object.
+Action action_on(Index& index, const std::optional<VersionId>& id) {
+  const Action action = index.asker() ? index.asker()->action : Action::none;
+  return id && index.head().features.versioning != Versioning::never ? on_version(action) : action;
+}
+
+/// Like Amazon, this tells only those who may list a name that no object has it.
+Outcome<Object> readable(Index& index, const Read& call) {
+  auto object = find_version(index, call.name, call.version);
+  const auto& asker = index.asker();
+  Wish wish{action_on(index, call.version), call.name,
+            object ? object->attributes.visibility : Visibility::like_bucket};
+  auto fine = index.permit(wish);
+  if (fine &&
+      (wish.action == Action::get_attributes || wish.action == Action::get_version_attributes)) {
+    wish.action =
+        wish.action == Action::get_attributes ? Action::get_object : Action::get_object_version;
+    fine = index.permit(wish);
+  }
+  const bool is_absent = !object || object->version.is_marker;
+  if (fine && is_absent && asker && !asker->is_granted()) fine = index.permit_listing(call.name);
+  if (!fine) return std::unexpected(fine.error());
+  return present(std::move(object), call.version);
+}
+
+Outcome<Visibility> admit_visibility(Index& index, BytesView name, Visibility visibility) {
+  if (visibility != Visibility::shown) return visibility;
+  if (index.head().block().refuses_acls) return blocked("BlockPublicAcls");
+  const auto allowed = index.permit({Action::put_object_acl, name});
+  // In a public bucket, this ACL adds nothing, so only a statement that denies it counts.
+  if (index.head().is_public && (allowed || allowed.error().message.empty())) return visibility;
+  if (!allowed) return std::unexpected(allowed.error());
+  const auto& asker = index.asker();
+  if (!asker || (index.head().format < index_format && !asker->may_upgrade)) return needs_upgrade();
+  if (!index.head().features.may_publish) {
+    return refusal(
+        Fault::not_implemented,
+        "this private bucket comes from an earlier release, and takes public objects only "
+        "after `aws s3api delete-public-access-block`");
+  }
+  return Visibility::published;
+}
+
+Outcome<void> amend_lock(Index& index, const Amend& call, Attributes& attributes) {
+  if (!call.retention && !call.legal_hold) return {};
+  if (auto fine = check_has_locking(index); !fine) return fine;
+  if (call.legal_hold) attributes.legal_hold = call.legal_hold;
+  if (!call.retention) return {};
+  return check_new_retention(index, std::exchange(attributes.retention, *call.retention),
+                             *call.retention, may_bypass(index, call.name, call.conditions));
+}
+
+Outcome<std::optional<VersionId>> delete_one(Index& index, BytesView name,
+                                             const Conditions& conditions) {
+  const bool is_for_ever =
+      conditions.version &&
+      (is_own_id(conditions.version) || index.head().features.versioning != Versioning::never);
+  auto fine = index.permit({is_for_ever ? Action::delete_version : Action::delete_object, name});
+  const auto object = is_for_ever ? find_version(index, name, conditions.version)
+                                  : index.get<Object>(Kind::object, name);
+  if (fine && object) fine = check_conditions(conditions, object);
+  if (fine && object && is_for_ever) {
+    fine = check_unlocked(index, *object, may_bypass(index, name, conditions));
+  }
+  if (!fine) return std::unexpected(fine.error());
+  if (!is_for_ever) return delete_current(index, name, object);
+  if (!object) return std::nullopt;
+  erase_version(index, name, *object);
+  promote_version(index, name);
+  return object->version.is_marker ? conditions.version : std::nullopt;
 }
 
 }  // namespace
 
-Outcome<void> check_visibility(Index& index, Visibility visibility) {
-  if (visibility != Visibility::shown || index.head().is_public) return {};
-  return refusal(Fault::not_implemented,
-                 "an object can be public only in a bucket with the ACL public-read");
+Outcome<Visibility> admit_attributes(Index& index, BytesView name, const Attributes& attributes) {
+  Outcome<void> fine = attributes.has_lock() ? check_has_locking(index) : Outcome<void>();
+  if (fine && attributes.retention.mode != LockMode::none)
+    fine = index.permit({Action::put_retention, name});
+  if (fine && attributes.legal_hold == true) fine = index.permit({Action::put_legal_hold, name});
+  if (fine && !attributes.tags.empty()) fine = index.permit({Action::put_tags, name});
+  if (!fine) return std::unexpected(fine.error());
+  return admit_visibility(index, name, attributes.visibility);
+}
+
+Outcome<void> check_room(Index& index, std::uint64_t bytes, const std::optional<Object>& former) {
+  const Head& head = index.head();
+  const bool is_replaced =
+      former && !former->version.has_id && head.features.versioning != Versioning::enabled;
+  const std::uint64_t freed = is_replaced ? former->stamp.bytes : 0;
+  const std::uint64_t most = head.features.max_bytes;
+  if (most == 0 || bytes <= freed || head.sizes.kept_bytes() + bytes - freed <= most) return {};
+  return refusal(Fault::bucket_full,
+                 "the bucket would exceed its limit of " + size_text(most) +
+                     "; old versions and unfinished uploads count, too. Delete files, or run "
+                     "`cluster-admin bucket set NAME --s3` with a higher --max-size");
 }
 
 Stored replace_object(Index& index, BytesView name, const std::optional<Object>& former,
                       Object object) {
-  if (former) release(index, *former);
+  if (object.attributes.visibility == Visibility::published) (void)index.upgrade();
   object.stamp.modified_ms = index.now_ms();
-  index.put(Kind::object, name, object);
-  Sizes& sizes = index.head().sizes;
-  sizes.objects += 1;
-  sizes.bytes += object.stamp.bytes;
-  return {object.stamp, object.checksum, expiry_of(index, name, object)};
-}
-
-void remove_object(Index& index, BytesView name, const Object& object) {
-  release(index, object);
-  index.remove(Kind::object, name);
+  Stored stored{object.stamp, object.checksum, expiry_of(index, name, object)};
+  stored.version = push_version(index, name, former, std::move(object)).id();
+  return stored;
 }
 
 Outcome<Stored> serve(Index& index, const Commit& call) {
   const auto former = index.get<Object>(Kind::object, call.name);
-  if (auto fine = check_conditions(call.conditions, former); !fine)
-    return std::unexpected(fine.error());
+  const auto visibility = admit_attributes(index, call.name, call.object.attributes);
+  if (!visibility) return std::unexpected(visibility.error());
+  auto fine = check_conditions(call.conditions, former);
+  if (fine) fine = check_room(index, call.object.stamp.bytes, former);
+  if (!fine) return std::unexpected(fine.error());
+  const auto retention = retention_for(index, call.object.attributes.retention);
+  if (!retention) return std::unexpected(retention.error());
   Object object = call.object;
-  if (auto fine = check_visibility(index, object.attributes.visibility); !fine)
-    return std::unexpected(fine.error());
+  object.attributes.visibility = *visibility;
+  object.attributes.retention = *retention;
   if (object.is_inline) {
     object.upload = index.new_id(hash64(call.name));
     index.put(Kind::contents, object.upload, call.data);
@@ -96,19 +170,22 @@ Outcome<Stored> serve(Index& index, const Commit& call) {
 }
 
 Outcome<Found> serve(Index& index, const Read& call) {
-  auto object = index.get<Object>(Kind::object, call.name);
-  const bool is_hidden = object && object->attributes.visibility == Visibility::hidden;
-  const bool is_public = index.head().is_public && !is_hidden;
-  if (call.needs_public && !is_public) {
-    if (!index.head().is_public) return refusal(Fault::access_denied);
-    return refusal(Fault::access_denied,
-                   "the object was stored with the ACL `private`; `aws s3api put-object-acl --acl "
-                   "public-read` changes that");
-  }
-  if (!object) return refusal(Fault::no_such_key);
-  Found found{.expiry = expiry_of(index, call.name, *object),
-              .is_public = is_public,
-              .bytes = object->stamp.bytes};
+  auto object = readable(index, call);
+  if (!object) return std::unexpected(object.error());
+  const Head& head = index.head();
+  const bool is_current = object->version.replaced_ms == 0;
+  const Wish of_anybody{Action::get_object, call.name, object->attributes.visibility};
+  Found found{
+      .expiry = is_current ? expiry_of(index, call.name, *object) : std::nullopt,
+      .is_public = is_current && decide({}, of_anybody, {head.acl(), head.block()}).has_value(),
+      .bytes = object->stamp.bytes,
+      .has_versions = head.features.versioning != Versioning::never,
+      .has_locking = head.features.locking.has_value()};
+  Attributes& attributes = object->attributes;
+  if (attributes.has_lock() && !index.permit({Action::get_retention, call.name}))
+    attributes.retention = {};
+  if (attributes.has_lock() && !index.permit({Action::get_legal_hold, call.name}))
+    attributes.legal_hold.reset();
   std::vector<Part> parts;
   if (call.part != 0 || call.want != Read::Want::head) parts = parts_of(index, *object);
   if (call.part > parts.size()) return refusal(Fault::invalid_part, "the object has fewer parts");
@@ -134,56 +211,43 @@ Outcome<Found> serve(Index& index, const Read& call) {
 }
 
 Outcome<Stored> serve(Index& index, const Amend& call) {
-  auto object = index.get<Object>(Kind::object, call.name);
-  if (!object) return refusal(Fault::no_such_key);
-  if (auto fine = check_conditions(call.conditions, object); !fine)
-    return std::unexpected(fine.error());
-  if (auto fine = check_visibility(index, call.visibility.value_or(Visibility::like_bucket)); !fine)
-    return std::unexpected(fine.error());
-  Attributes& attributes = object->attributes;
-  if (call.headers) object->stamp.modified_ms = index.now_ms();
-  attributes = {.headers = call.headers.value_or(attributes.headers),
-                .tags = call.tags.value_or(attributes.tags),
-                .visibility = call.visibility.value_or(attributes.visibility)};
-  index.put(Kind::object, call.name, *object);
-  return Stored{object->stamp, object->checksum, expiry_of(index, call.name, *object)};
-}
-
-Outcome<std::vector<Fault>> serve(Index& index, const Delete& call) {
-  std::vector<Fault> faults;
-  for (const auto& [name, conditions] : call.objects) {
-    const auto object = index.get<Object>(Kind::object, name);
-    const auto fine = object ? check_conditions(conditions, object) : Outcome<void>();
-    if (object && fine) remove_object(index, name, *object);
-    faults.push_back(fine ? Fault::none : fine.error().fault);
-    if (index.is_full()) break;
+  const auto& id = call.conditions.version;
+  const auto before = present(find_version(index, call.name, id), id);
+  if (!before) return std::unexpected(before.error());
+  if (call.headers && index.head().features.versioning != Versioning::never) {
+    return refusal(Fault::precondition_failed);
   }
-  return faults;
+  Object object = *before;
+  Attributes& attributes = object.attributes;
+  auto fine = id ? index.permit({action_on(index, id), call.name}) : Outcome<void>();
+  if (fine) fine = check_conditions(call.conditions, object);
+  if (fine && call.tags && index.asker() && index.asker()->action == Action::put_object) {
+    fine = index.permit({Action::put_tags, call.name});
+  }
+  if (fine) fine = amend_lock(index, call, attributes);
+  if (!fine) return std::unexpected(fine.error());
+  if (call.visibility) {
+    const auto visibility = admit_visibility(index, call.name, *call.visibility);
+    if (!visibility) return std::unexpected(visibility.error());
+    attributes.visibility = *visibility;
+    if (*visibility == Visibility::published) (void)index.upgrade();
+  }
+  if (call.headers) object.stamp.modified_ms = index.now_ms();
+  attributes.headers = call.headers.value_or(attributes.headers);
+  attributes.tags = call.tags.value_or(attributes.tags);
+  unlink_version(index, call.name, *before);
+  link_version(index, call.name, object);
+  return Stored{object.stamp, object.checksum, expiry_of(index, call.name, object),
+                object.version.id()};
 }
 
-Outcome<Listing> serve(Index& index, const List& call) {
-  if (call.needs_public && !index.head().is_public) return refusal(Fault::access_denied);
-  const Kind kind = call.is_of_multiparts ? Kind::multipart : Kind::object;
-  // Names have no zero bytes, so the name that follows `after` is at least `after` + "\1".
-  const Bytes first = call.after_multipart.empty()
-                          ? call.after + '\1'
-                          : multipart_name(call.after, call.after_multipart) + '\0';
-  Listing out;
-  std::size_t position = index.seek(kind, std::max(first, call.prefix));
-  while (const auto row = index.at(kind, position++)) {
-    const auto [name, multipart] = cut_at(row->name, '\0');
-    if (!name.starts_with(call.prefix) || call.most == 0) break;
-    const std::size_t mark =
-        call.delimiter.empty() ? BytesView::npos : name.find(call.delimiter, call.prefix.size());
-    const bool is_prefix = mark != BytesView::npos;
-    const BytesView shown = is_prefix ? name.substr(0, mark + call.delimiter.size()) : name;
-    if (is_prefix) position = std::max(position, index.seek(kind, behind_prefix(shown)));
-    if (is_prefix && shown <= call.after) continue;
-    out.has_more = out.entries.size() == std::min(call.most, limits::s3_page);
-    if (out.has_more) break;
-    out.entries.push_back(is_prefix ? Listing::Entry{.name = Bytes(shown), .is_prefix = true}
-                                    : Listing::Entry{Bytes(shown), index.decode<Stamp>(row->value),
-                                                     Bytes(multipart)});
+Outcome<std::vector<Deleted>> serve(Index& index, const Delete& call) {
+  std::vector<Deleted> out;
+  for (const auto& [name, conditions] : call.objects) {
+    const auto marker = delete_one(index, name, conditions);
+    out.push_back(marker ? Deleted{.marker = *marker}
+                         : Deleted{marker.error().fault, marker.error().message});
+    if (index.is_full()) break;
   }
   return out;
 }

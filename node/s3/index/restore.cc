@@ -6,6 +6,7 @@
 
 #include "base/s3_limits.h"
 #include "node/s3/index/serve.h"
+#include "node/s3/index/versions.h"
 #include "ring/file_restore.h"
 
 namespace coterie::s3 {
@@ -68,7 +69,9 @@ class RestoreStep {
 
   Result<Bytes> begin() {
     if (state_.phase == Phase::installing && state_.half_installed) {
-      index_.put(Kind::restoration, progress_name, state_.next_name);
+      // No name begins with the byte 0xff.
+      index_.put(Kind::restoration, progress_name,
+                 (state_.is_at_versions ? "\xff" : "") + state_.next_name);
     }
     state_ = {.run = request_.run,
               .is_running = true,
@@ -86,8 +89,18 @@ class RestoreStep {
     return !request_.replaces && state_.half_installed == request_.backup;
   }
 
+  bool is_empty() { return !index_.has_any(Kind::object) && !index_.has_any(Kind::version); }
+
+  Result<void> check_unlocked() {
+    if (!request_.replaces || !index_.head().features.locking) return {};
+    return fail(ErrorCode::refused,
+                "the S3 bucket has an object lock, so --replace may not erase its versions. "
+                "Without that option, a restore needs an empty bucket");
+  }
+
   Result<void> check_empty() {
-    if (request_.replaces || resumes() || !index_.has_any(Kind::object)) return {};
+    if (request_.replaces && is_open()) return check_unlocked();
+    if (resumes() || is_empty()) return {};
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }
 
@@ -105,18 +118,23 @@ class RestoreStep {
   }
 
   Result<Bytes> open() {
-    if (staged<Head>(Kind::head, {}).format != index_format) {
-      return fail(ErrorCode::unsupported_version, "a newer version has written the backup's index");
+    const auto head = staged<Head>(Kind::head, {});
+    const bool lacks_versions = head.sizes.old_versions != 0 && !staged_row(Kind::version, {});
+    if (head.format > index_format || lacks_versions) {
+      return fail(ErrorCode::unsupported_version,
+                  "a newer version has written the backup's index; upgrade the nodes and "
+                  "cluster-admin");
     }
     if (state_.phase == Phase::staging) state_.phase = Phase::opening;
     for (std::size_t seen = 0; state_.phase == Phase::opening; ++seen) {
       if (must_pause(seen)) return Bytes();
       if (const auto row = next_staged_object()) {
         open_uploads(*row);
-      } else {
-        state_.phase = Phase::copying;
-        state_.next_name.clear();
+        continue;
       }
+      state_.next_name.clear();
+      state_.is_at_versions = !state_.is_at_versions && staged_row(Kind::version, {});
+      if (!state_.is_at_versions) state_.phase = Phase::copying;
     }
     return encoded(std::pair(state_.objects, state_.block_bytes));
   }
@@ -135,7 +153,7 @@ class RestoreStep {
     }
     state_.next_name = Bytes(row.name) + '\0';
     state_.next_part = 0;
-    ++state_.objects;
+    if (!state_.is_at_versions) ++state_.objects;
   }
 
   Result<Bytes> translate() {
@@ -157,8 +175,10 @@ class RestoreStep {
       if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
       state_.phase = Phase::installing;
       // Clients may have changed or deleted what the interrupted run has installed.
-      if (resumes() && index_.has_any(Kind::object)) {
+      if (resumes() && !is_empty()) {
         state_.next_name = index_.get<Bytes>(Kind::restoration, progress_name).value_or("");
+        state_.is_at_versions = state_.next_name.starts_with('\xff');
+        if (state_.is_at_versions) state_.next_name.erase(0, 1);
       } else {
         install_settings();
       }
@@ -167,7 +187,10 @@ class RestoreStep {
     }
     for (std::size_t seen = 0; state_.phase == Phase::installing; ++seen) {
       if (must_pause(seen)) return Bytes();
-      if (auto fine = install_next_name(); !fine) return std::unexpected(fine.error());
+      auto fine = check_unlocked();
+      if (fine && !erase_old_version())
+        fine = state_.is_at_versions ? install_next_version() : install_next_name();
+      if (!fine) return std::unexpected(fine.error());
     }
     return encoded(true);
   }
@@ -182,8 +205,67 @@ class RestoreStep {
       (void)serve(index_, WriteSetting{setting, document.value_or(""),
                                        rules.value_or(std::vector<Rule>())});
     }
-    // While the bucket has objects of both states, it is public only if both states were public.
-    if (!staged<Head>(Kind::head, {}).is_public) index_.head().is_public = false;
+    // While the bucket has objects of both states, it allows only what both states allowed.
+    const auto wanted = staged<Head>(Kind::head, {});
+    Head& head = index_.head();
+    head.format = std::max(head.format, wanted.format);
+    head.is_public = head.is_public && wanted.is_public;
+    head.features.is_writable = head.features.is_writable && wanted.features.is_writable;
+    if (wanted.features.block) {
+      const AccessBlock ours = head.block();
+      const AccessBlock theirs = wanted.block();
+      head.features.block = {ours.refuses_acls || theirs.refuses_acls,
+                             ours.ignores_acls || theirs.ignores_acls,
+                             ours.refuses_policy || theirs.refuses_policy,
+                             ours.ignores_policy || theirs.ignores_policy};
+    }
+    WritePolicy both = staged_policy();
+    for (Statement& each : index_.get<std::vector<Statement>>(Kind::rules, policy_name)
+                               .value_or(std::vector<Statement>())) {
+      both.statements.push_back(std::move(each));
+    }
+    std::erase_if(both.statements, [](const Statement& each) { return !each.denies; });
+    store_policy(index_, both);
+    // The versions that clients write meanwhile must be newer than the restored ones.
+    head.last_version = std::max(head.last_version, wanted.last_version);
+    if (wanted.features.versioning != Versioning::never && !head.features.locking) {
+      head.features.versioning = wanted.features.versioning;
+    }
+  }
+
+  WritePolicy staged_policy() {
+    if (!staged<Head>(Kind::head, {}).features.has_policy) return {};
+    return {staged<Bytes>(Kind::setting, encoded(Setting::policy)),
+            staged<std::vector<Statement>>(Kind::rules, policy_name)};
+  }
+
+  /// The object lock comes last, so that an interrupted --replace can be repeated. The bucket keeps
+  /// its own lock, versions, block and size limit.
+  void finish_installing() {
+    const auto wanted = staged<Head>(Kind::head, {});
+    Head& head = index_.head();
+    head.is_public = wanted.is_public;
+    head.created_ms = wanted.created_ms;
+    Features features = wanted.features;
+    features.block = head.features.block;
+    if (head.features.max_bytes != 0) features.max_bytes = head.features.max_bytes;
+    if (head.features.locking) features.locking = head.features.locking;
+    if (features.versioning == Versioning::never) features.versioning = head.features.versioning;
+    if (features.locking) features.versioning = Versioning::enabled;
+    head.features = features;
+    store_policy(index_, staged_policy());
+    state_.phase = Phase::installed;
+    state_.half_installed.reset();
+  }
+
+  /// With --replace, the old versions of the names that are yet to come go first. The oldest of a
+  /// name goes first, so that no deleted file appears again. Returns false if there is none.
+  bool erase_old_version() {
+    if (!request_.replaces || state_.is_at_versions) return false;
+    const auto last = index_.at(Kind::version, index_.seek(Kind::version, "\xff") - 1);
+    if (!last || cut_at(last->name, '\0').first < state_.next_name) return false;
+    erase_version(index_, cut_at(last->name, '\0').first, index_.decode<Object>(last->value));
+    return true;
   }
 
   /// Takes the next name that the backup or the bucket has, and gives it the state of the backup.
@@ -191,23 +273,47 @@ class RestoreStep {
     const auto wanted = next_staged_object();
     const auto present = index_.at(Kind::object, index_.seek(Kind::object, state_.next_name));
     if (!wanted && !present) {
-      const auto head = staged<Head>(Kind::head, {});
-      index_.head().is_public = head.is_public;
-      index_.head().created_ms = head.created_ms;
-      state_.phase = Phase::installed;
-      state_.half_installed.reset();
+      state_.is_at_versions = staged_row(Kind::version, {}).has_value();
+      state_.is_at_versions ? state_.next_name.clear() : finish_installing();
       return {};
     }
     const bool is_present = present && (!wanted || present->name <= wanted->name);
     const BytesView name = is_present ? present->name : wanted->name;
     state_.next_name = Bytes(name) + '\0';
-    if (is_present && !request_.replaces) return {};
-    if (is_present) remove_object(index_, name, index_.decode<Object>(present->value));
+    if (is_present && request_.replaces)
+      erase_version(index_, name, index_.decode<Object>(present->value));
     if (!wanted || wanted->name != name) return {};
-    return install_object(name, index_.decode<Object>(wanted->value));
+    return install_version(name, index_.decode<Object>(wanted->value));
   }
 
-  Result<void> install_object(BytesView name, Object object) {
+  Result<void> install_next_version() {
+    const auto wanted = next_staged_object();
+    if (!wanted) {
+      finish_installing();
+      return {};
+    }
+    state_.next_name = Bytes(wanted->name) + '\0';
+    return install_version(cut_at(wanted->name, '\0').first, index_.decode<Object>(wanted->value));
+  }
+
+  /// What a client has written to a name that the restore has reached stays the latest version.
+  Result<void> install_version(BytesView name, Object object) {
+    Version& version = object.version;
+    const auto latest = find_version(index_, name, std::nullopt);
+    if (latest &&
+        (latest->version.number <= version.number || find_version(index_, name, version.id()))) {
+      return {};
+    }
+    if (latest && version.replaced_ms == 0) version.replaced_ms = index_.now_ms();
+    if (!latest) version.replaced_ms = 0;
+    if (!version.is_marker) {
+      if (auto fine = install_data(object); !fine) return fine;
+    }
+    link_version(index_, name, object);
+    return {};
+  }
+
+  Result<void> install_data(Object& object) {
     auto parts = staged_parts(object);
     std::uint64_t number = parts.empty() ? 0 : staged<std::uint64_t>(Kind::kept, parts[0].upload);
     for (Part& part : parts) {
@@ -224,9 +330,6 @@ class RestoreStep {
     } else {
       object.upload = parts[0].upload;
     }
-    index_.put(Kind::object, name, object);
-    index_.head().sizes.objects += 1;
-    index_.head().sizes.bytes += object.stamp.bytes;
     return {};
   }
 
@@ -245,17 +348,21 @@ class RestoreStep {
     return index_.decode<T>(entry ? entry->value : BytesView());
   }
 
-  std::optional<Index::Row> next_staged_object() {
-    // Objects are the last kind of staged records.
-    const Bytes from = sort_key(Kind::object, state_.next_name);
-    auto row = index_.at(Kind::staged, index_.seek(Kind::staged, from));
-    if (row) row->name.remove_prefix(1);
+  /// Returns the first staged record of this kind whose name is not less than `from`.
+  std::optional<Index::Row> staged_row(Kind kind, BytesView from) {
+    auto row = index_.at(Kind::staged, index_.seek(Kind::staged, sort_key(kind, from)));
+    if (!row || !row->name.starts_with(std::to_underlying(kind))) return std::nullopt;
+    row->name.remove_prefix(1);
     return row;
+  }
+
+  std::optional<Index::Row> next_staged_object() {
+    return staged_row(state_.is_at_versions ? Kind::version : Kind::object, state_.next_name);
   }
 
   /// Returns the uploads that have the blocks of a staged object.
   std::vector<Part> staged_parts(const Object& object) {
-    if (object.is_inline) return {};
+    if (object.is_inline || object.version.is_marker) return {};
     if (object.stamp.parts == 0) return {{.stamp = object.stamp, .upload = object.upload}};
     return staged<std::vector<Part>>(Kind::contents, object.upload);
   }
@@ -301,6 +408,11 @@ std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms
   index.put(Kind::restoration, {}, *state);
   drop_staged(index);
   return std::nullopt;
+}
+
+bool is_half_restored(Index& index) {
+  const auto state = index.get<Restoration>(Kind::restoration, {});
+  return state && (state->phase == Phase::installing || state->half_installed);
 }
 
 void forget_restore(Index& index) {

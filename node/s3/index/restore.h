@@ -20,5 +20,7 @@ namespace coterie::s3 {
 void forget_restore(Index& index);
 /// Returns the position behind all open uploads of the restore that has opened this one.
 [[nodiscard]] std::size_t behind_restored_uploads(Index& index, BytesView upload);
+/// Returns true if a restore has begun to install its objects, and has not ended.
+[[nodiscard]] bool is_half_restored(Index& index);
 
 }  // namespace coterie::s3

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -10,16 +11,33 @@
 /// What each call does. calls.h has the contracts.
 namespace coterie::s3 {
 
+/// Returns the refusal by one setting of the block on public access.
+[[nodiscard]] inline std::unexpected<Failure> blocked(const std::string& setting) {
+  return refusal(Fault::access_denied,
+                 "the bucket's block on public access refuses this (" + setting + ')');
+}
+
 // buckets.cc
 Outcome<Done> serve(Index& index, const CreateBucket& call);
 Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call);
 Outcome<bool> serve(Index& index, const DeleteBucket& call);
-Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call);
-Outcome<Done> serve(Index& index, const WriteSetting& call);
-Outcome<Done> serve(Index& index, const SetPublic& call);
 Outcome<Catalog> serve(Index& catalog, const ReadCatalog& call);
 Outcome<Done> serve(Index& catalog, const ReportSizes& call);
 Outcome<Done> serve(Index& index, const Publish& call);
+
+// settings.cc
+Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call);
+Outcome<Done> serve(Index& index, const Authorize& call);
+Outcome<Done> serve(Index& index, const WriteSetting& call);
+Outcome<Done> serve(Index& index, const SetPublic& call);
+Outcome<Done> serve(Index& index, const WritePolicy& call);
+Outcome<Done> serve(Index& index, const SetAccessBlock& call);
+Outcome<Done> serve(Index& index, const SetVersioning& call);
+Outcome<Done> serve(Index& index, const SetLocking& call);
+/// Takes the bytes behind the file_limit_mark. Errors: not_found.
+Result<Bytes> serve_limit(Index& index, BytesView arguments);
+/// Stores a policy, or removes it if it has no statements. It checks nothing.
+void store_policy(Index& index, const WritePolicy& policy);
 
 // uploads.cc
 Outcome<ReplyTo<Open>> serve(Index& index, const Open& call);
@@ -35,13 +53,19 @@ Outcome<std::vector<UploadId>> serve(Index& index, const FindOrphans& call);
 Outcome<Stored> serve(Index& index, const Commit& call);
 Outcome<Found> serve(Index& index, const Read& call);
 Outcome<Stored> serve(Index& index, const Amend& call);
-Outcome<std::vector<Fault>> serve(Index& index, const Delete& call);
-Outcome<Listing> serve(Index& index, const List& call);
-[[nodiscard]] Outcome<void> check_visibility(Index& index, Visibility visibility);
+Outcome<std::vector<Deleted>> serve(Index& index, const Delete& call);
+/// Checks the ACL, the tags and the lock that an upload asks for. Returns the visibility to store.
+[[nodiscard]] Outcome<Visibility> admit_attributes(Index& index, BytesView name,
+                                                   const Attributes& attributes);
+/// Checks that the bucket can take so many further bytes in place of the object `former`.
+[[nodiscard]] Outcome<void> check_room(Index& index, std::uint64_t bytes,
+                                       const std::optional<Object>& former);
 /// Stores an object with the current time. `former` is the object that has the name now.
 [[nodiscard]] Stored replace_object(Index& index, BytesView name,
                                     const std::optional<Object>& former, Object object);
-void remove_object(Index& index, BytesView name, const Object& object);
+
+// listings.cc
+Outcome<Listing> serve(Index& index, const List& call);
 
 // multiparts.cc
 Outcome<UploadId> serve(Index& index, const BeginMultipart& call);

@@ -35,7 +35,7 @@ void redate_garbage(Index& index, std::uint64_t latest_ms) {
 }  // namespace
 
 Outcome<ReplyTo<Open>> serve(Index& index, const Open& call) {
-  if (auto fine = check_visibility(index, call.visibility); !fine)
+  if (auto fine = admit_attributes(index, call.name, {.visibility = call.visibility}); !fine)
     return std::unexpected(fine.error());
   Algorithm algorithm = Algorithm::none;
   if (!call.multipart.empty()) {
@@ -45,6 +45,12 @@ Outcome<ReplyTo<Open>> serve(Index& index, const Open& call) {
     algorithm = multipart->checksum.algorithm;
   } else if (!call.conditions.match.empty() || !call.conditions.none_match.empty()) {
     const auto fine = check_conditions(call.conditions, index.get<Object>(Kind::object, call.name));
+    if (!fine) return std::unexpected(fine.error());
+  }
+  // A part may replace another one, so only its commit checks the size limit.
+  if (index.head().features.max_bytes != 0 && call.multipart.empty()) {
+    const auto fine =
+        check_room(index, call.least_bytes, index.get<Object>(Kind::object, call.name));
     if (!fine) return std::unexpected(fine.error());
   }
   const UploadId id = index.new_id(call.salt);
