@@ -106,4 +106,12 @@ void add_expiry(Pairs& headers, const std::optional<Expiry>& expiry) {
                                                percent_encoded(expiry->rule, Slashes::kept) + '"');
 }
 
+void add_version(Pairs& headers, VersionId id) {
+  if (id != null_version) headers.emplace_back("x-amz-version-id", version_text(id));
+}
+
+bool bypasses_governance(const Request& request) {
+  return lower_case(request.header("x-amz-bypass-governance-retention")) == "true";
+}
+
 }  // namespace coterie::s3

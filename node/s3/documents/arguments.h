@@ -38,5 +38,9 @@ enum class Verdict : std::uint8_t { holds, not_modified, failed };
 void add_checksum(Pairs& headers, const Checksum& checksum, std::uint32_t parts);
 void add_checksum(XmlWriter& xml, const Checksum& checksum, std::uint32_t parts);
 void add_expiry(Pairs& headers, const std::optional<Expiry>& expiry);
+/// Adds nothing for the version "null".
+void add_version(Pairs& headers, VersionId id);
+/// Returns true if the request asks to bypass a retention of the mode governance.
+[[nodiscard]] bool bypasses_governance(const Request& request);
 
 }  // namespace coterie::s3

@@ -6,6 +6,7 @@
 
 #include "base/s3_limits.h"
 #include "base/utf8.h"
+#include "node/s3/documents/locks.h"
 
 namespace coterie::s3 {
 namespace {
@@ -49,13 +50,26 @@ std::string stored_encoding(const std::string& encodings) {
 
 std::unexpected<Failure> missing_acl() {
   return refusal(Fault::not_implemented,
-                 "the only ACLs are private and public-read; `cluster-admin user grant` gives "
-                 "rights to users");
+                 "the only ACLs are private, public-read and public-read-write; a policy or "
+                 "`cluster-admin user grant` gives rights to users");
+}
+
+/// All classes are stored alike. An object does not keep those of archives, because clients would
+/// refuse to download it.
+Outcome<void> read_storage_class(const Request& request, Pairs& headers) {
+  const std::string name(request.header(storage_class_header));
+  constexpr std::string_view kept =
+      " REDUCED_REDUNDANCY STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING GLACIER_IR ";
+  if (name.empty() || name == "STANDARD" || name == "GLACIER" || name == "DEEP_ARCHIVE") return {};
+  if (name.contains(' ') || !kept.contains(' ' + name + ' '))
+    return refusal(Fault::invalid_storage_class);
+  headers.emplace_back(storage_class_header, name);
+  return {};
 }
 
 }  // namespace
 
-Outcome<Attributes> attributes_of(const Request& request) {
+Outcome<Attributes> attributes_of(const Request& request, std::uint64_t now_ms) {
   Attributes out;
   std::size_t bytes = 0;
   for (const auto& [name, value] : request.headers) {
@@ -68,6 +82,9 @@ Outcome<Attributes> attributes_of(const Request& request) {
     if (is_metadata || !kept.empty()) out.headers.emplace_back(name, std::move(kept));
   }
   if (bytes > limits::s3_metadata_bytes) return refusal(Fault::metadata_too_large);
+  auto fine = read_storage_class(request, out.headers);
+  if (fine) fine = read_lock_headers(request, now_ms, out);
+  if (!fine) return std::unexpected(fine.error());
   auto written = parse_query(request.header("x-amz-tagging"));
   if (!written) return refusal(Fault::invalid_argument, "x-amz-tagging must be percent-encoded");
   auto tags = checked_tags(*std::move(written), limits::s3_object_tags);
@@ -88,41 +105,53 @@ Outcome<Pairs> tags_of(const Element& tagging, std::size_t most) {
   return checked_tags(std::move(tags), most);
 }
 
-Outcome<Visibility> visibility_of(const Request& request, const Element& policy) {
+Outcome<std::optional<Acl>> acl_of(const Request& request, const Element& policy) {
   const std::string_view canned = request.header("x-amz-acl");
-  if (canned == "public-read") return Visibility::shown;
-  if (canned == "private") return Visibility::hidden;
-  if (canned == "public-read-write" || canned == "authenticated-read") return missing_acl();
+  if (canned == "public-read") return Acl::public_read;
+  if (canned == "public-read-write") return Acl::public_read_write;
+  if (canned == "private") return Acl::none;
+  if (canned == "authenticated-read") return missing_acl();
   if (!canned.empty() && canned != "bucket-owner-full-control" && canned != "bucket-owner-read") {
     return refusal(Fault::invalid_argument, "x-amz-acl has an unknown value");
   }
   const Element* list = policy.child("AccessControlList");
-  if (list == nullptr) return Visibility::like_bucket;
-  Visibility out = Visibility::hidden;
+  if (list == nullptr) return std::nullopt;
+  bool reads = false;
+  bool writes = false;
   for (const Element* grant : list->all("Grant")) {
     const Element* grantee = grant->child("Grantee");
     if (grantee == nullptr) return refusal(Fault::malformed_xml, "a Grant needs a Grantee");
-    if (grantee->text_of("URI") == all_users && grant->text_of("Permission") == "READ") {
-      out = Visibility::shown;
-    } else if (grantee->text_of("ID") != owner_name ||
-               grant->text_of("Permission") != "FULL_CONTROL") {
+    const std::string_view permission = grant->text_of("Permission");
+    if (grantee->text_of("URI") == all_users && (permission == "READ" || permission == "WRITE")) {
+      (permission == "READ" ? reads : writes) = true;
+    } else if (grantee->text_of("ID") != owner_name || permission != "FULL_CONTROL") {
       return missing_acl();
     }
   }
-  return out;
+  if (writes && !reads) return missing_acl();
+  return writes ? Acl::public_read_write : reads ? Acl::public_read : Acl::none;
+}
+
+// As at Amazon, the right to write means nothing for an object.
+Outcome<Visibility> visibility_of(const Request& request, const Element& policy) {
+  const auto acl = acl_of(request, policy);
+  if (!acl) return std::unexpected(acl.error());
+  if (!*acl) return Visibility::like_bucket;
+  return **acl == Acl::none ? Visibility::hidden : Visibility::shown;
 }
 
 void add_owner(XmlWriter& xml, std::string_view element) {
   xml.open(element).add("ID", owner_name).add("DisplayName", owner_name).close();
 }
 
-XmlWriter acl_document(bool is_public) {
+XmlWriter acl_document(Acl acl) {
   XmlWriter xml("AccessControlPolicy");
   add_owner(xml);
   xml.open("AccessControlList", R"( xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance")");
-  if (is_public) {
+  for (const Acl each : {Acl::public_read, Acl::public_read_write}) {
+    if (acl < each) break;
     xml.open("Grant").open("Grantee", R"( xsi:type="Group")").add("URI", all_users).close();
-    xml.add("Permission", "READ").close();
+    xml.add("Permission", each == Acl::public_read ? "READ" : "WRITE").close();
   }
   xml.open("Grant").open("Grantee", R"( xsi:type="CanonicalUser")").add("ID", owner_name);
   xml.add("DisplayName", owner_name).close().add("Permission", "FULL_CONTROL");

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 
 #include "node/s3/formats/http.h"
 #include "node/s3/formats/xml.h"
@@ -14,15 +16,18 @@ inline constexpr std::string_view kept_headers[] = {"cache-control",    "content
                                                     "content-encoding", "content-language",
                                                     "content-type",     "expires"};
 
-[[nodiscard]] Outcome<Attributes> attributes_of(const Request& request);
+[[nodiscard]] Outcome<Attributes> attributes_of(const Request& request, std::uint64_t now_ms);
 /// Reads the document Tagging.
 [[nodiscard]] Outcome<Pairs> tags_of(const Element& tagging, std::size_t most);
-/// Reads the header x-amz-acl, or else the document AccessControlPolicy, if there is one. Only two
-/// ACLs exist: private, and public-read.
+/// Reads the header x-amz-acl, or else the document AccessControlPolicy. Returns nullopt if neither
+/// says whether anybody may read.
+[[nodiscard]] Outcome<std::optional<Acl>> acl_of(const Request& request,
+                                                 const Element& policy = {});
+/// The same for an object.
 [[nodiscard]] Outcome<Visibility> visibility_of(const Request& request, const Element& policy = {});
 
 /// Buckets and objects have no owners. Answers name this one, because clients expect the element.
 void add_owner(XmlWriter& xml, std::string_view element = "Owner");
-[[nodiscard]] XmlWriter acl_document(bool is_public);
+[[nodiscard]] XmlWriter acl_document(Acl acl);
 
 }  // namespace coterie::s3

@@ -47,20 +47,34 @@ Outcome<void> read_expiration(const Element& expiration, Rule& rule) {
       if (!rule.date_ms || *rule.date_ms % 86'400'000 != 0) {
         return refusal(Fault::invalid_argument, "Date must be a midnight in UTC");
       }
-    } else if (each.name != "ExpiredObjectDeleteMarker") {
+    } else if (each.name == "ExpiredObjectDeleteMarker") {
+      rule.removes_markers = lower_case(each.text) == "true";
+    } else {
       return unknown_in_rule(each);
     }
   }
   return {};
 }
 
+Outcome<void> read_version_expiration(const Element& expiration, Rule& rule) {
+  for (const Element& each : expiration.children) {
+    const bool is_days = each.name == "NoncurrentDays";
+    if (!is_days && each.name != "NewerNoncurrentVersions") return unknown_in_rule(each);
+    if (auto fine = read_days(each, is_days ? rule.old_days : rule.kept_versions); !fine)
+      return fine;
+  }
+  if (rule.old_days || rule.kept_versions) return {};
+  return refusal(Fault::malformed_xml, "NoncurrentVersionExpiration needs NoncurrentDays");
+}
+
 Outcome<void> read_rule_part(const Element& part, Rule& rule) {
-  // A bucket has no old versions, so rules for them hold without any work.
-  if (part.name == "ID" || part.name == "NoncurrentVersionExpiration") return {};
+  if (part.name == "ID") return {};
+  if (part.name == "NoncurrentVersionExpiration") return read_version_expiration(part, rule);
   if (part.name == "Status" && (part.text == "Enabled" || part.text == "Disabled")) return {};
   if (part.name == "Expiration") return read_expiration(part, rule);
   if (part.name.ends_with("Transition")) {
-    return refusal(Fault::not_implemented, "Coterie has only one storage class");
+    return refusal(Fault::not_implemented,
+                   "Coterie stores all storage classes alike, and moves no object between them");
   }
   if (part.name == "AbortIncompleteMultipartUpload" && part.children.size() == 1) {
     return read_days(part.children.front(), rule.unfinished_days);

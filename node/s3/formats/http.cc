@@ -26,9 +26,14 @@ Failure failure_of(const http::BadInput& input) {
 Response error_response(const Failure& failure, std::string_view request_id) {
   XmlWriter xml("Error", XmlWriter::Space::none);
   xml.add("Code", text_of(failure.fault).code).add("Message", message_of(failure));
+  Pairs headers = {{"Content-Type", "application/xml"}};
+  for (const auto& [name, value] : failure.details) {
+    name.starts_with("x-amz-") ? (void)headers.emplace_back(name, value)
+                               : (void)xml.add(name, value);
+  }
   return {.status = text_of(failure.fault).status,
-          .headers = {{"Content-Type", "application/xml"}},
-          .body = xml.add("RequestId", request_id).finish()};
+          .headers = std::move(headers),
+          .body = xml.add("RequestId", request_id).add("HostId", request_id).finish()};
 }
 
 Bytes last_words(const Failure& failure) {

@@ -192,6 +192,11 @@ Outcome<Claim> header_claim_2(const Request& request, std::string_view bucket,
 Outcome<Claim> url_claim_2(const Request& request, std::string_view bucket, std::uint64_t now_ms) {
   const auto end_s = whole_number(request.parameter("Expires"));
   if (!end_s) return refusal(Fault::access_denied, "the URL needs the parameter Expires");
+  // This version does not sign these parameters, so a URL for an upload could set a lock.
+  for (const std::string name : {"retention", "legal-hold", "publicAccessBlock", "policyStatus"}) {
+    if (!request.has_parameter(name)) continue;
+    return refusal(Fault::access_denied, "a URL with " + name + " needs a signature of version 4");
+  }
   for (const auto& [name, value] : request.query) {
     // Otherwise one parameter could stand for two signed headers, and so hide one of them.
     const bool is_header =
