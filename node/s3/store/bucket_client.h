@@ -10,6 +10,7 @@
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/s3_limits.h"
+#include "node/common/ring_view.h"
 #include "node/s3/index/calls.h"
 #include "node/service/local_client.h"
 #include "ring/file_store.h"
@@ -34,6 +35,9 @@ struct StoreParts {
   Timers& timers;
   StoreOptions options = {};
 };
+
+/// Returns Asker::confirmed_ms. A single node has only its own clock.
+[[nodiscard]] std::uint64_t confirmed_ms(const RingView& view, const Clock& clock);
 
 struct BlockName {
   std::string bucket;
@@ -64,8 +68,8 @@ class BucketClient {
   [[nodiscard]] BucketClient catalog() const { return other(std::string(catalog_key)); }
 
   template <class Call, class Callback>
-  void call(const Call& call, Callback then) const {
-    apply(arguments_of(call), Call::Is::use, Call::Is::reach,
+  void call(const Call& call, Callback then, const std::optional<Asker>& asker = {}) const {
+    apply(arguments_of(call, asker), Call::Is::use, Call::Is::reach,
           [kept = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
             kept(reply ? reply_in<ReplyTo<Call>>(reply->result)
                        : std::unexpected(failure_of(reply.error())));

@@ -1,6 +1,7 @@
 #include "node/s3/store/collector.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -11,6 +12,26 @@ namespace {
 
 std::uint64_t whole_ms(Duration duration) {
   return static_cast<std::uint64_t>(duration / std::chrono::milliseconds(1));
+}
+
+FileStatus::Bucket status_of(const std::string& name, const Head& head) {
+  static constexpr std::array<std::string_view, 3> versionings = {"off", "enabled", "suspended"};
+  FileStatus::Bucket out{
+      .name = name,
+      .is_deleted = !head.is_open,
+      .objects = head.sizes.objects,
+      .bytes = head.sizes.bytes,
+      .unfinished_bytes = head.sizes.unfinished_bytes,
+      .garbage_bytes = head.sizes.garbage_bytes,
+      .old_versions = head.sizes.old_versions,
+      .old_bytes = head.sizes.old_bytes,
+      .max_bytes = head.features.max_bytes,
+      .versioning = versionings[std::to_underlying(head.features.versioning) % versionings.size()],
+      .has_lock = head.features.locking.has_value()};
+  if (head.exposure().by_acl) out.public_by.emplace_back("acl");
+  if (head.exposure().by_policy) out.public_by.emplace_back("policy");
+  if (head.exposure().by_objects) out.public_by.emplace_back("objects");
+  return out;
 }
 
 }  // namespace
@@ -51,11 +72,12 @@ void Collector::begin_round() {
 void Collector::on_catalog(const BucketClient& catalog, Catalog read) {
   auto shown = std::make_shared<std::vector<FileStatus::Bucket>>();
   std::map<std::string, Pass> passes;
+  is_hurried_ = ledger_.update_hurry(parts_.clock.now());
   for (auto& [name, head] : read.buckets) {
-    const auto& [objects, bytes, unfinished, garbage] = head.sizes;
-    shown->push_back(
-        {name, !head.is_open, head.is_public, is_ours(name), objects, bytes, unfinished, garbage});
-    if (!shown->back().is_tended_here) continue;
+    shown->push_back(status_of(name, head));
+    shown->back().is_tended_here = is_ours(name);
+    // The node that looks after a bucket may not know that a disk is full.
+    if (!shown->back().is_tended_here && !is_hurried_) continue;
     passes.insert(passes_.extract(name));
     queue_.emplace_back(std::move(name), head);
   }
@@ -90,18 +112,19 @@ void Collector::next_bucket() {
   bucket_ = bucket_->other(std::move(queue_.back().first));
   listed_ = queue_.back().second;
   queue_.pop_back();
-  bucket_->call(
-      Tend{whole_ms(parts_.options.upload_silence), whole_ms(parts_.options.garbage_wait)},
-      step([this](Tended tended) {
-        if (tended.garbage.empty()) return report(tended.head);
-        // The hold is read after the garbage. A backup that begins later copies an index
-        // in which these uploads are garbage already.
-        bucket_->catalog().call(
-            ReadCatalog{.wants_buckets = false},
-            step([this, found = std::move(tended)](const Catalog& catalog) mutable {
-              catalog.is_held ? report(found.head) : erase_garbage(std::move(found));
-            }));
-      }));
+  Duration wait = parts_.options.garbage_wait;
+  if (is_hurried_) wait = std::min<Duration>(wait, limits::s3_garbage_wait_full);
+  bucket_->call(Tend{whole_ms(parts_.options.upload_silence), whole_ms(wait)},
+                step([this](Tended tended) {
+                  if (tended.garbage.empty()) return report(tended.head);
+                  // The hold is read after the garbage. A backup that begins later copies an index
+                  // in which these uploads are garbage already.
+                  bucket_->catalog().call(
+                      ReadCatalog{.wants_buckets = false},
+                      step([this, found = std::move(tended)](const Catalog& catalog) mutable {
+                        catalog.is_held ? report(found.head) : erase_garbage(std::move(found));
+                      }));
+                }));
 }
 
 /// Gives the current bucket another turn after the others, unless the time of this round is over.
@@ -130,11 +153,14 @@ void Collector::erase_garbage(Tended tended) {
 void Collector::report(const std::optional<Head>& head) {
   const auto go_on = [this, head](auto /*reply*/) { head ? expire(*head) : next_bucket(); };
   const bool is_gone = !head || (!head->is_open && head->sizes.garbage_bytes == 0);
-  if (is_gone || head->is_open != listed_.is_open || head->is_public != listed_.is_public) {
+  if (is_gone || head->is_open != listed_.is_open) {
     return bucket_->call(Publish{bucket_->name()}, step(go_on));
   }
+  // On full disks, the next two calls may fail. The lifecycle rules must still make room.
+  if (head->is_public != listed_.is_public || head->features != listed_.features) {
+    return bucket_->call(Publish{bucket_->name()}, lifeline_.guard(go_on));
+  }
   if (head->sizes == listed_.sizes) return go_on(Done{});
-  // On full disks, this call may fail. The lifecycle rules must still make room.
   bucket_->catalog().call(ReportSizes{bucket_->name(), head->sizes}, lifeline_.guard(go_on));
 }
 
@@ -151,7 +177,8 @@ void Collector::expire(const Head& head) {
                     come_again();
                   }
                   next_bucket();
-                }));
+                }),
+                Asker{.confirmed_ms = confirmed_ms(view_(), parts_.clock)});
 }
 
 void Collector::end_round() {

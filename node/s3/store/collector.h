@@ -19,6 +19,7 @@ namespace coterie::s3 {
 /// Looks after the S3 buckets whose index has this node as its first live owner. In each round, it
 /// erases their garbage, applies their lifecycle rules, and reports their sizes to the catalog. It
 /// does no harm if two nodes look after one bucket. One shard of each node has a collector.
+/// While a disk is full, it looks after all buckets, and their garbage hardly waits.
 class Collector {
  public:
   Collector(const StoreParts& parts, NodeId self, std::function<const RingView&()> view,
@@ -55,6 +56,7 @@ class Collector {
   std::deque<std::pair<std::string, Head>> queue_;  // the other buckets of this round
   std::map<std::string, Pass> passes_;
   Instant round_end_;
+  bool is_hurried_ = false;  // see FileStatus
   std::string trouble_;
   Alarm alarm_;
   Lifeline lifeline_;
