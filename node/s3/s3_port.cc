@@ -66,7 +66,10 @@ class ShardFiles final : public PortServer {
                 parts.shard.clock(),
                 parts.timers,
                 {.garbage_wait = std::chrono::seconds(node.config.s3.garbage_wait_seconds)}},
-        sweep_(upkeep_, parts.shard, node.ledger) {
+        sweep_(upkeep_, parts.shard, node.ledger),
+        disk_look_(parts.shard.clock(), parts.timers,
+                   [this, &node, &shard = parts.shard] { look_at_disk(shard, node.ledger); }) {
+    disk_look_.set(parts.shard.clock().now() + limits::s3_collector_pause);
     const auto view = [&shard = parts.shard]() -> const RingView& { return shard.view(); };
     if (parts.shard.options().shard.value == 0) {
       collector_.emplace(upkeep_, parts.shard.options().node, view, node.ledger, node.log);
@@ -85,11 +88,11 @@ class ShardFiles final : public PortServer {
                                .random = Random(parts.seed),
                                .opener = {store_, view, creation_on(node, parts.mailbox)},
                                .memory = parts.shard.options().memory});
-    server_ = std::make_unique<http::Server>(
-        http::Loop{parts.shard.clock(), parts.timers, parts.streams},
-        [this](ConnectionId id, const StreamEnds& ends) {
-          return std::make_unique<Connection>(*context_, id, ends.theirs);
-        });
+    server_ =
+        std::make_unique<http::Server>(http::Loop{parts.shard.clock(), parts.timers, parts.streams},
+                                       [this](ConnectionId id, const StreamEnds& ends) {
+                                         return std::make_unique<Connection>(*context_, id, ends);
+                                       });
   }
 
   void drain() override {
@@ -105,11 +108,19 @@ class ShardFiles final : public PortServer {
   void on_closed(ConnectionId id) override { server_->on_closed(id); }
 
  private:
+  void look_at_disk(Shard& shard, Ledger& ledger) {
+    const Instant now = shard.clock().now();
+    if (file_store_in(*shard.view().epoch) && shard.store().status().state == StoreState::read_only)
+      ledger.note_full_disk(now);
+    disk_look_.set(now + limits::s3_collector_pause);
+  }
+
   std::unique_ptr<service::LocalClient> requests_;
   std::unique_ptr<service::LocalClient> upkeep_requests_;
   StoreParts store_;
   StoreParts upkeep_;
   Sweep sweep_;
+  Alarm disk_look_;
   std::optional<Collector> collector_;
   // These three are null without s3.listen.
   std::unique_ptr<Worker> hasher_;

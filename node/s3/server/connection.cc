@@ -6,10 +6,11 @@
 
 namespace coterie::s3 {
 
-Connection::Connection(Context& context, ConnectionId id, Address from)
+Connection::Connection(Context& context, ConnectionId id, const StreamEnds& ends)
     : http::Connection({context.store.clock, context.store.timers, context.streams}, id,
-                       std::move(from)),
-      context_(context) {}
+                       ends.theirs),
+      context_(context),
+      is_encrypted_(ends.is_encrypted) {}
 
 Connection::~Connection() {
   release_slots();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <utility>
 
 #include "node/http/connection.h"
 #include "node/s3/formats/http.h"
@@ -16,9 +17,14 @@ class Exchange;
 /// request's body.
 class Connection final : public http::Connection, public Source {
  public:
-  Connection(Context& context, ConnectionId id, Address from);
+  Connection(Context& context, ConnectionId id, const StreamEnds& ends);
   ~Connection() override;
 
+  [[nodiscard]] bool is_encrypted() const { return is_encrypted_; }
+  /// See ByteStreams::limit_unsent().
+  void limit_unsent(std::size_t bytes) {
+    if (std::exchange(unsent_limit_, bytes) != bytes) context_.streams.limit_unsent(id(), bytes);
+  }
   [[nodiscard]] Bytes take() override { return take_body(); }
   [[nodiscard]] bool is_drained() const override { return is_body_taken(); }
 
@@ -36,6 +42,8 @@ class Connection final : public http::Connection, public Source {
   void release_slots();
 
   Context& context_;
+  bool is_encrypted_;
+  std::size_t unsent_limit_ = 0;
   std::unique_ptr<Exchange> exchange_;
 };
 

@@ -11,6 +11,7 @@
 #include "node/config/host_rules.h"
 #include "node/s3/server/slots.h"
 #include "node/s3/server/store_opener.h"
+#include "node/s3/server/viewer.h"
 #include "node/s3/store/ledger.h"
 
 namespace coterie::s3 {
@@ -34,6 +35,7 @@ struct Context {
   Slots slots{store.clock, store.timers, memory};
   /// Downloads have slots of their own, so that slow readers cannot hold up all other requests.
   Slots download_slots{store.clock, store.timers, memory};
+  Viewer::All viewers = {};
 
   [[nodiscard]] service::Standing standing() const {
     return store.requests.standing(service::Audience::files);

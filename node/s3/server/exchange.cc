@@ -1,7 +1,13 @@
 #include "node/s3/server/exchange.h"
 
+#include <algorithm>
+
 #include "base/text/name_rules.h"
+#include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "node/s3/documents/cors.h"
+#include "node/s3/rights/policy.h"
+#include "node/s3/server/errors.h"
 #include "node/s3/server/health_checks.h"
 
 namespace coterie::s3 {
@@ -75,23 +81,29 @@ void Exchange::look_at_cors(std::move_only_function<void()> then) {
               if (!reply && reply.error().fault != Fault::no_such_bucket)
                 return refuse(reply.error());
               if (reply && !reply->second.empty()) {
-                cors_headers_ =
-                    cors_headers(parse_xml(reply->second).value_or(Element()), request_);
-                is_allowed_page_ = !cors_headers_.empty();
+                headers_ = cors_headers(parse_xml(reply->second).value_or(Element()), request_);
+                is_allowed_page_ = !headers_.empty();
               }
               kept();
             }));
 }
 
+/// Returns true if, without accounts, the request comes from a page that no CORS rule names. A page
+/// can make any signature then, so the request counts as one without.
+bool Exchange::is_from_unnamed_page() const {
+  return context_.accounts.mode() == AccountsMode::off && is_from_page(request_) &&
+         !is_allowed_page_;
+}
+
 void Exchange::authorize() {
-  if (context_.accounts.mode() == AccountsMode::off && is_from_page(request_) &&
-      !is_allowed_page_) {
-    return refuse({Fault::access_denied,
-                   "without accounts, a web page may use only a bucket whose CORS rules name it"});
-  }
+  const bool gets_object = (request_.method == "GET" || request_.method == "HEAD") &&
+                           !target_.name.empty() && !request_.has_header("origin");
+  if (is_from_unnamed_page() && !gets_object) return refuse({Fault::access_denied});
+  // An object that ran as a page would have the node's origin, and with it all rights.
+  if (is_from_unnamed_page()) add_header("Content-Security-Policy", "sandbox");
   const std::string_view host_bucket = target_.is_host_style ? target_.bucket : std::string_view();
   // A browser sends the signature of the request that it plans with its question about CORS.
-  const auto claim = request_.method == "OPTIONS"
+  const auto claim = request_.method == "OPTIONS" || is_from_unnamed_page()
                          ? Outcome<std::optional<Claim>>()
                          : claim_of(request_, host_bucket, context_.now_ms());
   if (!accepts(claim) || !accepts_claim(*claim)) return;
@@ -99,14 +111,35 @@ void Exchange::authorize() {
   const auto operation = operation_of(request_, level_of(target_));
   if (!accepts(operation)) return;
   operation_ = *operation;
-  if (!accepts(check_right())) return;
-  if (operation_->right == Right::own) return prepare();
-  with_bucket([this] { prepare(); });
+  const Action action = operation_->action;
+  const bool is_listing = facts_of(action).resource == Resource::listing;
+  asker_ = asker_for(target_.bucket, is_own_id(target_.version) ? on_version(action) : action,
+                     is_listing ? request_.parameter("prefix") : target_.name);
+  if (action != Action::none) return with_permission([this] { prepare(); });
+  if (operation_->needs != Needs::document) return prepare();
+  if (caller_.sees(target_.bucket)) return with_bucket([this] { prepare(); });
+  if (operation_->trait != Trait::batch) return refuse({Fault::access_denied});
+  with_permission([this] { prepare(); });
+}
+
+Asker Exchange::asker_for(std::string_view bucket, Action action, std::string_view name) const {
+  const RingView& view = context_.opener.view();
+  Asker out{
+      .sender = caller_.sender_for(bucket),
+      .action = action,
+      .name = Bytes(name),
+      .may_upgrade = all_members_know(view.epoch->members(), view, wire::file_versions_feature)};
+  out.sender.facts = facts_in(request_, form_, action, connection_.is_encrypted());
+  return out;
 }
 
 bool Exchange::accepts_claim(const std::optional<Claim>& claim) {
   if (!claim) return true;
-  auto caller = identify(context_.accounts, {"s3", connection_.from()}, *claim);
+  const auto explain = [this](BytesView secret) {
+    const std::string_view bucket = target_.is_host_style ? target_.bucket : std::string_view();
+    return explain_mismatch(request_, bucket, secret, context_.now_ms());
+  };
+  auto caller = identify(context_.accounts, {"s3", connection_.from()}, *claim, explain);
   if (!accepts(caller)) return false;
   const bool is_confined = is_allowed_page_ && context_.accounts.mode() == AccountsMode::off;
   caller_ = is_confined ? confined_to(target_.bucket) : *std::move(caller);
@@ -116,21 +149,26 @@ bool Exchange::accepts_claim(const std::optional<Claim>& claim) {
 bool Exchange::accepts_form(const std::optional<Claim>& claim, Pairs fields) {
   form_ = std::move(fields);
   target_.name = value_in(form_, "key");
-  return accepts(check_object_name(target_.name)) && accepts_claim(claim) &&
-         accepts(caller_.may(accounts::Role::write, target_.bucket, target_.name));
+  if (!accepts(check_object_name(target_.name)) || !accepts_claim(claim)) return false;
+  asker_ = asker_for(target_.bucket, Action::put_object, target_.name);
+  return true;
 }
 
-Outcome<void> Exchange::check_right() {
-  using accounts::Role;
-  const Right right = operation_->right;
-  if (right == Right::own || (right == Right::sees && caller_.sees(target_.bucket))) return {};
-  if (right == Right::admin) return caller_.may(Role::admin, target_.bucket, {});
-  if (right == Right::write) return caller_.may(Role::write, target_.bucket, target_.name);
-  const bool is_listing = operation_->trait == Trait::listing;
-  auto fine = caller_.may(Role::read, target_.bucket,
-                          is_listing ? request_.parameter("prefix") : target_.name);
-  needs_public_ = !fine && right == Right::anyone;
-  return needs_public_ ? Outcome<void>() : fine;
+void Exchange::with_permission(std::move_only_function<void()> then) {
+  const bool is_granted = asker_.action != Action::none && asker_.is_granted();
+  // A read of a public bucket gets its permission with its answer.
+  if (is_granted || facts_of(asker_.action).acl == Acl::public_read)
+    return with_bucket(std::move(then));
+  if (!context_.opener.ids()) return refuse({Fault::access_denied});
+  with_bucket([this, kept = std::move(then)]() mutable {
+    attempt(Authorize{}, [this, go_on = std::move(kept)](const Outcome<Done>& done) mutable {
+      const Fault fault = done ? Fault::none : done.error().fault;
+      // The second fault comes from an earlier release, whose buckets have no policy.
+      const bool lacks_policy = fault == Fault::no_such_bucket || fault == Fault::not_implemented;
+      if (lacks_policy) return refuse({Fault::access_denied});
+      if (accepts(done)) go_on();
+    });
+  });
 }
 
 void Exchange::with_bucket(std::move_only_function<void()> then) {
@@ -149,9 +187,8 @@ void Exchange::with_bucket(std::move_only_function<void()> then) {
 
 void Exchange::prepare() {
   if (operation_->needs == Needs::nothing) return operation_->handle(*this);
-  with_slot([this] {
-    operation_->needs == Needs::document ? read_document() : operation_->handle(*this);
-  });
+  with_slot(
+      [this] { operation_->needs == Needs::slot ? operation_->handle(*this) : read_document(); });
 }
 
 Slots& Exchange::slots() const {
@@ -171,7 +208,8 @@ void Exchange::read_document() {
   terms->most_bytes = limits::s3_document_bytes;
   if (operation_->trait == Trait::assembly) terms->checksum.reset();
   receive(connection_, *std::move(terms), [this](const Received& /*facts*/, const Bytes& text) {
-    auto parsed = text.empty() ? Element() : parse_xml(text);
+    const bool is_xml = operation_->needs == Needs::document && !text.empty();
+    auto parsed = is_xml ? parse_xml(text) : Element{.text = text};
     if (!accepts(parsed)) return;
     document_ = *std::move(parsed);
     operation_->handle(*this);
@@ -197,6 +235,7 @@ void Exchange::repeat(std::function<void()> step) {
 void Exchange::advance() {
   if (is_over_) return;
   if (pump_ != nullptr) return pump_->advance();
+  if (viewer_ != nullptr) return viewer_->advance();
   // The step may replace itself.
   if (const auto step = step_) step();
 }
@@ -216,6 +255,11 @@ Download& Exchange::begin_download(const BucketClient& from, Found& found) {
   return *download_;
 }
 
+void Exchange::send_blocks(Read read, Found found, Response head) {
+  viewer_ = std::make_unique<Viewer>(*this, std::move(read), std::move(found), std::move(head));
+  advance();
+}
+
 void Exchange::keep_client_waiting() {
   pulse_ = std::make_unique<Alarm>(context_.store.clock, context_.store.timers,
                                    lifeline_.guard([this] { pulse(); }));
@@ -232,7 +276,7 @@ void Exchange::pulse() {
 }
 
 void Exchange::begin_answer(Response response, std::optional<std::uint64_t> length) {
-  response.headers.insert(response.headers.end(), cors_headers_.begin(), cors_headers_.end());
+  response.headers.insert(response.headers.end(), headers_.begin(), headers_.end());
   response.headers.emplace_back("x-amz-request-id", id_);
   response.headers.emplace_back("Vary", "Origin");
   if (request_.method == "HEAD") response.body.clear();
@@ -259,13 +303,26 @@ void Exchange::respond(XmlWriter& xml, Pairs headers) {
   respond({.headers = std::move(headers), .body = xml.finish()});
 }
 
-void Exchange::refuse(const Failure& failure, Pairs headers) {
+void Exchange::refuse(Failure failure, Pairs headers) {
   if (is_health_check_) return respond(health_response(request_, context_.standing()));
-  // The index knows only that the bucket is not public. The caller wants to know what it lacks.
-  const bool lacks_role =
-      needs_public_ && failure.fault == Fault::access_denied && failure.message.empty();
-  const auto own = caller_.may(accounts::Role::read, target_.bucket, target_.name);
-  Response response = error_response(lacks_role && !own ? own.error() : failure, id_);
+  // The index knows only that nothing allows the request. The caller wants to know what it lacks.
+  if (failure.fault == Fault::access_denied && failure.message.empty()) {
+    const Wish wish = asker_.action == Action::none ? Wish{Action::get_location}
+                                                    : Wish{asker_.action, asker_.name};
+    if (is_from_unnamed_page()) {
+      failure.message =
+          "without accounts, a web page may use only a bucket whose CORS rules name it, and show "
+          "public objects";
+    } else if (!decide(caller_.sender_for(target_.bucket), wish, {})) {
+      failure = caller_.lack_of_grant(target_.bucket, wish);
+    }
+  }
+  if (failure.fault == Fault::storage_full) {
+    context_.ledger.note_full_disk(context_.store.clock.now());
+    failure.message += "; the garbage of deleted files is now erased without the usual wait";
+  }
+  add_details(failure, request_, target_, context_.now_ms());
+  Response response = error_response(failure, id_);
   response.headers.insert(response.headers.end(), headers.begin(), headers.end());
   respond(std::move(response));
 }
@@ -288,12 +345,16 @@ void Exchange::cancel() {
   is_over_ = true;
   lifeline_.cut();
   if (pump_ != nullptr) pump_->stop();
+  if (viewer_ != nullptr) viewer_->stop();
   if (upload_ != nullptr) upload_->abandon();
 }
 
 void Exchange::audit(int status) const {
   if (operation_ == nullptr || caller_.user == nullptr) return;
-  const bool is_order = operation_->right == Right::admin || operation_->trait == Trait::audited;
+  const bool needs_admin =
+      operation_->action != Action::none && facts_of(operation_->action).role == Role::admin;
+  const bool is_order = needs_admin || operation_->trait == Trait::audited ||
+                        request_.has_header("x-amz-bypass-governance-retention");
   if (!is_order && status != 403) return;
   const accounts::Audit::Entry entry{
       .event = request_.method == "GET" || request_.method == "HEAD" ? "look" : "order",

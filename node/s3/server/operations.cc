@@ -16,7 +16,6 @@ void with(Exchange& exchange) {
 namespace table {
 
 using enum Level;
-using enum Right;
 using enum Needs;
 using enum Setting;
 using enum Trait;
@@ -24,60 +23,92 @@ using enum Trait;
 // The first row that fits is taken.
 // clang-format off
 constexpr Operation rows[] = {
-  {"ListBuckets", "GET", service, "", own, slot, list_buckets},
+  {"ListBuckets", "GET", service, "", Action::none, slot, list_buckets},
 
-  {"CreateBucket", "PUT", bucket, "", sees, document, create_bucket, audited},
-  {"HeadBucket", "HEAD", bucket, "", own, nothing, head_bucket},
-  {"DeleteBucket", "DELETE", bucket, "", admin, nothing, delete_bucket},
-  {"GetBucketLocation", "GET", bucket, "location", sees, nothing, get_location},
-  {"GetBucketVersioning", "GET", bucket, "versioning", sees, nothing, get_versioning},
-  {"GetBucketAcl", "GET", bucket, "acl", sees, nothing, get_bucket_acl},
-  {"PutBucketAcl", "PUT", bucket, "acl", admin, document, put_bucket_acl},
-  {"GetBucketCors", "GET", bucket, "cors", sees, slot, with<get_setting, cors>},
-  {"PutBucketCors", "PUT", bucket, "cors", admin, document, with<put_setting, cors>},
-  {"DeleteBucketCors", "DELETE", bucket, "cors", admin, nothing, with<delete_setting, cors>},
-  {"GetBucketLifecycle", "GET", bucket, "lifecycle", read, slot, with<get_setting, lifecycle>},
-  {"PutBucketLifecycle", "PUT", bucket, "lifecycle", admin, document, with<put_setting, lifecycle>},
-  {"DeleteBucketLifecycle", "DELETE", bucket, "lifecycle", admin, nothing,
+  {"CreateBucket", "PUT", bucket, "", Action::none, document, create_bucket, audited},
+  {"HeadBucket", "HEAD", bucket, "", Action::none, nothing, head_bucket},
+  {"DeleteBucket", "DELETE", bucket, "", Action::delete_bucket, nothing, delete_bucket},
+  {"GetBucketLocation", "GET", bucket, "location", Action::get_location, nothing, get_location},
+  {"GetBucketAcl", "GET", bucket, "acl", Action::get_bucket_acl, nothing, get_bucket_acl},
+  {"PutBucketAcl", "PUT", bucket, "acl", Action::put_bucket_acl, document, put_bucket_acl},
+  {"GetBucketPolicy", "GET", bucket, "policy", Action::get_policy, slot, get_policy},
+  {"PutBucketPolicy", "PUT", bucket, "policy", Action::put_policy, text, put_policy},
+  {"DeleteBucketPolicy", "DELETE", bucket, "policy", Action::delete_policy, nothing, delete_policy},
+  {"GetBucketPolicyStatus", "GET", bucket, "policyStatus", Action::get_policy_status, nothing,
+   get_policy_status},
+  {"GetPublicAccessBlock", "GET", bucket, "publicAccessBlock", Action::get_access_block, nothing,
+   get_access_block},
+  {"PutPublicAccessBlock", "PUT", bucket, "publicAccessBlock", Action::put_access_block, document,
+   put_access_block},
+  {"DeletePublicAccessBlock", "DELETE", bucket, "publicAccessBlock", Action::put_access_block,
+   nothing, delete_access_block},
+  {"GetBucketVersioning", "GET", bucket, "versioning", Action::get_versioning, nothing,
+   get_versioning},
+  {"PutBucketVersioning", "PUT", bucket, "versioning", Action::put_versioning, document,
+   put_versioning},
+  {"GetObjectLockConfiguration", "GET", bucket, "object-lock", Action::get_locking, nothing,
+   get_locking},
+  {"PutObjectLockConfiguration", "PUT", bucket, "object-lock", Action::put_locking, document,
+   put_locking},
+  {"GetBucketCors", "GET", bucket, "cors", Action::get_cors, slot, with<get_setting, cors>},
+  {"PutBucketCors", "PUT", bucket, "cors", Action::put_cors, document, with<put_setting, cors>},
+  {"DeleteBucketCors", "DELETE", bucket, "cors", Action::put_cors, nothing,
+   with<delete_setting, cors>},
+  {"GetBucketLifecycle", "GET", bucket, "lifecycle", Action::get_lifecycle, slot,
+   with<get_setting, lifecycle>},
+  {"PutBucketLifecycle", "PUT", bucket, "lifecycle", Action::put_lifecycle, document,
+   with<put_setting, lifecycle>},
+  {"DeleteBucketLifecycle", "DELETE", bucket, "lifecycle", Action::put_lifecycle, nothing,
    with<delete_setting, lifecycle>},
-  {"GetBucketTagging", "GET", bucket, "tagging", sees, slot, with<get_setting, tags>},
-  {"PutBucketTagging", "PUT", bucket, "tagging", admin, document, with<put_setting, tags>},
-  {"DeleteBucketTagging", "DELETE", bucket, "tagging", admin, nothing, with<delete_setting, tags>},
-  {"GetBucketPolicy", "GET", bucket, "policy", sees, nothing,
-   with<get_absent, Fault::no_such_policy>},
-  {"GetBucketEncryption", "GET", bucket, "encryption", sees, nothing,
+  {"GetBucketTagging", "GET", bucket, "tagging", Action::get_bucket_tags, slot,
+   with<get_setting, tags>},
+  {"PutBucketTagging", "PUT", bucket, "tagging", Action::put_bucket_tags, document,
+   with<put_setting, tags>},
+  {"DeleteBucketTagging", "DELETE", bucket, "tagging", Action::put_bucket_tags, nothing,
+   with<delete_setting, tags>},
+  {"GetBucketEncryption", "GET", bucket, "encryption", Action::get_encryption, nothing,
    with<get_absent, Fault::no_such_encryption>},
-  {"GetObjectLockConfiguration", "GET", bucket, "object-lock", sees, nothing,
-   with<get_absent, Fault::no_such_object_lock>},
-  {"ListObjectsV2", "GET", bucket, "list-type", anyone, slot, list_objects_2, listing},
-  {"ListObjectVersions", "GET", bucket, "versions", read, slot, list_versions, listing},
-  {"ListMultipartUploads", "GET", bucket, "uploads", read, slot, list_multiparts, listing},
-  {"ListObjects", "GET", bucket, "", anyone, slot, list_objects, listing},
-  {"DeleteObjects", "POST", bucket, "delete", sees, document, delete_objects},
-  {"PostObject", "POST", bucket, "", own, nothing, post_object},
+  {"ListObjectsV2", "GET", bucket, "list-type", Action::list_objects, slot, list_objects_2},
+  {"ListObjectVersions", "GET", bucket, "versions", Action::list_versions, slot, list_versions},
+  {"ListMultipartUploads", "GET", bucket, "uploads", Action::list_multiparts, slot,
+   list_multiparts},
+  {"ListObjects", "GET", bucket, "", Action::list_objects, slot, list_objects},
+  {"DeleteObjects", "POST", bucket, "delete", Action::none, document, delete_objects, batch},
+  {"PostObject", "POST", bucket, "", Action::none, nothing, post_object},
 
-  {"GetObject", "GET", object, "", anyone, nothing, get_object, download},
-  {"HeadObject", "HEAD", object, "", anyone, nothing, get_object},
-  {"GetObjectAttributes", "GET", object, "attributes", anyone, slot, get_attributes},
-  {"CopyObject", "PUT", object, "", write, slot, copy_object, copy},
-  {"PutObject", "PUT", object, "", write, nothing, put_object},
-  {"DeleteObject", "DELETE", object, "", write, nothing, delete_object},
-  {"GetObjectTagging", "GET", object, "tagging", read, nothing, get_tags},
-  {"PutObjectTagging", "PUT", object, "tagging", write, document, put_tags},
-  {"DeleteObjectTagging", "DELETE", object, "tagging", write, nothing, delete_tags},
-  {"GetObjectAcl", "GET", object, "acl", read, nothing, get_object_acl},
-  {"PutObjectAcl", "PUT", object, "acl", write, document, put_object_acl},
-  {"CreateMultipartUpload", "POST", object, "uploads", write, nothing, begin_multipart},
-  {"UploadPartCopy", "PUT", object, "uploadId", write, slot, copy_part, copy},
-  {"UploadPart", "PUT", object, "uploadId", write, nothing, put_part},
-  {"CompleteMultipartUpload", "POST", object, "uploadId", write, document, complete_multipart,
-   assembly},
-  {"AbortMultipartUpload", "DELETE", object, "uploadId", write, nothing, abort_multipart},
-  {"ListParts", "GET", object, "uploadId", read, slot, list_parts},
+  {"GetObject", "GET", object, "", Action::get_object, nothing, get_object, download},
+  {"HeadObject", "HEAD", object, "", Action::get_object, nothing, get_object},
+  {"GetObjectAttributes", "GET", object, "attributes", Action::get_attributes, slot,
+   get_attributes},
+  {"CopyObject", "PUT", object, "", Action::put_object, slot, copy_object, copy},
+  {"PutObject", "PUT", object, "", Action::put_object, nothing, put_object},
+  {"DeleteObject", "DELETE", object, "", Action::delete_object, nothing, delete_object},
+  {"GetObjectTagging", "GET", object, "tagging", Action::get_tags, nothing, get_tags},
+  {"PutObjectTagging", "PUT", object, "tagging", Action::put_tags, document, put_tags},
+  {"DeleteObjectTagging", "DELETE", object, "tagging", Action::delete_tags, nothing, delete_tags},
+  {"GetObjectAcl", "GET", object, "acl", Action::get_object_acl, nothing, get_object_acl},
+  {"PutObjectAcl", "PUT", object, "acl", Action::put_object_acl, document, put_object_acl},
+  {"GetObjectRetention", "GET", object, "retention", Action::get_retention, nothing, get_retention},
+  {"PutObjectRetention", "PUT", object, "retention", Action::put_retention, document,
+   put_retention, audited},
+  {"GetObjectLegalHold", "GET", object, "legal-hold", Action::get_legal_hold, nothing,
+   get_legal_hold},
+  {"PutObjectLegalHold", "PUT", object, "legal-hold", Action::put_legal_hold, document,
+   put_legal_hold},
+  {"CreateMultipartUpload", "POST", object, "uploads", Action::put_object, nothing,
+   begin_multipart},
+  {"UploadPartCopy", "PUT", object, "uploadId", Action::put_object, slot, copy_part, copy},
+  {"UploadPart", "PUT", object, "uploadId", Action::put_object, nothing, put_part},
+  {"CompleteMultipartUpload", "POST", object, "uploadId", Action::put_object, document,
+   complete_multipart, assembly},
+  {"AbortMultipartUpload", "DELETE", object, "uploadId", Action::abort_multipart, nothing,
+   abort_multipart},
+  {"ListParts", "GET", object, "uploadId", Action::list_parts, slot, list_parts},
 };
 // clang-format on
 
-constexpr Operation preflight_row{"Preflight", "OPTIONS", bucket, "", own, nothing, preflight};
+constexpr Operation preflight_row{"Preflight",  "OPTIONS", bucket,   "",
+                                  Action::none, nothing,   preflight};
 
 }  // namespace table
 
@@ -96,7 +127,6 @@ constexpr std::string_view harmless_parameters =
 /// The beginnings of the headers that ask for a missing feature.
 constexpr std::string_view missing_headers[] = {"x-amz-server-side-encryption",
                                                 "x-amz-copy-source-server-side-encryption",
-                                                "x-amz-object-lock-",
                                                 "x-amz-grant-",
                                                 "x-amz-expected-bucket-owner",
                                                 "x-amz-source-expected-bucket-owner",
@@ -117,9 +147,7 @@ Outcome<void> check_features(const Pairs& headers) {
   for (const auto& [name, value] : headers) {
     const auto begins_it = [&name](std::string_view each) { return name.starts_with(each); };
     if (std::ranges::any_of(missing_headers, begins_it) || name == "content-range" ||
-        (name == "x-amz-checksum-algorithm" && !algorithm_named(value)) ||
-        (name == "x-amz-storage-class" && value != "STANDARD") ||
-        (name == "x-amz-bucket-object-lock-enabled" && lower_case(value) != "false")) {
+        (name == "x-amz-checksum-algorithm" && !algorithm_named(value))) {
       return missing("what the header " + name + " asks for");
     }
   }
@@ -135,8 +163,6 @@ Outcome<const Operation*> operation_of(const Request& request, Level level) {
       if (!selector.empty())
         return refusal(Fault::invalid_argument, "the URL names two operations");
       selector = name;
-    } else if (name == "versionId" && value != "null") {
-      return missing("versions");
     } else if (!only_reads && !lower_case(name).starts_with("x-") &&
                !harmless_parameters.contains(' ' + lower_case(name) + ' ')) {
       // An unknown operation must not be taken for a plain put or delete.
@@ -150,11 +176,14 @@ Outcome<const Operation*> operation_of(const Request& request, Level level) {
   for (const Operation& row : table::rows) {
     if (row.level == level && row.method == request.method && row.selector == selector &&
         (row.trait != Trait::copy || request.has_header("x-amz-copy-source"))) {
-      return &row;
+      const bool ignores_version = row.action == Action::put_object || row.level != Level::object;
+      if (!ignores_version || !request.has_parameter("versionId") ||
+          request.parameter("versionId") == "null")
+        return &row;
+      return refusal(Fault::invalid_argument, "this operation takes no versionId");
     }
   }
   if (selector.empty()) return refusal(Fault::method_not_allowed);
-  if (selector == "policy") return missing("policies; the ACL public-read makes a bucket public");
   return missing(request.method + " with the parameter " + selector);
 }
 

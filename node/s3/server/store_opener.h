@@ -20,6 +20,7 @@ class StoreOpener {
 
   StoreOpener(const StoreParts& parts, std::function<const RingView&()> view, Create create);
 
+  [[nodiscard]] const RingView& view() const { return view_(); }
   [[nodiscard]] std::optional<FileStore> ids() const { return file_store_in(*view_().epoch); }
   /// Calls `then` when this node knows the buckets, perhaps at once.
   void open(BucketClient::Then<FileStore> then);
