@@ -100,21 +100,34 @@ void list_buckets(Exchange& exchange) {
 // As in Amazon's first region, creating a bucket that exists succeeds and changes nothing. Many
 // clients do that before each upload, also with rights for only a part of the bucket.
 void create_bucket(Exchange& exchange) {
-  using accounts::Role;
   if (exchange.document().child("Tags") != nullptr) {
     // After this error, Terraform creates the bucket without tags, and adds them.
     return exchange.refuse(
         {Fault::unsupported_argument, "give a bucket its tags with PutBucketTagging"});
   }
-  const auto visibility = visibility_of(exchange.request());
-  if (!exchange.accepts(visibility)) return;
-  const CreateBucket call{exchange.bucket_name(), *visibility == Visibility::shown};
-  const auto allowed =
-      exchange.caller().may(call.is_public ? Role::admin : Role::write, call.bucket, {});
+  const auto acl = acl_of(exchange.request());
+  if (!exchange.accepts(acl)) return;
+  const std::string lock =
+      lower_case(exchange.request().header("x-amz-bucket-object-lock-enabled"));
+  if (!lock.empty() && lock != "true" && lock != "false") {
+    return exchange.refuse(
+        {Fault::invalid_argument, "x-amz-bucket-object-lock-enabled is true or false"});
+  }
+  const CreateBucket call{exchange.bucket_name(), *acl >= Acl::public_read,
+                          *acl == Acl::public_read_write, lock == "true"};
+  // An empty name needs the role for all objects.
+  const Wish wish{call.is_public || call.has_locking ? Action::put_bucket_acl : Action::put_object};
+  Outcome<void> allowed = decide(exchange.caller().sender_for(call.bucket), wish, {});
+  if (!allowed) allowed = std::unexpected(exchange.caller().lack_of_grant(call.bucket, wish));
   const Response created{.headers = {{"Location", '/' + call.bucket}}};
-  exchange.attempt(ReadBucket{}, [&exchange, call, allowed, created](const auto& bucket) {
-    if (bucket && call.is_public && !bucket->first.is_public) {
-      return exchange.refuse({Fault::bucket_exists, "the bucket exists already, and is private"});
+  exchange.attempt(ReadBucket{}, [&exchange, call, acl, allowed, created](const auto& bucket) {
+    if (bucket && *acl > bucket->first.acl()) {
+      return exchange.refuse(
+          {Fault::bucket_exists, "the bucket exists already, and is less public"});
+    }
+    if (bucket && call.has_locking && !bucket->first.features.locking) {
+      return exchange.refuse(
+          {Fault::bucket_exists, "the bucket exists already, without an object lock"});
     }
     if (bucket) return exchange.respond(created);
     if (bucket.error().fault != Fault::no_such_bucket) return exchange.refuse(bucket.error());
@@ -129,10 +142,20 @@ void create_bucket(Exchange& exchange) {
 void head_bucket(Exchange& exchange) {
   exchange.with_bucket([&exchange] {
     exchange.call(ReadBucket{}, [&exchange](const ReplyTo<ReadBucket>& bucket) {
-      if (!bucket.first.is_public && !exchange.caller().sees(exchange.bucket_name())) {
-        return exchange.refuse({Fault::access_denied});
+      const Head& head = bucket.first;
+      // Any grant for the bucket is enough, unless a statement denies the listing.
+      const auto answer = [&exchange](const auto& allowed) {
+        const bool only_lacks_grant = !allowed && allowed.error().fault == Fault::access_denied &&
+                                      allowed.error().message.empty();
+        const bool sees = only_lacks_grant && exchange.caller().sees(exchange.bucket_name());
+        if (sees || exchange.accepts(allowed)) exchange.respond({});
+      };
+      if (!head.features.has_policy) {
+        return answer(decide({}, {Action::list_objects}, {head.acl(), head.block()}));
       }
-      exchange.respond({});
+      exchange.attempt(exchange.bucket(),
+                       exchange.asker_for(exchange.bucket_name(), Action::list_objects, {}),
+                       Authorize{}, answer);
     });
   });
 }
@@ -148,31 +171,9 @@ void get_location(Exchange& exchange) {
                                .body = XmlWriter("LocationConstraint").finish()});
 }
 
-void get_versioning(Exchange& exchange) {
-  respond_if_bucket(exchange, {.headers = {{"Content-Type", "application/xml"}},
-                               .body = XmlWriter("VersioningConfiguration").finish()});
-}
-
 void get_absent(Exchange& exchange, Fault fault) {
   exchange.call(ReadBucket{},
                 [&exchange, fault](const auto& /*bucket*/) { exchange.refuse({fault}); });
-}
-
-void get_bucket_acl(Exchange& exchange) {
-  exchange.call(ReadBucket{}, [&exchange](const ReplyTo<ReadBucket>& bucket) {
-    XmlWriter xml = acl_document(bucket.first.is_public);
-    exchange.respond(xml);
-  });
-}
-
-void put_bucket_acl(Exchange& exchange) {
-  const auto visibility = visibility_of(exchange.request(), exchange.document());
-  if (!exchange.accepts(visibility)) return;
-  if (!exchange.request().has_header("x-amz-acl") && *visibility == Visibility::like_bucket) {
-    return exchange.refuse({Fault::malformed_xml, "the request has no ACL"});
-  }
-  exchange.call(SetPublic{*visibility == Visibility::shown},
-                [&exchange](Done) { exchange.respond({}); });
 }
 
 void get_setting(Exchange& exchange, Setting setting) {

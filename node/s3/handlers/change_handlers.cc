@@ -15,50 +15,74 @@ namespace {
 struct Deletion {
   Delete left;
   bool is_quiet = false;
+  bool is_any_forbidden = false;
   XmlWriter xml{"DeleteResult"};
 
-  void note(std::string_view name, const Failure& failure) {
-    if (failure.fault != Fault::none) {
-      xml.open("Error").add("Key", name).add("Code", text_of(failure.fault).code);
-      xml.add("Message", message_of(failure)).close();
-    } else if (!is_quiet) {
-      xml.open("Deleted").add("Key", name).close();
+  void note(std::string_view name, const std::optional<VersionId>& id, const Deleted& outcome) {
+    if (outcome.fault == Fault::none && is_quiet) return;
+    xml.open(outcome.fault == Fault::none ? "Deleted" : "Error").add("Key", name);
+    if (id) xml.add("VersionId", version_text(*id));
+    if (outcome.fault != Fault::none) {
+      xml.add("Code", text_of(outcome.fault).code);
+      xml.add("Message", message_of({outcome.fault, outcome.message}));
+    } else if (outcome.marker) {
+      xml.add_flag("DeleteMarker", true)
+          .add("DeleteMarkerVersionId", version_text(*outcome.marker));
     }
+    xml.close();
+    is_any_forbidden = is_any_forbidden || outcome.fault == Fault::access_denied;
   }
 };
 
 void go_on_deleting(Exchange& exchange, const std::shared_ptr<Deletion>& job) {
-  exchange.call(job->left, [&exchange, job](const std::vector<Fault>& faults) {
+  exchange.call(job->left, [&exchange, job](const std::vector<Deleted>& outcomes) {
     auto& objects = job->left.objects;
     auto next = objects.begin();
-    for (const Fault fault : faults) {
-      if (next != objects.end()) job->note((next++)->first, {fault});
+    for (const Deleted& outcome : outcomes) {
+      if (next == objects.end()) break;
+      job->note(next->first, next->second.version, outcome);
+      ++next;
     }
     objects.erase(objects.begin(), next);
-    objects.empty() ? exchange.respond(job->xml) : go_on_deleting(exchange, job);
+    if (!objects.empty()) return go_on_deleting(exchange, job);
+    if (job->is_any_forbidden) exchange.audit(403);
+    exchange.respond(job->xml);
   });
 }
 
-Outcome<Conditions> check_deletion(const Exchange& exchange, const Element& object) {
+bool lacks_grant(const Sender& sender, const std::string& name) {
+  return !decide(sender, {Action::delete_object, name}, {});
+}
+
+/// Refuses the deletes that no grant allows, without asking the index.
+void keep_granted(const Exchange& exchange, Deletion& job) {
+  const Sender sender = exchange.caller().sender_for(exchange.bucket_name());
+  job.left.lacks_grant = false;
+  std::erase_if(job.left.objects, [&](const auto& each) {
+    if (!lacks_grant(sender, each.first)) return false;
+    const Failure lack = exchange.caller().lack_of_grant(exchange.bucket_name(),
+                                                         {Action::delete_object, each.first});
+    job.note(each.first, each.second.version, {lack.fault, lack.message});
+    return true;
+  });
+}
+
+Outcome<Conditions> check_deletion(const Request& request, const Element& object) {
   const std::string_view name = object.text_of("Key");
   if (name.empty()) return refusal(Fault::invalid_argument, "the name is empty");
-  auto fine = exchange.caller().may(accounts::Role::write, exchange.bucket_name(), name);
-  if (fine) fine = check_object_name(name);
-  if (!fine) return std::unexpected(fine.error());
-  if (!object.text_of("VersionId").empty() && object.text_of("VersionId") != "null") {
-    return refusal(Fault::not_implemented, "Coterie does not implement versions");
-  }
+  if (auto fine = check_object_name(name); !fine) return std::unexpected(fine.error());
+  const auto version =
+      version_of(object.text_of("VersionId").empty() ? nullptr : &object.child("VersionId")->text);
+  if (!version) return std::unexpected(version.error());
   if (object.child("ETag") != nullptr && object.text_of("ETag").empty()) {
     return refusal(Fault::invalid_argument, "the ETag is empty");
   }
-  return conditions_of(object.text_of("ETag"), object.text_of("Size"),
-                       object.text_of("LastModifiedTime"));
-}
-
-void amend(Exchange& exchange, const Amend& call, int status) {
-  exchange.call(call, [&exchange, status](const Stored& /*stored*/) {
-    exchange.respond({.status = status});
-  });
+  auto out = conditions_of(object.text_of("ETag"), object.text_of("Size"),
+                           object.text_of("LastModifiedTime"));
+  if (!out) return out;
+  out->version = *version;
+  out->bypasses_governance = bypasses_governance(request);
+  return out;
 }
 
 /// Returns the algorithm and the type of the checksum that a multipart upload asks for.
@@ -113,13 +137,32 @@ Outcome<Complete> completion_of(const Request& request, const Element& document)
 
 }  // namespace
 
+void amend(Exchange& exchange, Amend call, int status) {
+  call.name = exchange.name();
+  call.conditions.version = exchange.version();
+  call.conditions.bypasses_governance = bypasses_governance(exchange.request());
+  exchange.call(call, [&exchange, status](const Stored& stored) {
+    Response response{.status = status};
+    add_version(response.headers, stored.version);
+    exchange.respond(std::move(response));
+  });
+}
+
 void delete_object(Exchange& exchange) {
-  const auto conditions = conditions_of(exchange.request());
+  auto conditions = conditions_of(exchange.request());
   if (!exchange.accepts(conditions)) return;
+  conditions->version = exchange.version();
+  conditions->bypasses_governance = bypasses_governance(exchange.request());
   exchange.call(
-      Delete{{{exchange.name(), *conditions}}}, [&exchange](const std::vector<Fault>& faults) {
-        const Fault fault = faults.empty() ? Fault::internal_error : faults.front();
-        fault == Fault::none ? exchange.respond({.status = 204}) : exchange.refuse({fault});
+      Delete{{{exchange.name(), *conditions}}}, [&exchange](const std::vector<Deleted>& all) {
+        const Deleted outcome = all.empty() ? Deleted{Fault::internal_error} : all.front();
+        if (outcome.fault != Fault::none) return exchange.refuse({outcome.fault, outcome.message});
+        Response response{.status = 204};
+        if (outcome.marker) response.headers.emplace_back("x-amz-delete-marker", "true");
+        if (const auto id = outcome.marker ? outcome.marker : exchange.version()) {
+          response.headers.emplace_back("x-amz-version-id", version_text(*id));
+        }
+        exchange.respond(std::move(response));
       });
 }
 
@@ -130,40 +173,47 @@ void delete_objects(Exchange& exchange) {
   }
   const auto job = std::make_shared<Deletion>();
   job->is_quiet = exchange.document().text_of("Quiet") == "true";
-  bool is_any_forbidden = false;
+  const Sender sender = exchange.caller().sender_for(exchange.bucket_name());
   for (const Element* object : objects) {
-    auto conditions = check_deletion(exchange, *object);
+    const std::string name(object->text_of("Key"));
+    auto conditions = check_deletion(exchange.request(), *object);
     if (conditions) {
-      job->left.objects.emplace_back(object->text_of("Key"), *std::move(conditions));
+      job->left.lacks_grant = job->left.lacks_grant || lacks_grant(sender, name);
+      job->left.objects.emplace_back(name, *std::move(conditions));
     } else {
-      job->note(object->text_of("Key"), conditions.error());
-      is_any_forbidden = is_any_forbidden || conditions.error().fault == Fault::access_denied;
+      job->note(name, {}, {conditions.error().fault, conditions.error().message});
     }
   }
-  if (is_any_forbidden) exchange.audit(403);
-  go_on_deleting(exchange, job);
+  if (!job->left.lacks_grant) return go_on_deleting(exchange, job);
+  exchange.attempt(Authorize{}, [&exchange, job](const Outcome<Done>& may_allow_more) {
+    const Fault fault = may_allow_more ? Fault::none : may_allow_more.error().fault;
+    const bool has_only_grants = fault == Fault::access_denied || fault == Fault::not_implemented;
+    if (has_only_grants) keep_granted(exchange, *job);
+    if (!has_only_grants && !exchange.accepts(may_allow_more)) return;
+    go_on_deleting(exchange, job);
+  });
 }
 
 void put_tags(Exchange& exchange) {
   const auto tags = tags_of(exchange.document(), limits::s3_object_tags);
-  if (exchange.accepts(tags)) amend(exchange, {.name = exchange.name(), .tags = *tags}, 200);
+  if (exchange.accepts(tags)) amend(exchange, {.tags = *tags}, 200);
 }
 
 void delete_tags(Exchange& exchange) {
-  amend(exchange, {.name = exchange.name(), .tags = Pairs()}, 204);
+  amend(exchange, {.tags = Pairs()}, 204);
 }
 
 void put_object_acl(Exchange& exchange) {
   const auto visibility = visibility_of(exchange.request(), exchange.document());
   if (!exchange.accepts(visibility)) return;
   const Visibility chosen = *visibility == Visibility::shown ? *visibility : Visibility::hidden;
-  amend(exchange, {.name = exchange.name(), .visibility = chosen}, 200);
+  amend(exchange, {.visibility = chosen}, 200);
 }
 
 void begin_multipart(Exchange& exchange) {
   const Request& request = exchange.request();
   const auto algorithm = algorithm_named(request.header("x-amz-checksum-algorithm"));
-  const auto attributes = attributes_of(request);
+  const auto attributes = attributes_of(request, exchange.context().now_ms());
   const auto kind = checksum_kind(request, algorithm.value_or(Algorithm::none));
   const auto conditions = conditions_of(request);
   if (!exchange.accepts(attributes) || !exchange.accepts(kind) || !exchange.accepts(conditions))
@@ -187,12 +237,13 @@ void complete_multipart(Exchange& exchange) {
   call->name = exchange.name();
   exchange.call(*call, [&exchange](const Stored& stored) {
     XmlWriter xml("CompleteMultipartUploadResult");
-    xml.add("Location", exchange.request().raw_path).add("Bucket", exchange.bucket_name());
+    xml.add("Location", exchange.url()).add("Bucket", exchange.bucket_name());
     xml.add("Key", exchange.name()).add("ETag", stored.stamp.etag());
     add_checksum(xml, stored.checksum, stored.stamp.parts);
     if (!stored.checksum.digest.empty()) xml.add("ChecksumType", checksum_type(stored.checksum));
     Pairs headers;
     add_expiry(headers, stored.expiry);
+    add_version(headers, stored.version);
     exchange.respond(xml, std::move(headers));
   });
 }

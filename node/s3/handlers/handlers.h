@@ -11,15 +11,33 @@ void create_bucket(Exchange& exchange);
 void head_bucket(Exchange& exchange);
 void delete_bucket(Exchange& exchange);
 void get_location(Exchange& exchange);
-void get_versioning(Exchange& exchange);
-void get_bucket_acl(Exchange& exchange);
-void put_bucket_acl(Exchange& exchange);
 void get_setting(Exchange& exchange, Setting setting);
 void put_setting(Exchange& exchange, Setting setting);
 void delete_setting(Exchange& exchange, Setting setting);
 /// Says that the bucket lacks a setting which no bucket can have.
 void get_absent(Exchange& exchange, Fault fault);
 void preflight(Exchange& exchange);
+
+// rights_handlers.cc
+void get_bucket_acl(Exchange& exchange);
+void put_bucket_acl(Exchange& exchange);
+void get_policy(Exchange& exchange);
+void put_policy(Exchange& exchange);
+void delete_policy(Exchange& exchange);
+void get_policy_status(Exchange& exchange);
+void get_access_block(Exchange& exchange);
+void put_access_block(Exchange& exchange);
+void delete_access_block(Exchange& exchange);
+
+// lock_handlers.cc: versions and the object lock
+void get_versioning(Exchange& exchange);
+void put_versioning(Exchange& exchange);
+void get_locking(Exchange& exchange);
+void put_locking(Exchange& exchange);
+void get_retention(Exchange& exchange);
+void put_retention(Exchange& exchange);
+void get_legal_hold(Exchange& exchange);
+void put_legal_hold(Exchange& exchange);
 
 // listing_handlers.cc
 void list_objects(Exchange& exchange);
@@ -42,6 +60,8 @@ void put_part(Exchange& exchange);
 void copy_part(Exchange& exchange);
 
 // change_handlers.cc
+/// Makes the call for the object and the version that the request names.
+void amend(Exchange& exchange, Amend call, int status);
 void delete_object(Exchange& exchange);
 void delete_objects(Exchange& exchange);
 void put_tags(Exchange& exchange);

@@ -23,7 +23,8 @@ struct Page {
   void add_object(const Listing::Entry& entry) {
     add_name("Key", entry.name);
     xml.add("LastModified", iso_date(entry.stamp.modified_ms)).add("ETag", entry.stamp.etag());
-    xml.add("Size", entry.stamp.bytes).add("StorageClass", "STANDARD");
+    xml.add("Size", entry.stamp.bytes);
+    xml.add("StorageClass", entry.storage_class.empty() ? "STANDARD" : entry.storage_class);
   }
 };
 
@@ -44,7 +45,7 @@ void write_page(Page& page, const ListingForm& form) {
   form.add_markers(page);
   for (const auto& entry : page.listing.entries) {
     if (entry.is_prefix) continue;
-    page.xml.open(form.entry);
+    page.xml.open(entry.version.is_marker ? "DeleteMarker" : form.entry);
     form.add_entry(page, entry);
     page.xml.close();
   }
@@ -66,7 +67,8 @@ void list(Exchange& exchange, List call, const ListingForm& form) {
   if (request.has_parameter("encoding-type") && request.parameter("encoding-type") != "url") {
     return exchange.refuse({Fault::invalid_argument, "the only encoding-type is url"});
   }
-  call.needs_public = exchange.needs_public();
+  // An earlier release would show any listing of a public bucket.
+  call.needs_public = exchange.needs_public() && !is_of_multiparts && !call.is_of_versions;
   call.prefix = request.parameter("prefix");
   call.delimiter = request.parameter("delimiter");
   call.most = *most;
@@ -119,20 +121,35 @@ void list_objects_2(Exchange& exchange) {
        {"ListBucketResult", "Contents", markers, entry});
 }
 
-// In a bucket without versions, each object has one version, whose id is "null".
 void list_versions(Exchange& exchange) {
+  const Request& request = exchange.request();
+  const std::string* marker = find_value(request.query, "version-id-marker");
+  const auto after = version_of(marker == nullptr || marker->empty() ? nullptr : marker);
+  if (!exchange.accepts(after)) return;
+  if (*after && request.parameter("key-marker").empty()) {
+    return exchange.refuse({Fault::invalid_argument, "a version-id-marker needs a key-marker"});
+  }
   const auto markers = [](Page& page) {
     page.add_name("KeyMarker", page.request.parameter("key-marker"));
     page.xml.add("VersionIdMarker", page.request.parameter("version-id-marker"));
     if (!page.listing.has_more) return;
     page.add_name("NextKeyMarker", page.listing.entries.back().name);
-    page.xml.add("NextVersionIdMarker", "null");
+    page.xml.add("NextVersionIdMarker", version_text(page.listing.entries.back().version.id()));
   };
   const auto entry = [](Page& page, const Listing::Entry& object) {
-    page.add_object(object);
-    add_owner(page.xml.add("VersionId", "null").add_flag("IsLatest", true));
+    if (object.version.is_marker) {
+      page.add_name("Key", object.name);
+      page.xml.add("LastModified", iso_date(object.stamp.modified_ms));
+    } else {
+      page.add_object(object);
+    }
+    page.xml.add("VersionId", version_text(object.version.id()));
+    add_owner(page.xml.add_flag("IsLatest", object.version.replaced_ms == 0));
   };
-  list(exchange, {.after = Bytes(exchange.request().parameter("key-marker"))},
+  list(exchange,
+       {.after = Bytes(request.parameter("key-marker")),
+        .is_of_versions = true,
+        .after_version = *after},
        {"ListVersionsResult", "Version", markers, entry});
 }
 

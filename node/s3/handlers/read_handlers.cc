@@ -4,6 +4,7 @@
 
 #include "node/s3/documents/arguments.h"
 #include "node/s3/documents/attributes.h"
+#include "node/s3/documents/locks.h"
 #include "node/s3/handlers/handlers.h"
 
 namespace coterie::s3 {
@@ -24,6 +25,12 @@ Pairs shown_headers(const Request& request, Pairs headers) {
   return headers;
 }
 
+/// Returns the header that names the version, if the bucket has versions.
+Pairs version_headers(const Found& found) {
+  if (!found.has_versions) return {};
+  return {{"x-amz-version-id", version_text(found.object.version.id())}};
+}
+
 Response head_of(const Request& request, Found& found) {
   Object& object = found.object;
   Response out{.status = found.is_partial ? 206 : 200,
@@ -33,6 +40,8 @@ Response head_of(const Request& request, Found& found) {
   headers.emplace_back("Last-Modified", http_date(object.stamp.modified_ms));
   headers.emplace_back("Accept-Ranges", "bytes");
   add_expiry(headers, found.expiry);
+  for (auto& each : version_headers(found)) headers.push_back(std::move(each));
+  add_lock_headers(headers, object.attributes);
   if (found.is_partial) {
     headers.emplace_back("Content-Range", "bytes " + std::to_string(found.offset) + '-' +
                                               std::to_string(found.offset + found.bytes - 1) + '/' +
@@ -57,28 +66,14 @@ Response head_of(const Request& request, Found& found) {
   return out;
 }
 
-/// The head is sent with the first block. So a client gets a clear error if that block is missing.
-void send_blocks(Exchange& exchange, Found found, Response head) {
-  Download& download = exchange.begin_download(exchange.bucket(), found);
-  exchange.repeat([&exchange, &download, length = found.bytes,
-                   kept = std::make_shared<Response>(std::move(head))] {
-    Connection& connection = exchange.connection();
-    while (!connection.is_sending()) {
-      Bytes piece = download.take();
-      if (piece.empty()) return;
-      if (!connection.has_begun_answer()) exchange.begin_answer(*kept, length);
-      connection.send(std::move(piece));
-      if (download.is_drained()) return exchange.end(kept->status);
-    }
-  });
-}
-
-void show_object(Exchange& exchange, Found found) {
+void show_object(Exchange& exchange, const Read& read, Found found) {
   const Verdict verdict = judge_read(exchange.request(), "", found.object.stamp);
   if (verdict == Verdict::failed) return exchange.refuse({Fault::precondition_failed});
   if (verdict == Verdict::holds && found.is_partial && found.bytes == 0) {
     return exchange.refuse(
-        {Fault::invalid_range},
+        {Fault::invalid_range,
+         {},
+         {{"ActualObjectSize", std::to_string(found.object.stamp.bytes)}}},
         {{"Content-Range", "bytes */" + std::to_string(found.object.stamp.bytes)}});
   }
   if (verdict == Verdict::not_modified) {
@@ -98,9 +93,11 @@ void show_object(Exchange& exchange, Found found) {
   if (found.extents.size() > limits::s3_blocks_a_shard && !exchange.has_slot()) {
     return exchange.with_slot([&exchange] { get_object(exchange); });
   }
-  exchange.with_slot([&exchange, kept = std::move(found), response = std::move(head)]() mutable {
-    send_blocks(exchange, std::move(kept), std::move(response));
-  });
+  // The head is sent with the first block. So a client gets a clear error if that block is missing.
+  exchange.with_slot(
+      [&exchange, read, kept = std::move(found), response = std::move(head)]() mutable {
+        exchange.send_blocks(read, std::move(kept), std::move(response));
+      });
 }
 
 void add_parts(XmlWriter& xml, const Found& found, std::uint32_t after, std::uint32_t most) {
@@ -125,7 +122,8 @@ void get_object(Exchange& exchange) {
             .needs_public = exchange.needs_public(),
             .want = request.method == "GET" ? Read::Want::bytes : Read::Want::head,
             .range = range_of(request.header("range")),
-            .if_range = Bytes(request.header("if-range"))};
+            .if_range = Bytes(request.header("if-range")),
+            .version = exchange.version()};
   // Otherwise anybody could make a link that shows a public text file as a web page.
   const auto overrides = [](const auto& each) { return each.first.starts_with("response-"); };
   if (exchange.caller().user == nullptr && std::ranges::any_of(request.query, overrides)) {
@@ -138,16 +136,20 @@ void get_object(Exchange& exchange) {
     if (call.range) return exchange.refuse({Fault::invalid_request, "ask for a range or a part"});
     call.part = *number;
   }
-  exchange.call(call, [&exchange](Found found) { show_object(exchange, std::move(found)); });
+  exchange.call(call,
+                [&exchange, call](Found found) { show_object(exchange, call, std::move(found)); });
 }
 
 void get_attributes(Exchange& exchange) {
   const auto after = count_of(exchange.request().header("x-amz-part-number-marker"), 0);
   const auto most = count_of(exchange.request().header("x-amz-max-parts"), limits::s3_page);
   if (!exchange.accepts(after) || !exchange.accepts(most)) return;
-  const Read call{exchange.name(), exchange.needs_public(), Read::Want::parts};
+  const Read call{.name = exchange.name(),
+                  .needs_public = exchange.needs_public(),
+                  .want = Read::Want::parts,
+                  .version = exchange.version()};
   exchange.call(call, [&exchange, after, most](const Found& found) {
-    const auto& [stamp, upload, is_inline, checksum, attributes] = found.object;
+    const auto& [stamp, upload, is_inline, checksum, attributes, version] = found.object;
     const std::string_view wanted = exchange.request().header("x-amz-object-attributes");
     XmlWriter xml("GetObjectAttributesResponse");
     if (wanted.contains("ETag")) xml.add("ETag", unquoted(stamp.etag()));
@@ -158,28 +160,33 @@ void get_attributes(Exchange& exchange) {
     if (wanted.contains("ObjectParts") && stamp.parts != 0) {
       add_parts(xml, found, *after, std::min(*most, limits::s3_page));
     }
-    if (wanted.contains("StorageClass")) xml.add("StorageClass", "STANDARD");
+    const std::string_view kind = value_in(attributes.headers, storage_class_header);
+    if (wanted.contains("StorageClass")) xml.add("StorageClass", kind.empty() ? "STANDARD" : kind);
     if (wanted.contains("ObjectSize")) xml.add("ObjectSize", stamp.bytes);
-    exchange.respond(xml, {{"Last-Modified", http_date(stamp.modified_ms)}});
+    Pairs headers = version_headers(found);
+    headers.emplace_back("Last-Modified", http_date(stamp.modified_ms));
+    exchange.respond(xml, std::move(headers));
   });
 }
 
 void get_tags(Exchange& exchange) {
-  exchange.call(Read{exchange.name()}, [&exchange](const Found& found) {
-    XmlWriter xml("Tagging");
-    xml.open("TagSet");
-    for (const auto& [key, value] : found.object.attributes.tags) {
-      xml.open("Tag").add("Key", key).add("Value", value).close();
-    }
-    exchange.respond(xml);
-  });
+  exchange.call(Read{.name = exchange.name(), .version = exchange.version()},
+                [&exchange](const Found& found) {
+                  XmlWriter xml("Tagging");
+                  xml.open("TagSet");
+                  for (const auto& [key, value] : found.object.attributes.tags) {
+                    xml.open("Tag").add("Key", key).add("Value", value).close();
+                  }
+                  exchange.respond(xml, version_headers(found));
+                });
 }
 
 void get_object_acl(Exchange& exchange) {
-  exchange.call(Read{exchange.name()}, [&exchange](const Found& found) {
-    XmlWriter xml = acl_document(found.is_public);
-    exchange.respond(xml);
-  });
+  exchange.call(Read{.name = exchange.name(), .version = exchange.version()},
+                [&exchange](const Found& found) {
+                  XmlWriter xml = acl_document(found.is_public ? Acl::public_read : Acl::none);
+                  exchange.respond(xml, version_headers(found));
+                });
 }
 
 }  // namespace coterie::s3

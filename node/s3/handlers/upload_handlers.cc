@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -52,7 +53,8 @@ void store_in_blocks(Exchange& exchange, Source& source, BodyTerms terms, Destin
                   .multipart = to.multipart,
                   .bytes = std::min(bound, exchange.context().store.options.reserved_bytes),
                   .salt = exchange.context().random.next(),
-                  .visibility = to.attributes.visibility};
+                  .visibility = to.attributes.visibility,
+                  .least_bytes = terms.bytes.value_or(0)};
   exchange.call(call, [&exchange, &source, body = std::move(terms), kept = std::move(to),
                        reserved = call.bytes](const ReplyTo<Open>& opened) mutable {
     const auto& [id, algorithm] = opened;
@@ -80,10 +82,10 @@ void store(Exchange& exchange, Source& source, BodyTerms terms, Destination to) 
       });
 }
 
-Outcome<Destination> object_destination(const Request& request) {
+Outcome<Destination> object_destination(const Request& request, std::uint64_t now_ms) {
   auto conditions = conditions_of(request);
   if (!conditions) return std::unexpected(conditions.error());
-  auto attributes = attributes_of(request);
+  auto attributes = attributes_of(request, now_ms);
   if (!attributes) return std::unexpected(attributes.error());
   return Destination{*std::move(conditions), *std::move(attributes)};
 }
@@ -100,6 +102,7 @@ Pairs headers_of(const Stored& stored) {
   Pairs headers = {{"ETag", stored.stamp.etag()}};
   add_checksum(headers, stored.checksum, 0);
   add_expiry(headers, stored.expiry);
+  add_version(headers, stored.version);
   return headers;
 }
 
@@ -122,25 +125,54 @@ void answer_copy(Exchange& exchange, const Stored& stored) {
                                                              : "CopyObjectResult");
   xml.add("LastModified", iso_date(stored.stamp.modified_ms)).add("ETag", stored.stamp.etag());
   add_checksum(xml, stored.checksum, stored.stamp.parts);
-  exchange.respond(xml);
+  Pairs headers;
+  add_version(headers, stored.version);
+  exchange.respond(xml, std::move(headers));
 }
 
+using OnSource = std::function<void(const Target&, Found&)>;
+
 /// Checks the rights and the conditions, and calls `then` with the source and what is found of it.
-template <class Then>
-void read_source(Exchange& exchange, std::optional<Range> range, Then then) {
-  const auto source = copy_source_of(exchange.request());
+/// Amazon takes a plus sign in the source for a space, and MinIO does not. So this tries both.
+void read_source(Exchange& exchange, std::optional<Range> range, OnSource then,
+                 bool has_plus_for_space = false) {
+  const auto source = copy_source_of(exchange.request(), has_plus_for_space);
   if (!exchange.accepts(source)) return;
-  const bool may_read =
-      exchange.caller().may(accounts::Role::read, source->bucket, source->name).has_value();
-  exchange.call(exchange.bucket().other(source->bucket),
-                Read{source->name, !may_read, Read::Want::bytes, range},
-                [&exchange, source, kept = std::move(then)](Found found) mutable {
-                  if (judge_read(exchange.request(), "x-amz-copy-source-", found.object.stamp) !=
-                      Verdict::holds) {
-                    return exchange.refuse({Fault::precondition_failed});
-                  }
-                  kept(*source, found);
-                });
+  const Action action =
+      is_own_id(source->version) ? Action::get_object_version : Action::get_object;
+  const Asker asker = exchange.asker_for(source->bucket, action, source->name);
+  const Read call{source->name,   !asker.is_granted(), Read::Want::bytes, range, {}, 0,
+                  source->version};
+  const bool may_retry =
+      !has_plus_for_space && exchange.request().header("x-amz-copy-source").contains('+');
+  exchange.attempt(
+      exchange.bucket().other(source->bucket), asker, call,
+      [=, &exchange, kept = std::move(then)](Outcome<Found> found) mutable {
+        const Fault fault = found ? Fault::none : found.error().fault;
+        if (may_retry && (fault == Fault::no_such_key || fault == Fault::no_such_version)) {
+          return read_source(exchange, range, std::move(kept), true);
+        }
+        if (fault == Fault::method_not_allowed)
+          return exchange.refuse({Fault::invalid_request, found.error().message});
+        if (!found) return exchange.refuse({fault, found.error().message});
+        if (judge_read(exchange.request(), "x-amz-copy-source-", found->object.stamp) !=
+            Verdict::holds) {
+          return exchange.refuse({Fault::precondition_failed});
+        }
+        if (found->has_versions) {
+          exchange.add_header("x-amz-copy-source-version-id",
+                              version_text(found->object.version.id()));
+        }
+        kept(*source, *found);
+      });
+}
+
+/// Returns the headers of a copy that keeps the metadata. The storage class is not metadata.
+Pairs copied_headers(Pairs source, const Pairs& asked) {
+  std::erase_if(source, [](const auto& each) { return each.first == storage_class_header; });
+  if (const auto* kind = find_value(asked, storage_class_header))
+    source.emplace_back(storage_class_header, *kind);
+  return source;
 }
 
 /// Blocks are never shared, so a copy reads and writes all bytes.
@@ -185,8 +217,7 @@ void answer_form(Exchange& exchange, const Stored& stored) {
   Response response{.status = 204, .headers = headers_of(stored)};
   std::string next(value_in(fields, "success_action_redirect"));
   if (next.empty()) next = value_in(fields, "redirect");
-  const std::string location =
-      exchange.request().raw_path + (exchange.request().raw_path.ends_with('/') ? "" : "/") + name;
+  const std::string location = exchange.url();
   if (!next.empty()) {
     response.status = 303;
     next += (next.contains('?') ? "&bucket=" : "?bucket=") + exchange.bucket_name() +
@@ -204,10 +235,9 @@ void answer_form(Exchange& exchange, const Stored& stored) {
   exchange.respond(std::move(response));
 }
 
-Outcome<Destination> form_destination(Request fields) {
-  fields.headers.emplace_back("x-amz-acl", Bytes(fields.header("acl")));
+Outcome<Destination> form_destination(const Request& fields, std::uint64_t now_ms) {
   if (auto fine = check_features(fields.headers); !fine) return std::unexpected(fine.error());
-  auto to = object_destination(fields);
+  auto to = object_destination(fields, now_ms);
   if (!to || !fields.has_header("tagging")) return to;
   const auto tagging = parse_xml(fields.header("tagging"));
   auto tags =
@@ -223,8 +253,10 @@ void store_form(Exchange& exchange, FormHead head) {
     return exchange.refuse({Fault::invalid_argument, "the form needs a key"});
   const auto claim = claim_of_form(fields.headers);
   auto terms = terms_of(fields, std::nullopt);
-  auto to = form_destination(fields);
-  if (!exchange.accepts(claim) || !exchange.accepts_form(*claim, fields.headers) ||
+  Request as_headers = fields;
+  if (fields.has_header("acl")) as_headers.headers.emplace_back("x-amz-acl", fields.header("acl"));
+  auto to = form_destination(as_headers, exchange.context().now_ms());
+  if (!exchange.accepts(claim) || !exchange.accepts_form(*claim, as_headers.headers) ||
       !exchange.accepts(terms) || !exchange.accepts(to)) {
     return;
   }
@@ -236,7 +268,7 @@ void store_form(Exchange& exchange, FormHead head) {
   terms->bytes.reset();
   terms->terminator = std::move(head.terminator);
   to->answer = answer_form;
-  exchange.with_bucket([&exchange, body = *std::move(terms), kept = *std::move(to)]() mutable {
+  exchange.with_permission([&exchange, body = *std::move(terms), kept = *std::move(to)]() mutable {
     store(exchange, exchange.connection(), std::move(body), std::move(kept));
   });
 }
@@ -244,7 +276,7 @@ void store_form(Exchange& exchange, FormHead head) {
 }  // namespace
 
 void put_object(Exchange& exchange) {
-  store_body(exchange, object_destination(exchange.request()));
+  store_body(exchange, object_destination(exchange.request(), exchange.context().now_ms()));
 }
 
 void put_part(Exchange& exchange) {
@@ -265,7 +297,7 @@ void post_object(Exchange& exchange) {
 
 void copy_object(Exchange& exchange) {
   const Request& request = exchange.request();
-  auto asked = object_destination(request);
+  auto asked = object_destination(request, exchange.context().now_ms());
   const auto has_headers = replaces(request, "x-amz-metadata-directive");
   const auto has_tags = replaces(request, "x-amz-tagging-directive");
   if (!exchange.accepts(asked) || !exchange.accepts(has_headers) || !exchange.accepts(has_tags))
@@ -276,18 +308,26 @@ void copy_object(Exchange& exchange) {
                 const auto algorithm =
                     algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
                         .value_or(found.object.checksum.algorithm);
-                if (source.bucket != exchange.bucket_name() || source.name != exchange.name() ||
-                    algorithm != found.object.checksum.algorithm) {
-                  if (!*has_headers) to.attributes.headers = found.object.attributes.headers;
-                  if (!*has_tags) to.attributes.tags = found.object.attributes.tags;
+                const Attributes& old = found.object.attributes;
+                if (!*has_headers)
+                  to.attributes.headers = copied_headers(old.headers, to.attributes.headers);
+                if (!*has_tags) to.attributes.tags = old.tags;
+                const bool is_itself = source.bucket == exchange.bucket_name() &&
+                                       source.name == exchange.name() &&
+                                       algorithm == found.object.checksum.algorithm;
+                const bool has_class = exchange.request().has_header(storage_class_header);
+                const bool is_earlier = source.version && found.has_versions;
+                if (is_itself && !*has_headers && !*has_tags && !has_class && !is_earlier) {
+                  return exchange.refuse(
+                      {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
+                }
+                if (!is_itself || found.has_versions || to.attributes.has_lock()) {
                   return store_copy(exchange, source, found, std::move(to), algorithm);
                 }
                 Amend call;
-                if (*has_headers) call.headers = to.attributes.headers;
+                if (*has_headers || has_class) call.headers = to.attributes.headers;
                 if (*has_tags) call.tags = to.attributes.tags;
-                if (call.headers || call.tags) return copy_onto_itself(exchange, found, to, call);
-                exchange.refuse(
-                    {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
+                copy_onto_itself(exchange, found, to, call);
               });
 }
 
