@@ -1,5 +1,6 @@
 #include "node/admin/asker.h"
 
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -62,7 +63,8 @@ Source Asker::source() {
           .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
                            Deadline deadline) { return unread(shard, std::move(asked), deadline); },
           .advise = [this] { return advise(); },
-          .count_buckets = [this] { return count_buckets(); }};
+          .count_buckets = [this] { return count_buckets(); },
+          .limit_files = std::bind_front(&Asker::limit_files, this)};
 }
 
 template <class T>
@@ -144,6 +146,20 @@ Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
     });
   }
   return wait_for(slot);
+}
+
+Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) {
+  using Answer = Result<void>;
+  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
+    (void)node_.post_to(PartitionId{0}, [=, port = reading_port_](Shard& shard) {
+      limit_files_on_shard(shard, port, bucket, bytes,
+                           [promise](Answer done) { promise->set(std::move(done)); });
+    });
+  }
+  auto answer = wait_for(slot, limits::admin_order_patience);
+  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
 }
 
 Result<KeyReport> Asker::order_keys(const KeyOrder& what) {

@@ -45,6 +45,7 @@ class Asker {
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
   [[nodiscard]] Result<Autopilot::Advice> advise();
   [[nodiscard]] Result<std::vector<sizes::BucketCount>> count_buckets();
+  [[nodiscard]] Result<void> limit_files(const std::string& bucket, std::uint64_t bytes);
   [[nodiscard]] Result<KeyReport> order_keys(const KeyOrder& what);
   [[nodiscard]] std::vector<Result<RecordPage>> read(const std::vector<PageRead>& reads,
                                                      Deadline deadline);

@@ -8,6 +8,7 @@
 #include "node/admin/api/merging_values.h"
 #include "node/admin/api/reading_limits.h"
 #include "node/shard/shard.h"
+#include "ring/file_store.h"
 
 namespace coterie::admin {
 namespace {
@@ -93,6 +94,22 @@ void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
                 [then = std::move(done)](const Result<wire::ScanReply>& reply) {
                   then(page_of_scan(reply));
                 });
+}
+
+void limit_files_on_shard(Shard& shard, std::size_t port, const std::string& bucket,
+                          std::uint64_t bytes, std::function<void(Result<void>)> done) {
+  const auto store = file_store_in(*shard.view().epoch);
+  if (!store) return done(fail(ErrorCode::not_found, "the S3 bucket does not exist"));
+  Bytes arguments(1, file_limit_mark);
+  ByteWriter(arguments).varint(bytes);
+  static_cast<ReadingServer&>(shard.server(port))
+      .requests->apply({.bucket = store->index,
+                        .partition_key = bucket,
+                        .function = "s3",
+                        .arguments = std::move(arguments)},
+                       [then = std::move(done)](const Result<wire::ApplyReply>& reply) {
+                         then(reply ? Result<void>() : std::unexpected(reply.error()));
+                       });
 }
 
 void unread_on_shard(Shard& shard, std::vector<wire::Notes> asked,

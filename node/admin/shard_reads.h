@@ -18,6 +18,10 @@ namespace coterie::admin {
 void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
                    std::function<void(Result<RecordPage>)> done);
 
+/// Sets the size limit of an S3 bucket, through the same client.
+void limit_files_on_shard(Shard& shard, std::size_t port, const std::string& bucket,
+                          std::uint64_t bytes, std::function<void(Result<void>)> done);
+
 /// Calls `done` on the shard's thread, with an answer for each request. Other threads fetch the
 /// notes that are not in memory.
 void unread_on_shard(Shard& shard, std::vector<wire::Notes> asked,

@@ -161,6 +161,7 @@ struct BucketOptions {
   std::string max_size;
   std::string evict;
   bool is_sloppy = false;
+  bool is_s3 = false;
   bool is_sure = false;
 };
 
@@ -191,6 +192,7 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("max_bytes", own.max_size);
   add("evict", own.evict);
   if (own.is_sloppy) order["sloppy"] = true;
+  if (own.is_s3) order["s3"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
       options, order,
@@ -251,6 +253,9 @@ int run_bucket(const Options& options, const BucketOptions& own) {
         is_list || is_fence
             ? std::string("bucket ") + (is_list ? "list" : "fence") + " takes no NAME"
             : "the name of the bucket is missing: cluster-admin bucket " + own.action + " NAME");
+  }
+  if (own.is_s3 && own.action != "set") {
+    return usage_error(options, "--s3 is only for set; S3 clients create and delete S3 buckets");
   }
   if (is_fence) {
     return tell_buckets(options, {{"action", "fence_buckets"}},
@@ -318,6 +323,8 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            {.choices = {"tags", "atomic"}});
   list.add_flag("--sloppy", own.is_sloppy,
                 "for create: accept writes at other nodes when owners are away");
+  list.add_flag("--s3", own.is_s3,
+                "for set with --max-size: mean the S3 bucket, even if another bucket has its name");
   list.add_flag("--yes", own.is_sure, "for delete: do not ask for a confirmation");
 }
 

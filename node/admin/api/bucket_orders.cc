@@ -8,8 +8,12 @@
 
 #include "base/backup_limits.h"
 #include "base/limits.h"
+#include "base/text/name_rules.h"
 #include "base/text/text.h"
+#include "base/wire/feature_bits.h"
+#include "node/common/features.h"
 #include "node/config/settings.h"
+#include "ring/file_store.h"
 
 namespace coterie::admin {
 namespace {
@@ -93,6 +97,23 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   out.settings.redis_database = bucket->redis_database;
   out.settings.leaves_redis = field(order, "redis_database") == "none";
   return out;
+}
+
+Result<bool> set_s3_bucket(const NodeStatus& status, Order order, const Source& source) {
+  const Epoch& epoch = *status.view->epoch;
+  const std::string name = field(order, "name");
+  const bool is_asked = order.erase("s3") != 0;
+  const bool sets_limit =
+      order.size() == 3 && order.contains("max_bytes") && is_s3_bucket_name(name);
+  const bool may_be_meant = sets_limit && epoch.bucket(name) == nullptr && file_store_in(epoch);
+  if (field(order, "action") != "set_bucket" || (!is_asked && !may_be_meant)) return false;
+  if (!sets_limit) return wrong("name an S3 bucket, and set only its size limit");
+  const auto bucket = bucket_of(order, epoch.replicas());
+  if (!bucket) return std::unexpected(bucket.error());
+  auto done = check_may_use(*status.view, wire::file_versions_feature);
+  if (done) done = source.limit_files(name, bucket->max_bytes);
+  if (done || (!is_asked && done.error().code == ErrorCode::not_found)) return done.has_value();
+  return std::unexpected(done.error());
 }
 
 Result<topology::Order> deletion_order(const Order& order) {

@@ -326,6 +326,9 @@ Result<std::string> act_on_changes(const NodeStatus& status, const HttpRequest& 
                                    const Source& source) {
   const auto fields = read_order(request);
   if (!fields) return std::unexpected(fields.error());
+  const auto is_done = set_s3_bucket(status, *fields, source);
+  if (!is_done) return std::unexpected(is_done.error());
+  if (*is_done) return look_at_changes(status, source);
   const auto order = order_of(status, *fields);
   if (!order) return std::unexpected(order.error());
   const auto answer = source.order(*order);

@@ -112,7 +112,8 @@ Json s3_port_of(const NodeStatus& status) {
           {"requests", requests},
           {"failed", failed},
           {"received_bytes", status.files.received_bytes},
-          {"sent_bytes", status.files.sent_bytes}};
+          {"sent_bytes", status.files.sent_bytes},
+          {"garbage_goes_early", status.files.is_hurried}};
 }
 
 Json certificates_of(const TlsStatus& tls) {
@@ -197,7 +198,9 @@ Json files_of(const FileStatus& files) {
     return Json{{"objects", bucket.objects},
                 {"bytes", bucket.bytes},
                 {"unfinished_bytes", bucket.unfinished_bytes},
-                {"garbage_bytes", bucket.garbage_bytes}};
+                {"garbage_bytes", bucket.garbage_bytes},
+                {"old_versions", bucket.old_versions},
+                {"old_bytes", bucket.old_bytes}};
   };
   FileStatus::Bucket total;
   std::vector<const FileStatus::Bucket*> living;
@@ -206,17 +209,29 @@ Json files_of(const FileStatus& files) {
     total.bytes += bucket.bytes;
     total.unfinished_bytes += bucket.unfinished_bytes;
     total.garbage_bytes += bucket.garbage_bytes;
+    total.old_versions += bucket.old_versions;
+    total.old_bytes += bucket.old_bytes;
     if (!bucket.is_deleted) living.push_back(&bucket);
   }
   Json out = sizes_of(total);
   out["bucket_count"] = living.size();
+  out["public_buckets"] = Json::array();
+  for (const FileStatus::Bucket* bucket : living) {
+    if (!bucket->public_by.empty()) out["public_buckets"].push_back(bucket->name);
+  }
   std::ranges::stable_sort(living, std::greater(), &FileStatus::Bucket::bytes);
   living.resize(std::min(living.size(), limits::s3_buckets_shown));
   out["buckets"] = Json::array();
   for (const FileStatus::Bucket* bucket : living) {
-    out["buckets"].push_back({{"name", bucket->name}, {"public", bucket->is_public}});
+    out["buckets"].push_back({{"name", bucket->name},
+                              {"public", !bucket->public_by.empty()},
+                              {"public_by", bucket->public_by},
+                              {"versioning", bucket->versioning},
+                              {"object_lock", bucket->has_lock},
+                              {"max_bytes", bucket->max_bytes}});
     out["buckets"].back().update(sizes_of(*bucket));
   }
+  out["garbage_goes_early"] = files.is_hurried;
   out["held_by_backup"] = files.is_held;
   out["trouble"] = files.trouble.empty() ? Json() : Json(files.trouble);
   return out;

@@ -47,6 +47,8 @@ struct Source {
   std::function<Result<Autopilot::Advice>()> advise = {};
   /// Asks all nodes for the keys and bytes of each bucket.
   std::function<Result<std::vector<sizes::BucketCount>>()> count_buckets = {};
+  /// Sets the size limit of an S3 bucket; 0 removes it. Errors: not_found.
+  std::function<Result<void>(const std::string& bucket, std::uint64_t bytes)> limit_files = {};
 };
 
 }  // namespace coterie::admin

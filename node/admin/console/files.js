@@ -20,10 +20,15 @@ function noteTraffic(report) {
   earlier = report;
 }
 
+const publicText = ways => ways.join() === "acl" ? "public" : `public by ${ways.join(", ")}`;
+
 const bucketRow = bucket => [
-  [bucket.name, bucket.public && [" ", pill("public", "warning")]],
-  count(bucket.objects), bytes(bucket.bytes), bytes(bucket.unfinished_bytes),
-  bytes(bucket.garbage_bytes),
+  [bucket.name, bucket.public && [" ", pill(publicText(bucket.public_by), "warning")],
+    bucket.versioning === "enabled" && [" ", pill(bucket.object_lock ? "object lock" : "versions", "")]],
+  count(bucket.objects),
+  bytes(bucket.bytes) + (bucket.old_bytes ? ` + ${bytes(bucket.old_bytes)} old` : "")
+    + (bucket.max_bytes ? ` of ${bytes(bucket.max_bytes)}` : ""),
+  bytes(bucket.unfinished_bytes), bytes(bucket.garbage_bytes),
 ];
 
 export function showFiles({status: {files}, self}) {
@@ -37,6 +42,9 @@ export function showFiles({status: {files}, self}) {
     files.bucket_count > BUCKETS_SHOWN
       && `The ${BUCKETS_SHOWN} largest of ${count(files.bucket_count)} buckets`,
     `${bytes(files.garbage_bytes)} of garbage in all`,
+    files.bucket_count > BUCKETS_SHOWN && files.public_buckets.length > 0
+      && `Public: ${files.public_buckets.join(", ")}`,
+    files.garbage_goes_early && "A disk is full, so garbage is erased early",
     files.held_by_backup && "A backup keeps the garbage from being erased",
     traffic,
   ];

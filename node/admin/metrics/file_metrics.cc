@@ -34,6 +34,12 @@ void write_files(Page& page, const FileStatus& files) {
   each_bucket("s3_object_bytes", "Size of one copy of the objects.", &FileStatus::Bucket::bytes);
   each_bucket("s3_unfinished_bytes", "Size of the parts of unfinished multipart uploads.",
               &FileStatus::Bucket::unfinished_bytes);
+  each_bucket("s3_old_versions", "Number of old versions and delete markers.",
+              &FileStatus::Bucket::old_versions);
+  each_bucket("s3_old_bytes", "Size of one copy of the old versions.",
+              &FileStatus::Bucket::old_bytes);
+  each_bucket("s3_max_bytes", "The size limit, or 0 if there is none.",
+              &FileStatus::Bucket::max_bytes);
   each_bucket("s3_garbage_bytes", "Size of the blocks that wait to be erased.",
               &FileStatus::Bucket::garbage_bytes);
 }
