@@ -1,6 +1,7 @@
 // Reads the input as the requests of one connection to the S3 port. The requests and their data
-// must be the same, however the input is cut into pieces.
+// must be the same, however the input is cut into pieces. It is also read as a bucket's policy.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,6 +13,8 @@
 #include "node/s3/formats/http.h"
 #include "node/s3/formats/signature.h"
 #include "node/s3/index/fields.h"
+#include "node/s3/rights/decision.h"
+#include "node/s3/rights/policy.h"
 
 namespace coterie::s3 {
 namespace {
@@ -65,6 +68,19 @@ std::optional<Bytes> checked_body(const Request& request, BytesView body, std::s
   return encoded(received->checksum, data);
 }
 
+void check_bucket_policy(BytesView text) {
+  const auto policy = read_policy(text, "bucket");
+  if (!policy) return;
+  const auto stored = decoded<std::vector<Statement>>(encoded(*policy));
+  check(stored && encoded(*stored) == encoded(*policy), "a policy can be stored");
+  const bool may_be_public = std::ranges::any_of(*policy, is_public);
+  for (std::size_t number = 0; number < all_actions().size(); ++number) {
+    const Wish wish{static_cast<Action>(number), "open/a"};
+    check(may_be_public || !decide({}, wish, {.policy = *stored}),
+          "a policy that is not public allows nothing to a stranger");
+  }
+}
+
 /// Returns all that the port would learn from the input.
 Bytes transcript_of(BytesView input, std::size_t piece_bytes) {
   Bytes out;
@@ -104,6 +120,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const BytesView input =
       BytesView(reinterpret_cast<const char*>(data), size).substr(0, limits::http_head_bytes);
   s3::check_date(input);
+  s3::check_bucket_policy(input);
   check(s3::transcript_of(input, input.size()) == s3::transcript_of(input, size % 13 + 1),
         "the result does not depend on how the input is cut");
   return 0;

@@ -116,10 +116,11 @@ ARROWS = {
     "node/rest/formats": (*BASE, "node/http"),
     "node/rest/handlers": (*REST, "client/feed"),
     "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
-    "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index"),
+    "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index", "node/s3/rights"),
     "node/s3/formats": (*BASE, "node/http"),
     "node/s3/handlers": S3,
-    "node/s3/index": (*RING, "node/registers", "node/s3/formats"),
+    "node/s3/index": (*RING, "node/registers", "node/s3/formats", "node/s3/rights"),
+    "node/s3/rights": (*BASE, "node/s3/formats"),
     "node/s3/server": S3,
     "node/s3/store": (*NODE, "node/s3/formats", "node/s3/index", "node/service", "node/shard"),
     "node/service": (*SHARD, "node/registers/*", "node/service/activity",
@@ -205,7 +206,8 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
                 "node/coordinator/*", "node/replica",
                 "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
                 "node/redis/merging", "node/rest/formats",
-                "node/s3/documents", "node/s3/formats", "node/s3/index", "redis_formats/*")
+                "node/s3/documents", "node/s3/formats", "node/s3/index", "node/s3/rights",
+                "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
               "node/eviction/portions", "node/eviction/recency",

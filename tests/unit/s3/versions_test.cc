@@ -1,0 +1,322 @@
+#include "node/s3/index/versions.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "ring/file_store.h"
+#include "tests/unit/s3/paper_bucket.h"
+
+namespace coterie::s3::versions_test {
+namespace {
+
+/// A bucket with versions, which an administrator uses while the clocks agree.
+struct Versioned : PaperBucket {
+  Versioned() {
+    asker = {
+        .sender = {"root", {{Role::admin, ""}}}, .confirmed_ms = UINT64_MAX, .may_upgrade = true};
+  }
+
+  void enable() { REQUIRE((*this)(SetVersioning{}).has_value()); }
+  [[nodiscard]] std::uint64_t ms_after(int count) const {
+    return static_cast<std::uint64_t>((stored.now + days(count)).time_since_epoch().count());
+  }
+  VersionId put_locked(const std::string& name, const Attributes& attributes) {
+    const Object object{.stamp = {.bytes = 1}, .upload = open(1), .attributes = attributes};
+    return (*this)(Commit{.name = name, .object = object}).value().version;
+  }
+  Deleted remove(const std::string& name, std::optional<VersionId> id = {}, bool bypasses = false) {
+    return (*this)(Delete{{{name, {.version = id, .bypasses_governance = bypasses}}}})
+        .value()
+        .at(0);
+  }
+  /// Lists all versions in pages. A version is shown as its name and size, a marker with "x", and
+  /// the latest one with a star.
+  std::string shown(std::uint32_t most = 100) {
+    std::string out;
+    for (List call{.most = most, .is_of_versions = true};;) {
+      const Listing page = (*this)(call).value();
+      for (const auto& each : page.entries) {
+        out += each.name + (each.version.is_marker ? "x" : std::to_string(each.stamp.bytes));
+        out += each.version.replaced_ms == 0 ? "* " : " ";
+        call.after = each.name;
+        call.after_version = each.version.id();
+      }
+      if (!page.has_more) return out;
+    }
+  }
+};
+
+/// What Amazon documents. The versions of a name have their ids and sizes, with the newest first.
+/// A marker has the size 0.
+struct Model {
+  using Versions = std::vector<std::pair<VersionId, std::uint64_t>>;
+
+  void erase(const std::string& name, VersionId id) {
+    std::erase_if(names[name], [id](const auto& each) { return each.first == id; });
+  }
+  void add(const std::string& name, VersionId id, std::uint64_t bytes) {
+    REQUIRE((id != null_version) == (versioning == Versioning::enabled));
+    erase(name, null_version == id ? id : UINT64_MAX);
+    if (bytes != 0 || versioning != Versioning::never)
+      names[name].emplace(names[name].begin(), id, bytes);
+  }
+  [[nodiscard]] std::string shown() const {
+    std::string out;
+    for (const auto& [name, versions] : names) {
+      for (const auto& each : versions) {
+        out += name + (each.second == 0 ? "x" : std::to_string(each.second));
+        out += &each == versions.data() ? "* " : " ";
+      }
+    }
+    return out;
+  }
+
+  std::map<std::string, Versions> names;
+  Versioning versioning = Versioning::never;
+};
+
+void change_at_random(Versioned& bucket, Model& model, Random& random, std::uint64_t bytes) {
+  const std::string name = std::array{"a", "a/", "b"}[random.below(3)];
+  const std::uint64_t choice = random.below(20);
+  if (choice < 8) return model.add(name, bucket.put(name, bytes).version, bytes);
+  if (choice < 12) return model.add(name, bucket.remove(name).marker.value_or(null_version), 0);
+  if (choice < 14) {
+    model.versioning = choice == 12 ? Versioning::enabled : Versioning::suspended;
+    REQUIRE(bucket(SetVersioning{model.versioning}).has_value());
+  } else if (const auto& versions = model.names[name]; !versions.empty()) {
+    const auto [id, size] = versions[random.below(versions.size())];
+    const auto found = bucket(Read{.name = name, .version = id});
+    CHECK((found ? found->bytes : 0) == size);
+    CHECK(bucket.remove(name, id).marker.has_value() == (size == 0));
+    model.erase(name, id);
+  }
+}
+
+}  // namespace
+
+TEST_CASE("versions behave like their model, survive a restore, and leave nothing behind") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    Random random(seed);
+    Versioned bucket;
+    bucket.stored.page_bytes = 400;
+    Model model;
+    for (std::uint64_t step = 1; step <= 80; ++step) {
+      change_at_random(bucket, model, random, step);
+      REQUIRE(bucket.shown(static_cast<std::uint32_t>(1 + random.below(4))) == model.shown());
+    }
+    Versioned other;
+    Model replaced;
+    for (std::uint64_t step = 1; step <= 30; ++step)
+      change_at_random(other, replaced, random, step);
+    PaperRestore restore{bucket, other};
+    restore.prepare();
+    restore.repeat(Step::install);
+    CHECK(other.shown() == model.shown());
+    for (const auto& [name, versions] : model.names) {
+      const auto found = other(Read{name});
+      CHECK((found ? found->bytes : 0) == (versions.empty() ? 0 : versions.front().second));
+      for (const auto& each : versions) {
+        bucket.remove(name, each.first);
+        other.remove(name, each.first);
+      }
+    }
+    CHECK(other.shown().empty());
+    CHECK(other.sizes().kept_bytes() == 0);
+    bucket.collect();
+    CHECK(bucket.is_clean());
+  }
+}
+
+TEST_CASE_FIXTURE(Versioned, "a client that deletes each page of versions misses none") {
+  put("a", 1);
+  enable();
+  for (std::uint64_t bytes = 2; bytes <= 5; ++bytes) put("a", bytes);
+  REQUIRE((*this)(SetVersioning{Versioning::suspended}).has_value());
+  put("a", 6);
+  put("b", 7);
+  for (List call{.most = 1, .is_of_versions = true};;) {
+    const Listing page = (*this)(call).value();
+    call.after = page.entries.at(0).name;
+    call.after_version = page.entries.at(0).version.id();
+    remove(call.after, call.after_version);
+    if (!page.has_more) break;
+  }
+  CHECK(shown() == "");
+}
+
+TEST_CASE_FIXTURE(Versioned, "many versions of a name slow neither its reads nor a listing") {
+  enable();
+  for (int round = 0; round < 20; ++round) {
+    stored.round([](Draft& draft) {
+      for (int i = 0; i < 250; ++i) {
+        REQUIRE(run_on(draft, Commit{.name = "a", .object = {.is_inline = true}}).has_value());
+        REQUIRE(run_on(draft, Delete{{{"a" + std::to_string(draft.size()), {}}}}).has_value());
+      }
+    });
+  }
+  put("b", 1);
+  REQUIRE(stored.pages.size() > 300);
+  CHECK(names() == "a b ");
+  CHECK(stored.loaded < 10);
+  CHECK((*this)(Read{"a"}).has_value());
+  CHECK(stored.loaded < 10);
+}
+
+TEST_CASE_FIXTURE(Versioned,
+                  "lifecycle rules expire old versions and idle markers, but no locked one") {
+  enable();
+  REQUIRE((*this)(SetLocking{}).has_value());
+  put_locked("held", {.legal_hold = true});
+  put_locked("retained", {.retention = {LockMode::governance, ms_after(30)}});
+  for (const char* name : {"held", "retained", "kept", "kept", "kept", "gone"}) put(name, 2);
+  put("kept", 3);
+  const std::vector<Rule> rules = {{.prefix = "kept", .old_days = 1, .kept_versions = 2},
+                                   {.prefix = "gone", .days = 1, .old_days = 1},
+                                   {.prefix = "held", .old_days = 1},
+                                   {.prefix = "retained", .old_days = 1}};
+  REQUIRE((*this)(WriteSetting{Setting::lifecycle, "rules", rules}).has_value());
+  const auto after = [&](int count) {
+    stored.now += days(count);
+    expire();
+    return shown();
+  };
+  CHECK(after(0) == "gone2* held2* held1 kept3* kept2 kept2 kept2 retained2* retained1 ");
+  CHECK(after(2) == "gonex* gone2 held2* held1 kept3* kept2 kept2 retained2* retained1 ");
+  CHECK(after(2).starts_with("gonex* held"));
+  CHECK(after(0).starts_with("held"));
+  asker->confirmed_ms = ms_after(0);
+  CHECK(after(365).ends_with("retained1 "));  // only this node's clock has gone on
+  asker->confirmed_ms = ms_after(0);
+  CHECK(after(0) == "held2* held1 kept3* kept2 kept2 retained2* ");
+}
+
+TEST_CASE_FIXTURE(Versioned,
+                  "a retention can only grow, unless an administrator bypasses governance") {
+  CHECK((*this)(SetLocking{}).error().fault == Fault::invalid_bucket_state);
+  enable();
+  asker->confirmed_ms = ms_after(0);
+  for (const LockMode mode : {LockMode::governance, LockMode::compliance}) {
+    REQUIRE((*this)(SetLocking{{.mode = mode, .days = 10}}).has_value());
+    const VersionId id = put("a", 1).version;
+    const auto retain = [&](LockMode wanted, int count, bool bypasses) {
+      return (*this)(Amend{.name = "a",
+                           .conditions = {.bypasses_governance = bypasses},
+                           .retention = Retention{wanted, ms_after(count)}})
+          .has_value();
+    };
+    CHECK((*this)(Read{"a"}).value().object.attributes.retention.until_ms == ms_after(10));
+    CHECK(remove("a", id).fault == Fault::access_denied);
+    CHECK(retain(mode, 11, false));
+    CHECK(!retain(mode, 10, false));
+    CHECK(!retain(LockMode::none, 20, false));
+    asker->sender.grants = {{Role::write, ""}};
+    CHECK(remove("a", id, true).fault == Fault::access_denied);
+    asker->sender.grants = {{Role::admin, ""}};
+    CHECK(retain(mode, 5, true) == (mode == LockMode::governance));
+    CHECK((remove("a", id, true).fault == Fault::none) == (mode == LockMode::governance));
+  }
+  CHECK(!(*this)(SetVersioning{Versioning::suspended}));
+  Versioned backup;
+  CHECK(PaperRestore{backup, *this}(Step::begin).error().message.contains("object lock"));
+  asker->confirmed_ms = 0;
+  CHECK((*this)(Commit{.name = "b", .object = {.is_inline = true}}).error().fault ==
+        Fault::service_unavailable);
+}
+
+TEST_CASE_FIXTURE(Versioned,
+                  "a size limit counts old versions and parts, and lets objects shrink") {
+  stored.round([](Draft& draft) {
+    REQUIRE(index_function().run(draft, encoded(100, Bytes(1, file_limit_mark))).has_value());
+  });
+  const auto fits = [&](std::uint64_t bytes) {
+    return (*this)(Commit{.name = "a", .object = {.stamp = {.bytes = bytes}, .is_inline = true}})
+        .has_value();
+  };
+  CHECK(!fits(101));
+  CHECK((fits(100) && fits(100) && fits(40)));
+  enable();
+  CHECK(!fits(61));
+  const Complete parts = upload_parts("parts", 1, 50);
+  CHECK(!fits(11));
+  CHECK(fits(10));
+  CHECK((*this)(parts).has_value());
+  CHECK((*this)(Open{.name = "b", .bytes = 1, .least_bytes = 1}).error().fault ==
+        Fault::bucket_full);
+}
+
+TEST_CASE_FIXTURE(Versioned, "an index of format 1 keeps its bytes, and opens nothing") {
+  // A head and an object as the last release has stored them. The bucket was public when the object
+  // got the ACL public-read.
+  const Bytes head("\1\1\0\5\0\1\3\0\0", 9);
+  const Bytes object("\5\3\1m\0\1u\0\0\0\0\0\0\2", 14);
+  CHECK(encoded(decoded<Head>(head).value()) == head);
+  CHECK(encoded(decoded<Object>(object).value()) == object);
+  stored.round([&](Draft& draft) {
+    draft.put("e", head, 0);
+    draft.put("oa", object, 0);
+  });
+  put("b", 1);
+  CHECK((*this)(ReadBucket{}).value().first.format == first_index_format);
+  asker->may_upgrade = false;
+  CHECK((*this)(SetVersioning{}).error().fault == Fault::not_implemented);
+  asker->may_upgrade = true;
+  enable();
+  CHECK(!(*this)(ReadBucket{}).value().first.exposure().is_public());
+  CHECK(!(*this)(Amend{.name = "b", .visibility = Visibility::shown}));
+  REQUIRE((*this)(SetAccessBlock{}).has_value());
+  CHECK((*this)(Amend{.name = "b", .visibility = Visibility::shown}).has_value());
+  put("a", 4);
+  CHECK((*this)(Read{.name = "a", .version = null_version}).value().bytes == 3);
+  remove("a", (*this)(Read{"a"}).value().object.version.id());
+  asker = Asker{.action = Action::get_object, .name = "a"};
+  CHECK((*this)(Read{"a"}).error().fault == Fault::access_denied);
+}
+
+TEST_CASE_FIXTURE(Versioned, "on full disks, lifecycle rules still remove old versions") {
+  enable();
+  for (const char* name : {"a", "a", "b", "c", "d", "e", "f"}) put(name, 1);
+  REQUIRE(
+      (*this)(WriteSetting{Setting::lifecycle, "rules", {{.days = 1, .old_days = 1}}}).has_value());
+  stored.now += days(2);
+  CHECK(on_full_disks(Expire{}));
+}
+
+TEST_CASE_FIXTURE(Versioned,
+                  "lifecycle rules and clients beside a restore bring no deleted file back") {
+  Versioned backup;
+  backup.enable();
+  for (int i = 100; i < 400; ++i) backup.put(std::to_string(i), 1);
+  for (int i = 200; i < 400; ++i) backup.remove(std::to_string(i));
+  backup.put("399", 1);
+  REQUIRE(
+      backup(WriteSetting{Setting::lifecycle, "rules", {{.removes_markers = true}}}).has_value());
+  put("399", 2);
+  PaperRestore restore{backup, *this};
+  restore.prepare();
+  REQUIRE(restore(Step::install).value().empty());
+  put("399", 3);
+  while (restore(Step::install).value().empty()) expire();
+  CHECK(shown() == backup.shown());
+}
+
+TEST_CASE("an earlier release must refuse each call that it would get wrong") {
+  const auto is_marked = [](const auto& call, const std::optional<Asker>& asker = {}) {
+    return arguments_of(call, asker).starts_with(format_2_mark);
+  };
+  CHECK(is_marked(Delete{{{"a", {.version = 7}}}}));
+  CHECK(!is_marked(Delete{{{"a", {.version = null_version}}}}));
+  CHECK(is_marked(Read{.version = 7}));
+  CHECK(is_marked(Commit{.object = {.attributes = {.legal_hold = true}}}));
+  CHECK(is_marked(CreateBucket{.has_locking = true}));
+  CHECK(is_marked(Commit{}, Asker{.action = Action::put_object}));
+  CHECK(is_marked(Read{}, Asker{.action = Action::get_tags}));
+  CHECK(!is_marked(Read{.needs_public = true}, Asker{.action = Action::get_object}));
+}
+
+}  // namespace coterie::s3::versions_test
