@@ -30,6 +30,14 @@ TEST_CASE("a backup beside two uploads of one name has the blocks of its index")
   CHECK(violation_in({.has_backup = true}) == "");
 }
 
+TEST_CASE("versions keep their blocks, however they are enabled, suspended and deleted") {
+  CHECK(violation_in({.versions = files::Versions::switched}) == "");
+}
+
+TEST_CASE("nothing removes a locked version or its block") {
+  CHECK(violation_in({.has_sweep = true, .versions = files::Versions::locked}) == "");
+}
+
 TEST_CASE("a collector that reads the hold before the garbage breaks a backup") {
   CHECK(violation_in({.uploads = 1, .has_backup = true, .reads_hold_first = true})
             .starts_with("a backup has succeeded, but lacks a block"));

@@ -152,6 +152,7 @@ test('unit explore files', explore_files, timeout: 900)
 foreach bug : ['late commit', 'swept upload']
   plants += [['unit explore files', bug, explore_files, ['--abort-after=1', '--test-case=two collectors*']]]
 endforeach
+plants += [['unit explore files', 'legal hold ignored', explore_files, ['--test-case=nothing removes*']]]
 
 # The reader of a change feed. Its world switches the rules off by itself, so it needs no planted bugs.
 explore_feed_lib = static_library('coterie_explore_feed', 'feed/world.cc',

@@ -75,12 +75,21 @@ class Indexes {
     return bit(upload == ids[0] ? 0 : 1);
   }
 
-  /// Returns the uploads that a client sees as the object or as a part.
+  std::vector<Listing::Entry> versions(std::uint32_t index) {
+    return call(index, List{.most = 9, .is_of_versions = true}).value().entries;
+  }
+
+  /// Returns the uploads that a client sees as a version of the object or as a part.
   std::uint8_t visible(std::uint32_t index) {
     const auto [known, is_new] = visible_.try_emplace(index);
     if (!is_new) return known->second;
-    if (const auto found = call(index, Read{.name = object_name, .want = Read::Want::bytes})) {
-      for (const Extent& each : found->extents) known->second |= set_of(each.upload);
+    for (const Listing::Entry& entry : versions(index)) {
+      const auto found =
+          call(index,
+               Read{.name = object_name, .want = Read::Want::bytes, .version = entry.version.id()});
+      check(found.has_value() != entry.version.is_marker, "each listed version can be read");
+      for (const Extent& each : found.value_or(Found()).extents)
+        known->second |= set_of(each.upload);
     }
     if (const auto listed = call(index, ListParts{object_name, ids[multipart_salt], 0, 2})) {
       for (const Part& each : listed->second) known->second |= set_of(each.upload);
@@ -132,6 +141,8 @@ std::string describe(const Action& action) {
       "the multipart upload is completed",
       "the multipart upload is aborted",
       "the object is deleted",
+      "the version at place # of the listing is deleted",
+      "versions are enabled or suspended",
       "collector # reads the garbage",
       "collector # reads the hold",
       "collector # erases a block",
@@ -154,6 +165,10 @@ std::string describe(const Action& action) {
 
 World::World(const Scope& scope)
     : scope_(scope), indexes_(std::make_shared<Indexes>()), index_(indexes_->first) {
+  if (scope.versions == Versions::locked) {
+    check(indexes_->call(index_, SetVersioning{}) && indexes_->call(index_, SetLocking{}),
+          "the bucket gets a lock");
+  }
   if (!scope.has_part) return;
   const auto id = indexes_->call(index_, BeginMultipart{object_name, {}, multipart_salt});
   check(id == indexes_->ids[multipart_salt], "the multipart upload begins");
@@ -183,7 +198,13 @@ Deed World::next_of_sweep() const {
 }
 
 std::vector<Action> World::actions() const {
-  std::vector<Action> out{{Deed::remove}};
+  std::vector<Action> out;
+  if (markers_left_ > 0) out.push_back({Deed::remove});
+  if (scope_.versions == Versions::switched) out.push_back({Deed::switch_versions});
+  const std::size_t versions =
+      scope_.versions == Versions::never ? 0 : indexes_->versions(index_).size();
+  for (std::size_t place = 0; place < versions; ++place)
+    out.push_back({Deed::remove_version, static_cast<std::uint8_t>(place)});
   if (scope_.has_part) out.insert(out.end(), {{Deed::complete}, {Deed::abort}});
   for (std::uint8_t who = 0; who < scope_.uploads; ++who) {
     add_writer_actions(who, out);
@@ -207,8 +228,8 @@ void World::perform(const Action& action) {
     (void)indexes_->call(index_, Complete{object_name, multipart, {}, {{.number = 1}}});
   } else if (action.deed == Deed::abort) {
     (void)indexes_->call(index_, AbortMultipart{object_name, multipart});
-  } else if (action.deed == Deed::remove) {
-    (void)indexes_->call(index_, Delete{{{object_name, {}}}});
+  } else if (action.deed <= Deed::switch_versions) {
+    change_versions(action);
   } else if (action.deed <= Deed::crash) {
     collect(action.deed, collectors_[action.who]);
   } else if (action.deed <= Deed::sweep) {
@@ -216,6 +237,22 @@ void World::perform(const Action& action) {
   } else {
     back_up(action);
   }
+}
+
+void World::change_versions(const Action& action) {
+  const Versioning now = indexes_->call(index_, ReadBucket{}).value().first.features.versioning;
+  if (action.deed == Deed::switch_versions) {
+    (void)indexes_->call(index_, SetVersioning{now == Versioning::enabled ? Versioning::suspended
+                                                                          : Versioning::enabled});
+    return;
+  }
+  Conditions which;
+  if (action.deed == Deed::remove_version) {
+    which.version = indexes_->versions(index_).at(action.who).version.id();
+  } else if (now != Versioning::never) {
+    --markers_left_;
+  }
+  (void)indexes_->call(index_, Delete{{{object_name, which}}});
 }
 
 void World::write(Deed deed, std::uint8_t who) {
@@ -240,9 +277,13 @@ void World::write(Deed deed, std::uint8_t who) {
   } else if (deed == Deed::run_commit) {
     writer.is_commit_sent = false;
     const Stamp stamp{.bytes = 1};
-    (void)(multipart.empty()
-               ? indexes_->call(index_, Commit{object_name, {}, {stamp, id}})
-               : indexes_->call(index_, CommitPart{object_name, multipart, {1, stamp, id}}));
+    Object object{stamp, id};
+    if (scope_.versions == Versions::locked && who == 0) object.attributes.legal_hold = true;
+    const auto stored =
+        multipart.empty()
+            ? indexes_->call(index_, Commit{object_name, {}, object})
+            : indexes_->call(index_, CommitPart{object_name, multipart, {1, stamp, id}});
+    has_locked_ = has_locked_ || (stored && object.attributes.has_lock());
   } else {
     (void)indexes_->call(index_, Abandon{id, writer.next == Deed::send_block ? 0U : 1U});
     writer.next = Deed::abandon;
@@ -314,7 +355,7 @@ Bytes World::fingerprint() const {
   ByteWriter writer(out);
   const auto add = [&writer](const auto&... each) { (write_field(writer, each), ...); };
   add(index_, blocks_, is_held_, is_backup_broken_, sweep_.steps, sweep_.blocks);
-  add(backup_.next, backup_.uncopied, backup_.lacks_block);
+  add(markers_left_, has_locked_, backup_.next, backup_.uncopied, backup_.lacks_block);
   for (const Writer& each : writers_) {
     add(each.next, each.has_ended, each.is_block_sent, each.is_commit_sent);
   }
@@ -340,12 +381,13 @@ std::string World::trouble_of_cleaning() const {
   if (without(world.blocks_, visible) != 0) return "a block without an object stays for ever";
   const Sizes sizes = indexes_->call(world.index_, Tend{}).value().head.value().sizes;
   const auto visible_bytes = static_cast<std::uint64_t>(std::popcount(visible));
-  if (sizes.garbage_bytes == 0 && sizes.bytes + sizes.unfinished_bytes == visible_bytes) return "";
+  if (sizes.garbage_bytes == 0 && sizes.kept_bytes() == visible_bytes) return "";
   return "the sizes of the bucket are wrong after the garbage is collected";
 }
 
 std::string World::violation() const {
   if (without(indexes_->visible(index_), blocks_) != 0) return "an object or part lacks its block";
+  if (has_locked_ && (indexes_->visible(index_) & bit(0)) == 0) return "a locked version is gone";
   if (is_backup_broken_) return "a backup has succeeded, but lacks a block of its index";
   const auto [known, is_new] = indexes_->cleaned.try_emplace({index_, blocks_});
   if (is_new) known->second = trouble_of_cleaning();

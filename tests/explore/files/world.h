@@ -16,12 +16,19 @@
 /// sweep must be able to clean up alone. Garbage does not wait, because only readers need that.
 namespace coterie::explore::files {
 
+enum class Versions : std::uint8_t {
+  never,
+  switched,  ///< are enabled and suspended at any time
+  locked,    ///< are enabled, and the first upload has a legal hold
+};
+
 struct Scope {
   std::uint8_t uploads = 2;
   bool has_part = false;  ///< if true, the first upload is a part of a multipart upload
   std::uint8_t collectors = 1;
   bool has_sweep = false;
   bool has_backup = false;
+  Versions versions = Versions::never;
   // These two are wrong orders of steps, which the explorer must find.
   bool reads_hold_first = false;
   bool asks_index_first = false;
@@ -39,6 +46,8 @@ enum class Deed : std::uint8_t {
   complete,
   abort,
   remove,
+  remove_version,
+  switch_versions,
   tend,
   read_hold,
   erase,
@@ -97,6 +106,7 @@ class World {
   };
 
   void add_writer_actions(std::uint8_t who, std::vector<Action>& out) const;
+  void change_versions(const Action& action);
   void write(Deed deed, std::uint8_t who);
   void collect(Deed deed, Collector& collector);
   void sweep(Deed deed);
@@ -109,6 +119,8 @@ class World {
   std::shared_ptr<Indexes> indexes_;  // a cache that all worlds share
   std::uint32_t index_ = 0;           // the number of the index's contents in indexes_
   Set blocks_ = 0;
+  std::uint8_t markers_left_ = 1;  // a bucket with versions takes markers without end
+  bool has_locked_ = false;        // true once the upload with the legal hold is committed
   bool is_held_ = false;
   bool is_backup_broken_ = false;
   std::array<Writer, 2> writers_;

@@ -93,6 +93,15 @@ s3::Outcome<s3::ReplyTo<Call>> FileActivity::ask(const std::string& bucket, cons
 
 /// Reads each object through each shard. A stale or wrong result is recorded in the journal.
 std::optional<Violation> FileActivity::read_all() {
+  for (const auto& [path, versions] : files_.journal.locked) {
+    const auto [bucket, name] = cut_at(path, '/');
+    for (const auto& [id, write] : versions) {
+      const auto found = ask(Bytes(bucket), s3::Read{.name = Bytes(name), .version = id});
+      ++scene_.tally["locked versions"];
+      if (found && found->object.stamp.md5 == std::to_string(write)) continue;
+      return Violation{"locked", "a locked version of " + path + " is gone"};
+    }
+  }
   const std::uint64_t failed = files_.journal.tally["reads failed"];
   for (const char* bucket : file_buckets) {
     for (const char* name : file_names) {
@@ -140,11 +149,15 @@ std::optional<s3::Sizes> FileActivity::add_visible_blocks(const std::string& buc
   }
   s3::Sizes sizes;
   const std::size_t block_bytes = files_.options.block_bytes;
-  for (const char* name : file_names) {
-    const auto found = ask(bucket, s3::Read{.name = name, .want = s3::Read::Want::bytes});
+  const auto all = ask(bucket, s3::List{.most = limits::s3_page, .is_of_versions = true});
+  for (const auto& entry : all.value_or(s3::Listing()).entries) {
+    const bool is_current = entry.version.replaced_ms == 0 && !entry.version.is_marker;
+    ++(is_current ? sizes.objects : sizes.old_versions);
+    (is_current ? sizes.bytes : sizes.old_bytes) += entry.stamp.bytes;
+    const auto found = ask(
+        bucket,
+        s3::Read{.name = entry.name, .want = s3::Read::Want::bytes, .version = entry.version.id()});
     if (!found) continue;
-    ++sizes.objects;
-    sizes.bytes += found->bytes;
     for (const s3::Extent& extent : found->extents) {
       for (std::uint64_t number = 0; number * block_bytes < extent.bytes; ++number) {
         blocks.insert(s3::BlockName{bucket, extent.upload, number}.key());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,8 @@ class FileJournal {
   [[nodiscard]] Instant now() const { return world_.now(); }
 
   Tally tally;
+  /// The ids and writes of the versions with a lock, by their path.
+  std::map<std::string, std::vector<std::pair<std::uint64_t, Version>>> locked;
 
  private:
   struct Write {

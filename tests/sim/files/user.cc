@@ -70,6 +70,7 @@ void FileUser::do_something(FileStore ids) {
   if (choice < 78) return list();
   if (choice < 86) return remove();
   if (choice < 90 && bucket_->name() == file_buckets.back()) return delete_bucket();
+  if (choice < 90) return random_.chance(0.5) ? configure() : prune();
   call(s3::CreateBucket{bucket_->name()},
        [this](const auto& done) { finish(done ? "buckets created" : "other answers"); });
 }
@@ -92,7 +93,12 @@ void FileUser::put() {
     *replaced_ == FileJournal::absent ? commit.conditions.none_match = "*"
                                       : commit.conditions.match = stamp_of(*replaced_, 0).etag();
   }
-  const auto answer = [this](const auto& stored) { end_write(stored ? nullptr : &stored.error()); };
+  const bool is_locked = version_ % 16 == 0;
+  if (is_locked) commit.object.attributes.retention = {s3::LockMode::compliance, UINT64_MAX};
+  const auto answer = [this, is_locked](const auto& stored) {
+    if (stored && is_locked) journal_.locked[path()].emplace_back(stored->version, version_);
+    end_write(stored ? nullptr : &stored.error());
+  };
   if (bytes <= inline_bytes_most) {
     commit.object.is_inline = true;
     commit.data = journal_.content(version_);
@@ -191,6 +197,30 @@ void FileUser::delete_bucket() {
     call(s3::DeleteBucket{bucket_->name()}, [this](const auto& is_gone) {
       finish(is_gone.value_or(false) ? "buckets deleted" : "other answers");
     });
+  });
+}
+
+// ---- Versions
+
+void FileUser::configure() {
+  const auto done = [this](const auto& reply) {
+    finish(reply ? "settings of versions" : "other answers");
+  };
+  if (random_.chance(0.3)) return call(s3::SetLocking{}, done);
+  call(s3::SetVersioning{random_.chance(0.7) ? s3::Versioning::enabled : s3::Versioning::suspended},
+       done);
+}
+
+/// Deletes the old versions that have an id, which changes no current object.
+void FileUser::prune() {
+  call(s3::List{.most = limits::s3_page, .is_of_versions = true}, [this](const auto& listing) {
+    s3::Delete old;
+    for (const s3::Listing::Entry& each : listing.value_or(s3::Listing()).entries) {
+      if (each.version.replaced_ms == 0 || !each.version.has_id) continue;
+      old.objects.push_back({each.name, {.version = each.version.id()}});
+    }
+    if (old.objects.empty()) return finish("other answers");
+    call(old, [this](const auto& /*outcomes*/) { finish("old versions deleted"); });
   });
 }
 

@@ -51,6 +51,8 @@ class FileUser {
   void list();
   void remove();
   void delete_bucket();
+  void configure();
+  void prune();
 
   const s3::StoreParts& parts_;
   FileJournal& journal_;
