@@ -141,7 +141,7 @@ class Edges(WithBucket):
         self.put("later", noise(MIB))
         self.assertEqual(self.names(), ["kept", "later"])
 
-    def test_clients_that_stand_still_hold_up_only_their_own_kind(self):
+    def test_clients_that_stand_still_hold_up_nobody(self):
         def begin(data):
             connection = self.enterContext(self.cluster.connect())
             connection.sendall(data)
@@ -157,7 +157,7 @@ class Edges(WithBucket):
         slow.append(begin(get))
         self.assertEqual(self.signed("PUT", "other", body=noise(MIB)).outcome, 200)
         self.assertEqual([Answer(each).outcome for each in slow],
-                         ["RequestTimeout", "RequestTimeout", "SlowDown"])
+                         ["RequestTimeout", "RequestTimeout", 200])
 
 
 if __name__ == "__main__":

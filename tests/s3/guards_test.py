@@ -51,6 +51,8 @@ class Garbage(WithBucket):
 
         sizes = {"name": self.bucket, "public": False, "objects": 1, "bytes": len(data),
                  "unfinished_bytes": 4, "garbage_bytes": 0}
+        sizes |= {"public_by": [], "versioning": "off", "object_lock": False, "max_bytes": 0,
+                  "old_versions": 0, "old_bytes": 0}
         wait_until(lambda: self.cluster.files().get("buckets") == [sizes], f"the sizes {sizes}")
         metrics = {"objects": 1, "object_bytes": len(data), "unfinished_bytes": 4,
                    "garbage_bytes": 0, "collector_failing": 0}

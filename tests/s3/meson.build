@@ -4,7 +4,7 @@ foreach name, suites : {
   'public_certificate': 'asan',
   'memory': [],
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
-  'readiness': 'asan',
+  'readiness': 'asan', 'policies': 'asan', 'versions': 'asan', 'web': 'asan',
 }
   process_tests += [['s3 ' + name, files(name + '_test.py'), {'suites': suites}]]
 endforeach

@@ -331,7 +331,6 @@ class Operations(WithBucket):
 
         self.put("name")
         self.assertEqual(anonymous(), [403, 403, 403])
-        self.refused("NotImplemented", "put_object", "name", ACL="public-read")
         self.call("put_bucket_acl", ACL="public-read")
         self.assertEqual(anonymous(), [200, 200, 404])
         self.assertEqual(self.permissions("get_bucket_acl"), ["READ", "FULL_CONTROL"])
@@ -355,18 +354,17 @@ class Operations(WithBucket):
 
     def test_missing_features_are_refused_and_change_nothing(self):
         self.put("name")
-        for method, name in (("PUT", "?versioning="), ("PUT", "?policy="), ("PUT", "?encryption="),
-                             ("PUT", "?object-lock="), ("DELETE", "?website="),
-                             ("GET", "?replication="), ("PUT", "name?retention="),
-                             ("PUT", "name?legal-hold="), ("POST", "name?restore="),
-                             ("GET", "name?versionId=7"), ("DELETE", "name?versionId=7"),
+        for method, name in (("PUT", "?encryption="), ("DELETE", "?website="),
+                             ("GET", "?replication="), ("POST", "name?restore="),
                              ("PUT", "name?unheard-of="), ("DELETE", "name?unheard-of=")):
             self.assertEqual(self.signed(method, name).outcome, "NotImplemented", name)
-        for feature in ({"ServerSideEncryption": "AES256"}, {"StorageClass": "GLACIER"},
-                        {"ObjectLockLegalHoldStatus": "ON"}, {"GrantRead": "id=other"},
-                        {"ACL": "public-read-write"}):
+        for feature in ({"ServerSideEncryption": "AES256"}, {"GrantRead": "id=other"},
+                        {"ACL": "authenticated-read"}):
             self.refused("NotImplemented", "put_object", "name", **feature)
-        self.refused("NotImplemented", "create_bucket", ObjectLockEnabledForBucket=True)
+        self.refused("InvalidRequest", "put_object", "name", ObjectLockLegalHoldStatus="ON")
+        self.refused("BucketAlreadyOwnedByYou", "create_bucket", ObjectLockEnabledForBucket=True)
+        self.refused("InvalidArgument", "delete_object", "name", VersionId="7")
+        self.call("delete_object", "name", VersionId="0000000000000007")
         self.assertEqual(self.get("name", VersionId="null"), b"data")
 
 

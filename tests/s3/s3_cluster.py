@@ -56,14 +56,17 @@ class Answer:
 
 
 class S3Cluster(SafeCluster):
-    """Its garbage waits for one second. With accounts, `key` belongs to the administrator root."""
+    """With accounts, `key` belongs to the administrator root."""
+
+    garbage_wait = 1
 
     def __init__(self, peers=3, shards=1, accounts=False, tls=False):
         super().__init__(peers=peers, shards=shards, partitions=16)
         self.has_accounts, self.has_tls, self.key = accounts, tls, ANY_KEY
         for peer in self.peers:
             peer.ports["s3"] = free_ports(1)[0]
-            self.append(peer, f'[s3]\nlisten = "{peer.address("s3")}"\ngarbage_wait_seconds = 1\n'
+            self.append(peer, f'[s3]\nlisten = "{peer.address("s3")}"\n'
+                              f'garbage_wait_seconds = {self.garbage_wait}\n'
                               'domains = ["files.test"]\n'
                               f'[log]\naudit_file = "{peer.log}.audit"\n')
             if tls:

@@ -1,0 +1,171 @@
+"""Policies, ACLs and the block on public access."""
+
+import contextlib
+import json
+import unittest
+
+from s3_cluster import MIB, S3Cluster, WithBucket, noise
+
+from cluster import ADMIN, run, wait_until
+from releases import LAST, node_of
+
+BLOCK = ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets")
+
+
+class WithPolicies(WithBucket):
+    def policy(self, *statements):
+        """Each statement is an effect, a principal, actions, and paths within the bucket."""
+        return json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": effect, "Principal": {"AWS": who}, "Action": actions,
+             "Resource": [f"arn:aws:s3:::{self.bucket}{path}" for path in paths]}
+            for effect, who, actions, *paths in statements]})
+
+    def set_policy(self, *statements):
+        self.call("put_bucket_policy", Policy=self.policy(*statements))
+
+    def statuses(self, *names):
+        return [self.unsigned("GET", name, at=1).status for name in names]
+
+    def is_public(self):
+        return self.call("get_bucket_policy_status")["PolicyStatus"]["IsPublic"]
+
+
+class Users(WithPolicies):
+    options = {"peers": 2, "accounts": True, "tls": True}
+
+    def test_a_policy_gives_and_takes_rights_of_users(self):
+        by = self.client(at=1, key=self.cluster.make_user("guest", "monitor"))
+        self.put("secret")
+        self.put("in/kept")
+        self.refused("MalformedPolicy", "put_bucket_policy",
+                     Policy=self.policy(("Deny", "gust", "s3:*", "/*")))
+        self.set_policy(("Allow", "arn:aws:iam:::user/guest", ["s3:*Object"], "/in/*"),
+                        ("Deny", "*", "s3:DeleteObject", "/in/kept"))
+        self.assertFalse(self.is_public())
+        self.put("in/a", noise(MIB), by=by)
+        self.call("copy_object", "in/b", by, CopySource=self.bucket + "/in/a")
+        self.refused("AccessDenied", "copy_object", "in/c", by, CopySource=self.bucket + "/secret")
+        self.refused("AccessDenied", "put_object", "in/c", by, ACL="public-read")
+        self.refused("AccessDenied", "put_object", "out", by)
+        self.refused("AccessDenied", "list_objects_v2", by=by)
+        self.refused("AccessDenied", "delete_bucket_policy", by=by)
+        self.refused("AccessDenied", "delete_object", "in/kept")
+        self.assertEqual(self.statuses("in/a"), [403])
+        names = [{"Key": name} for name in ("in/a", "in/kept", "secret")]
+        answer = self.call("delete_objects", by=by, Delete={"Objects": names})
+        self.assertEqual([each["Key"] for each in answer["Errors"]], ["in/kept", "secret"])
+        self.assertEqual(self.names(), ["in/b", "in/kept", "secret"])
+        self.call("delete_bucket_policy")
+        self.refused("AccessDenied", "get_object", "in/b", by)
+
+    def test_a_url_for_an_upload_sets_no_lock(self):
+        url = self.client(signature="s3").generate_presigned_url(
+            "put_object", {"Bucket": self.bucket, "Key": "name"})
+        self.assertEqual(self.cluster.request("PUT", url + "&retention").outcome, "AccessDenied")
+
+    def test_an_administrator_cannot_lock_everybody_out(self):
+        self.set_policy(("Deny", "*", "s3:*", "", "/*"))
+        self.refused("AccessDenied", "list_objects_v2")
+        self.refused("AccessDenied", "delete_bucket")
+        self.refused("403", "head_bucket")
+        self.call("delete_bucket_policy")
+        self.assertEqual(self.names(), [])
+
+
+class Strangers(WithPolicies):
+    options = {"peers": 4}
+
+    def ways_in_status(self):
+        buckets = self.cluster.files().get("buckets", [])
+        return [each["public_by"] for each in buckets if each["name"] == self.bucket]
+
+    def test_files_are_public_without_their_names(self):
+        self.put("open/a", ACL="private")
+        self.put("closed")
+        text = self.policy(("Allow", "*", "s3:GetObject", "/open/*"))
+        self.call("put_bucket_policy", Policy=text)
+        self.assertEqual(self.call("get_bucket_policy")["Policy"], text)
+        self.assertEqual(self.statuses("open/a", "open/absent", "closed", "", "?prefix=open/",
+                                       "open/a?tagging", "?policy"), [200] + [403] * 6)
+        self.assertEqual(self.unsigned("PUT", "open/a").status, 403)
+        answer = self.signed("PUT", "?policy=", body=text.replace("GetObject", "Get").encode())
+        self.assertIn(b"s3:Get", answer.body)
+        self.assertEqual((answer.outcome, self.statuses("open/a")), ("MalformedPolicy", [200]))
+
+    def test_one_command_makes_a_bucket_private(self):
+        self.put("own", ACL="public-read")
+        self.put("by-policy")
+        self.put("by-acl")
+        names = ("own", "by-policy", "by-acl", "")
+        self.assertEqual((self.statuses(*names), self.is_public()), ([200, 403, 403, 403], True))
+        self.set_policy(("Allow", "*", "s3:GetObject", "/by-policy"))
+        self.call("put_bucket_acl", ACL="public-read")
+        self.assertEqual(self.statuses(*names), [200] * 4)
+        wait_until(lambda: self.ways_in_status() == [["acl", "policy", "objects"]], "the status")
+        self.assertIn("(public by acl, policy, objects)",
+                      run([ADMIN, "status", "--node", self.cluster.peers[0].address("admin")])[1])
+
+        self.call("put_public_access_block",
+                  PublicAccessBlockConfiguration=dict.fromkeys(BLOCK, True))
+        self.assertEqual((self.statuses(*names), self.is_public()), ([403] * 4, False))
+        self.assertEqual(self.unsigned("HEAD", "").status, 403)
+        self.assertEqual(len(self.call("get_bucket_acl")["Grants"]), 1)
+        self.refused("AccessDenied", "put_object", "more", ACL="public-read")
+        self.refused("AccessDenied", "put_bucket_acl", ACL="public-read")
+        self.refused("AccessDenied", "put_bucket_policy",
+                     Policy=self.policy(("Allow", "*", "s3:GetObject", "/*")))
+        wait_until(lambda: self.ways_in_status() == [[]], "the status")
+        self.call("delete_public_access_block")
+        self.assertEqual(self.statuses(*names), [200] * 4)
+
+    def test_a_public_acl_shows_as_a_policy(self):
+        self.refused("NoSuchBucketPolicy", "get_bucket_policy")
+        self.call("put_bucket_acl", ACL="public-read-write")
+        self.assertEqual(self.unsigned("PUT", "name", body=b"data").status, 200)
+        self.assertIn("s3:PutObject", self.call("get_bucket_policy")["Policy"])
+        self.call("delete_bucket_policy")
+        self.assertEqual((self.statuses("name"), self.is_public()), ([403], False))
+        self.call("put_bucket_acl", ACL="public-read")
+        self.set_policy(("Allow", "*", "s3:GetObject", "/*"))
+        self.call("delete_bucket_policy")
+        self.assertEqual((self.statuses("name"), self.is_public()), ([403], False))
+
+
+class Upgrade(unittest.TestCase):
+    def test_beside_an_old_node_nothing_opens_and_nothing_is_ignored(self):
+        with S3Cluster() as cluster:
+            for peer in cluster.peers[1:]:
+                new_program, peer.program = peer.program, node_of(LAST)
+            cluster.start()
+            s3 = self.enterContext(contextlib.closing(cluster.client()))
+            # Several buckets, so that old and new nodes coordinate an index.
+            buckets = [f"bucket{number}" for number in range(8)]
+            enable = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+            for name in buckets:
+                s3.create_bucket(Bucket=name, ACL="public-read")
+                s3.put_object(Bucket=name, Key="a", Body=b"old", ACL="public-read")
+                self.assertEqual([cluster.request(method, f"/{name}/{path}", at=at).status
+                                  for at in (0, 1) for method, path in
+                                  (("GET", "a"), ("HEAD", ""), ("PUT", "a"), ("GET", "?versions"))],
+                                 [200, 200, 403, 403] * 2)
+                s3.put_bucket_acl(Bucket=name, ACL="private")
+                answer = cluster.signed("PUT", f"/{name}?versioning=", body=enable)
+                self.assertEqual(answer.outcome, "NotImplemented")
+                cluster.signed("DELETE", f"/{name}/a?versionId=0000000000000007")
+                held = cluster.signed("PUT", f"/{name}/a", {"x-amz-object-lock-legal-hold": "ON"})
+                self.assertGreaterEqual(held.status, 400)
+            for peer in cluster.peers[1:]:
+                self.assertEqual(peer.terminate(), 0)
+                peer.program = new_program
+                peer.start()
+                cluster.wait_ready()
+            for name in buckets:
+                wait_until(lambda: cluster.signed("PUT", f"/{name}?versioning=",
+                                                  body=enable).status == 200, "versions")
+                self.assertEqual(cluster.request("GET", f"/{name}/a").status, 403)
+                s3.delete_object(Bucket=name, Key="a")
+                self.assertEqual(cluster.signed("GET", f"/{name}/a?versionId=null").body, b"old")
+
+
+if __name__ == "__main__":
+    unittest.main()

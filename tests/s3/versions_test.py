@@ -1,0 +1,127 @@
+"""Versions, the object lock and size limits."""
+
+import contextlib
+import datetime
+import unittest
+
+from s3_cluster import MIB, S3Cluster, WithBucket, noise
+
+from cluster import WRONG_CLOCK, wait_until
+
+
+def after(**time):
+    now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    return now + datetime.timedelta(**time)
+
+
+class Versions(WithBucket):
+    options = {"peers": 4}
+
+    def set_versioning(self, status="Enabled"):
+        self.call("put_bucket_versioning", VersioningConfiguration={"Status": status})
+
+    def lock(self, **retention):
+        self.set_versioning()
+        rule = {"Rule": {"DefaultRetention": retention}} if retention else {}
+        self.call("put_object_lock_configuration",
+                  ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"} | rule)
+
+    def versions(self, by=None):
+        pages = (by or self.s3).get_paginator("list_object_versions").paginate(
+            Bucket=self.bucket, PaginationConfig={"PageSize": 2})
+        return [(each["Key"], each["VersionId"], each["IsLatest"], each.get("Size"))
+                for page in pages
+                for each in page.get("DeleteMarkers", []) + page.get("Versions", [])]
+
+    def test_a_deleted_file_comes_back(self):
+        self.put("name", b"null")
+        self.set_versioning()
+        large = noise(2 * MIB)
+        first = self.put("name", large)["VersionId"]
+        second = self.put("name", b"second")["VersionId"]
+        marker = self.call("delete_object", "name")["VersionId"]
+        self.assertEqual(self.versions(), [("name", marker, True, None), ("name", second, False, 6),
+                                           ("name", first, False, 2 * MIB),
+                                           ("name", "null", False, 4)])
+        answer = self.signed("GET", "name")
+        self.assertEqual((answer.outcome, answer.headers["x-amz-delete-marker"], self.names()),
+                         ("NoSuchKey", "true", []))
+        self.refused("MethodNotAllowed", "get_object", "name", VersionId=marker)
+        self.refused("BucketNotEmpty", "delete_bucket")
+        self.call("put_bucket_acl", ACL="public-read")
+        self.assertEqual(self.unsigned("GET", "name?versionId=" + second).status, 403)
+        self.assertEqual(self.unsigned("GET", "name?versionId=null").status, 403)
+        self.assertTrue(self.call("delete_object", "name", VersionId=marker)["DeleteMarker"])
+        self.assertEqual(self.get("name", by=self.clients[3]), b"second")
+        source = {"Bucket": self.bucket, "Key": "name", "VersionId": first}
+        self.assertEqual(self.call("copy_object", "name", CopySource=source)["CopySourceVersionId"],
+                         first)
+        self.refused("PreconditionFailed", "get_object", "name", VersionId=second, IfMatch='"0"')
+        self.call("delete_object", "name", VersionId=first)
+        wait_until(lambda: self.cluster.total("collected_blocks_total") >= 2, "the blocks go")
+        self.assert_same(self.get("name"), large)
+        self.set_versioning("Suspended")
+        self.assertNotIn("VersionId", self.put("name", b"another null"))
+        self.assertEqual([each[3] for each in self.versions()], [12, 2 * MIB, 6])
+
+    def test_new_metadata_makes_a_new_version(self):
+        self.lock()
+        first = self.put("name", Metadata={"a": "1"}, ObjectLockLegalHoldStatus="ON")["VersionId"]
+        self.call("copy_object", "name", CopySource=self.bucket + "/name", Metadata={"a": "2"},
+                  MetadataDirective="REPLACE")
+        self.assert_has(self.call("head_object", "name", VersionId=first), Metadata={"a": "1"},
+                        ObjectLockLegalHoldStatus="ON")
+        self.assert_has(self.call("head_object", "name"), Metadata={"a": "2"},
+                        ObjectLockLegalHoldStatus=None)
+
+    def test_one_wrong_clock_ends_no_retention(self):
+        self.lock()
+        version = self.put("name", ObjectLockMode="COMPLIANCE",
+                           ObjectLockRetainUntilDate=after(minutes=30))["VersionId"]
+        # Each node in turn is an hour ahead, so the one that coordinates the index is among them.
+        for at, peer in enumerate(self.cluster.peers):
+            for preload in (WRONG_CLOCK, None):
+                self.assertEqual(peer.terminate(), 0)
+                peer.start(preload)
+                self.cluster.wait_ready()
+                wait_until(lambda: self.signed("HEAD", "name", at=at).status == 200, "a read")
+                answer = self.signed("DELETE", "name?versionId=" + version, at=at)
+                self.assertIn(b"the object lock protects", answer.body)
+
+    def test_a_restore_brings_versions_locks_and_the_policy(self):
+        self.lock(Mode="GOVERNANCE", Days=1)
+        data = noise(MIB + 1)
+        first = self.put("name", data)["VersionId"]
+        self.put("name", b"second")
+        self.call("delete_object", "name")
+        self.call("put_bucket_policy", Policy='{"Statement": {"Effect": "Deny", "Principal": "*", '
+                  '"Action": "s3:PutObject", "Resource": "*"}}')
+        backups = self.cluster.path("backups")
+        self.cluster.admin("backup", backups)
+        words = ("restore", backups, "--s3-bucket", self.bucket)
+        self.assertIn("object lock", self.cluster.try_admin(*words, "--replace")[2])
+        with S3Cluster(peers=1) as other:
+            other.start()
+            other.admin(*words)
+            by = self.enterContext(contextlib.closing(other.client()))
+            self.assertEqual(self.versions(by), self.versions())
+            self.assert_same(self.get("name", by=by, VersionId=first), data)
+            self.refused("AccessDenied", "put_object", "name", by)
+            self.refused("AccessDenied", "delete_object", "name", by, VersionId=first)
+            self.call("delete_object", "name", by, VersionId=first, BypassGovernanceRetention=True)
+
+    def test_a_bucket_has_a_size_limit(self):
+        self.cluster.admin("bucket", "set", self.bucket, "--max-size", "3MiB")
+        self.put("a", noise(2 * MIB))
+        self.refused("QuotaExceeded", "put_object", "b", Body=noise(2 * MIB))
+        self.put("a", noise(3 * MIB))
+        self.refused("QuotaExceeded", "put_object", "b", Body=b"1")
+        self.assertIn("only its size limit", self.cluster.try_admin(
+            "bucket", "set", self.bucket, "--s3", "--max-size", "1GB", "--evict", "lru")[2])
+        self.assertNotEqual(self.cluster.try_admin("bucket", "set", "absent", "--max-size=1GB")[0], 0)
+        self.cluster.admin("bucket", "set", self.bucket, "--s3", "--max-size", "none")
+        self.put("b")
+
+
+if __name__ == "__main__":
+    unittest.main()
