@@ -160,7 +160,7 @@ void FileUser::feed() {
   upload_->write(rest_.substr(0, bytes));
   rest_.erase(0, bytes);
   if (rest_.empty()) return upload_->end();
-  feeding_.set(parts_.clock.now() + draw(random_, 0ms, random_.chance(0.05) ? 4s : 100ms));
+  feeding_.set(parts_.clock.now() + draw(random_, 0ms, random_.chance(0.07) ? 4s : 100ms));
 }
 
 void FileUser::end_write(const s3::Failure* failure) {

@@ -42,6 +42,8 @@ constexpr Floor files_floors[] = {
     {"blocks collected", 10'000},
     {"blocks swept", 300},
     {"downloads overtaken by the collector", 3},
+    {"locked versions", 10},
+    {"old versions deleted", 25},
 };
 constexpr Floor feed_floors[] = {
     {"writes", 8000},

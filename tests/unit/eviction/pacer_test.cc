@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(Paced, "a large write saves up its room, and stays announced a
 
 TEST_CASE_FIXTURE(Paced, "small writes to other keys pass a large one, but do not starve it") {
   step(100);
-  delay('a', 700);
+  delay('a', 699);
   delay('b', 1);
   for (int steps = 0; steps < 8; ++steps) {
     CHECK(resumed.empty());
