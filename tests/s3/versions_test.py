@@ -118,7 +118,8 @@ class Versions(WithBucket):
         self.refused("QuotaExceeded", "put_object", "b", Body=b"1")
         self.assertIn("only its size limit", self.cluster.try_admin(
             "bucket", "set", self.bucket, "--s3", "--max-size", "1GB", "--evict", "lru")[2])
-        self.assertNotEqual(self.cluster.try_admin("bucket", "set", "absent", "--max-size=1GB")[0], 0)
+        self.assertNotEqual(
+            self.cluster.try_admin("bucket", "set", "absent", "--max-size=1GB")[0], 0)
         self.cluster.admin("bucket", "set", self.bucket, "--s3", "--max-size", "none")
         self.put("b")
 
