@@ -36,6 +36,7 @@ class Request:
     query: str = ""  # sorted and encoded, as the signature needs it
     number: int = 0  # of the object; it selects the content
     sent_bytes: int = 0
+    document: bytes = b""  # the body of a request that sends no object
     expected_bytes: int | None = None
     # Judges the body of the answer. Without it, the kernel drops the body and does not copy it.
     is_right: Callable[[bytearray], bool] | None = None
@@ -86,7 +87,8 @@ def signed_head(request: Request) -> bytes:
     return (f"{request.method} {path}{query and '?'}{query} HTTP/1.1\n{headers}"
             f"authorization:AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope},"
             f"SignedHeaders={SIGNED_HEADERS},Signature={signature.hex()}\n"
-            f"content-length:{request.sent_bytes}\n\n").replace("\n", "\r\n").encode()
+            f"content-length:{request.sent_bytes or len(request.document)}\n\n"
+            ).replace("\n", "\r\n").encode()
 
 
 class Connection:
@@ -110,7 +112,7 @@ class Connection:
             for request in requests:
                 try:
                     blocks = content(request.number, request.sent_bytes)
-                    yield from self.send([request.head, *next(blocks, [])])
+                    yield from self.send([request.head, *next(blocks, [request.document])])
                     for block in blocks:
                         yield from self.send(block)
                     yield from self.read_answer(request)

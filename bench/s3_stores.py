@@ -15,6 +15,15 @@ from redis_ports import Door
 from s3_load import BUCKET, KEY_ID, MIB, REGION, SECRET, Request, drive
 from side_by_side import Server, wait_until
 
+COTERIE_SETTINGS = """\
+[s3]
+listen = "127.0.0.1:{s3}"
+[first_start]
+access_key = "{key}"
+secret_key = "{secret}"
+s3_buckets = ["{bucket}"]
+"""
+VERSIONING = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 GARAGE_SETTINGS = """\
 metadata_dir = "{directory}/meta"
 data_dir = "{directory}/data"
@@ -76,12 +85,19 @@ class Store:
 
 def start_coterie(stack: contextlib.ExitStack, options: argparse.Namespace) -> Store:
     ports = free_ports(3)
-    settings = {name: f'[s3]\nlisten = "127.0.0.1:{port}"\n' for name, port in zip(NAMES, ports)}
+    settings = {name: COTERIE_SETTINGS.format(s3=port, key=KEY_ID, secret=SECRET, bucket=BUCKET)
+                for name, port in zip(NAMES, ports)}
     cluster = stack.enter_context(Cluster(options, extra=settings.__getitem__))
-    if error := drive(ports, 1, [Request("PUT")]).first_error:
-        raise Failed(f"Coterie did not create the bucket: {error}")
     store = Store(ports, [peer.process.pid for peer in cluster.peers], cluster.directory)
     store.await_bucket()
+    return store
+
+
+def start_versioned(stack: contextlib.ExitStack, options: argparse.Namespace) -> Store:
+    """Starts Coterie with a bucket that keeps versions."""
+    store = start_coterie(stack, options)
+    request = Request("PUT", query="versioning=", document=VERSIONING)
+    wait_until(lambda: drive(store.ports, 1, [request]).answered == 1, "a bucket with versions")
     return store
 
 

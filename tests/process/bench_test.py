@@ -247,6 +247,12 @@ class SideBySide(unittest.TestCase):
             ours, theirs, ratio = map(float, rows[name][:3])
             self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
 
+    def test_files_measures_versions(self):
+        rows = self.rows("files", "--duration", "0.1", "--kib", "2", "--no-listing",
+                         "--systems", "coterie", "versioned")
+        plain, versioned, ratio = map(float, rows["put of 2 KiB"][:3])
+        self.assertAlmostEqual(plain / versioned, ratio, delta=0.01 + ratio / 50)
+
     def test_transactions_measures_both_systems(self):
         rows = self.rows("transactions", "--duration", "0.2", "--parts", "contention")
         for rate, fewest, most in zip(*(map(float, rows[name][:2]) for name in (
