@@ -8,6 +8,7 @@
 #include "node/eviction/remover.h"
 #include "node/eviction/walk.h"
 #include "ring/epoch.h"
+#include "storage/records/record_counts.h"
 
 namespace coterie::eviction {
 
