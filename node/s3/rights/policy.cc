@@ -271,9 +271,8 @@ Outcome<std::vector<Statement>> read_policy(std::string_view json, std::string_v
   std::vector<Statement> out(listed->is_array() ? listed->size() : 1);
   for (std::size_t i = 0; i < out.size(); ++i) {
     const Json& value = listed->is_array() ? listed->at(i) : *listed;
-    const bool has_id =
-        value.contains("Sid") && value.at("Sid").is_string() && value.at("Sid") != "";
-    out[i].id = has_id ? value.at("Sid").get<std::string>() : std::to_string(i + 1);
+    if (value.contains("Sid") && value.at("Sid").is_string()) value.at("Sid").get_to(out[i].id);
+    if (out[i].id.empty()) out[i].id = std::to_string(i + 1);
     if (auto fine = read_statement(value, bucket, out[i]); !fine) {
       return malformed("statement " + out[i].id + ": " + fine.error().message);
     }
