@@ -228,7 +228,8 @@ class RestoreStep {
     store_policy(index_, both);
     // The versions that clients write meanwhile must be newer than the restored ones.
     head.last_version = std::max(head.last_version, wanted.last_version);
-    if (wanted.features.versioning != Versioning::never && !head.features.locking) {
+    if (wanted.features.versioning != Versioning::never &&
+        head.features.versioning != Versioning::enabled) {
       head.features.versioning = wanted.features.versioning;
     }
   }
@@ -250,7 +251,7 @@ class RestoreStep {
     features.block = head.features.block;
     if (head.features.max_bytes != 0) features.max_bytes = head.features.max_bytes;
     if (head.features.locking) features.locking = head.features.locking;
-    if (features.versioning == Versioning::never) features.versioning = head.features.versioning;
+    features.versioning = head.features.versioning;  // has the backup's already, if that counts
     if (features.locking) features.versioning = Versioning::enabled;
     head.features = features;
     store_policy(index_, staged_policy());

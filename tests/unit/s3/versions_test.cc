@@ -305,6 +305,23 @@ TEST_CASE_FIXTURE(Versioned,
   CHECK(shown() == backup.shown());
 }
 
+TEST_CASE("a restore keeps the safer of the two settings for versions") {
+  using enum Versioning;
+  for (const Versioning ours : {never, suspended, enabled}) {
+    for (const Versioning theirs : {never, suspended, enabled}) {
+      Versioned bucket;
+      Versioned backup;
+      if (ours != never) REQUIRE(bucket(SetVersioning{ours}).has_value());
+      if (theirs != never) REQUIRE(backup(SetVersioning{theirs}).has_value());
+      PaperRestore restore{backup, bucket};
+      restore.prepare();
+      restore.repeat(Step::install);
+      const Versioning safer = ours == enabled || theirs == never ? ours : theirs;
+      CHECK(bucket(ReadBucket{}).value().first.features.versioning == safer);
+    }
+  }
+}
+
 TEST_CASE("an earlier release must refuse each call that it would get wrong") {
   const auto is_marked = [](const auto& call, const std::optional<Asker>& asker = {}) {
     return arguments_of(call, asker).starts_with(format_2_mark);
