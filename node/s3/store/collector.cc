@@ -140,14 +140,18 @@ void Collector::erase_garbage(Tended tended) {
     forget.keys.push_back(std::move(key));
     all.insert(all.end(), extents.begin(), extents.end());
   }
-  erase_blocks(
-      *bucket_, std::move(all), step([this, forget, head = tended.head](std::uint64_t blocks) {
-        ledger_.update([blocks](FileStatus& status) { status.collected_blocks += blocks; });
-        bucket_->call(forget, step([this, head](Done) {
-                        come_again();
-                        report(head);
-                      }));
-      }));
+  // Garbage that cannot be erased must not keep the status from showing the bucket as it is.
+  const auto end = [this, head = tended.head](const auto& outcome) {
+    if (outcome) come_again();
+    if (!outcome) trouble_ = message_of(outcome.error());
+    report(head);
+  };
+  erase_blocks(*bucket_, std::move(all),
+               lifeline_.guard([this, forget, end](const Outcome<std::uint64_t>& blocks) {
+                 if (!blocks) return end(blocks);
+                 ledger_.update([&](FileStatus& status) { status.collected_blocks += *blocks; });
+                 bucket_->call(forget, lifeline_.guard(end));
+               }));
 }
 
 void Collector::report(const std::optional<Head>& head) {
