@@ -58,6 +58,21 @@ class Users(WithPolicies):
         self.call("delete_bucket_policy")
         self.refused("AccessDenied", "get_object", "in/b", by)
 
+    def test_a_copy_shows_no_tags_that_are_denied(self):
+        self.put("tagged", Tagging="price=1")
+        self.set_policy(("Deny", "*", "s3:GetObjectTagging", "/tagged"))
+        source = self.bucket + "/tagged"
+        self.refused("AccessDenied", "copy_object", "copy", CopySource=source)
+        self.call("copy_object", "copy", CopySource=source, TaggingDirective="REPLACE")
+        self.assertEqual(self.call("get_object_tagging", "copy")["TagSet"], [])
+
+    def test_an_acl_in_the_body_cannot_hide_behind_a_header(self):
+        self.put("name")
+        anybody = {"Type": "Group", "URI": "http://acs.amazonaws.com/groups/global/AllUsers"}
+        self.refused("InvalidRequest", "put_object_acl", "name", ACL="bucket-owner-full-control",
+                     AccessControlPolicy={"Grants": [{"Grantee": anybody, "Permission": "READ"}]})
+        self.assertEqual(self.statuses("name"), [403])
+
     def test_a_url_for_an_upload_sets_no_lock(self):
         url = self.client(signature="s3").generate_presigned_url(
             "put_object", {"Bucket": self.bucket, "Key": "name"})

@@ -107,6 +107,11 @@ Outcome<Pairs> tags_of(const Element& tagging, std::size_t most) {
 
 Outcome<std::optional<Acl>> acl_of(const Request& request, const Element& policy) {
   const std::string_view canned = request.header("x-amz-acl");
+  const Element* list = policy.child("AccessControlList");
+  // A policy's condition sees only the header, so the body must not say something else.
+  if (!canned.empty() && list != nullptr) {
+    return refusal(Fault::invalid_request, "give the ACL in x-amz-acl or in the body, not in both");
+  }
   if (canned == "public-read") return Acl::public_read;
   if (canned == "public-read-write") return Acl::public_read_write;
   if (canned == "private") return Acl::none;
@@ -114,7 +119,6 @@ Outcome<std::optional<Acl>> acl_of(const Request& request, const Element& policy
   if (!canned.empty() && canned != "bucket-owner-full-control" && canned != "bucket-owner-read") {
     return refusal(Fault::invalid_argument, "x-amz-acl has an unknown value");
   }
-  const Element* list = policy.child("AccessControlList");
   if (list == nullptr) return std::nullopt;
   bool reads = false;
   bool writes = false;

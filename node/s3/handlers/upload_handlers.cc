@@ -167,6 +167,24 @@ void read_source(Exchange& exchange, std::optional<Range> range, OnSource then,
       });
 }
 
+/// A copy that keeps the tags shows them, so the client must have the right to read them.
+OnSource with_right_to_tags(Exchange& exchange, bool keeps_tags, OnSource then) {
+  return [&exchange, keeps_tags, kept = std::move(then)](const Target& source, Found& found) {
+    if (!keeps_tags || found.object.attributes.tags.empty()) return kept(source, found);
+    const Action action = is_own_id(source.version) ? Action::get_version_tags : Action::get_tags;
+    exchange.attempt(
+        exchange.bucket().other(source.bucket),
+        exchange.asker_for(source.bucket, action, source.name),
+        Read{.name = source.name, .version = source.version},
+        [&exchange, kept, source, found](const Outcome<Found>& allowed) mutable {
+          if (allowed) return kept(source, found);
+          exchange.refuse({allowed.error().fault,
+                           "cannot read the source's tags; x-amz-tagging-directive: REPLACE copies "
+                           "without them"});
+        });
+  };
+}
+
 /// Returns the headers of a copy that keeps the metadata. The storage class is not metadata.
 Pairs copied_headers(Pairs source, const Pairs& asked) {
   std::erase_if(source, [](const auto& each) { return each.first == storage_class_header; });
@@ -302,33 +320,31 @@ void copy_object(Exchange& exchange) {
   const auto has_tags = replaces(request, "x-amz-tagging-directive");
   if (!exchange.accepts(asked) || !exchange.accepts(has_headers) || !exchange.accepts(has_tags))
     return;
-  read_source(exchange, std::nullopt,
-              [&exchange, to = *std::move(asked), has_headers, has_tags](const Target& source,
-                                                                         Found& found) mutable {
-                const auto algorithm =
-                    algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
-                        .value_or(found.object.checksum.algorithm);
-                const Attributes& old = found.object.attributes;
-                if (!*has_headers)
-                  to.attributes.headers = copied_headers(old.headers, to.attributes.headers);
-                if (!*has_tags) to.attributes.tags = old.tags;
-                const bool is_itself = source.bucket == exchange.bucket_name() &&
-                                       source.name == exchange.name() &&
-                                       algorithm == found.object.checksum.algorithm;
-                const bool has_class = exchange.request().has_header(storage_class_header);
-                const bool is_earlier = source.version && found.has_versions;
-                if (is_itself && !*has_headers && !*has_tags && !has_class && !is_earlier) {
-                  return exchange.refuse(
-                      {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
-                }
-                if (!is_itself || found.has_versions || to.attributes.has_lock()) {
-                  return store_copy(exchange, source, found, std::move(to), algorithm);
-                }
-                Amend call;
-                if (*has_headers || has_class) call.headers = to.attributes.headers;
-                if (*has_tags) call.tags = to.attributes.tags;
-                copy_onto_itself(exchange, found, to, call);
-              });
+  OnSource copy = [&exchange, to = *std::move(asked), has_headers, has_tags](const Target& source,
+                                                                             Found& found) mutable {
+    const auto algorithm = algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
+                               .value_or(found.object.checksum.algorithm);
+    const Attributes& old = found.object.attributes;
+    if (!*has_headers) to.attributes.headers = copied_headers(old.headers, to.attributes.headers);
+    if (!*has_tags) to.attributes.tags = old.tags;
+    const bool is_itself = source.bucket == exchange.bucket_name() &&
+                           source.name == exchange.name() &&
+                           algorithm == found.object.checksum.algorithm;
+    const bool has_class = exchange.request().has_header(storage_class_header);
+    const bool is_earlier = source.version && found.has_versions;
+    if (is_itself && !*has_headers && !*has_tags && !has_class && !is_earlier) {
+      return exchange.refuse(
+          {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
+    }
+    if (!is_itself || found.has_versions || to.attributes.has_lock()) {
+      return store_copy(exchange, source, found, std::move(to), algorithm);
+    }
+    Amend call;
+    if (*has_headers || has_class) call.headers = to.attributes.headers;
+    if (*has_tags) call.tags = to.attributes.tags;
+    copy_onto_itself(exchange, found, to, call);
+  };
+  read_source(exchange, std::nullopt, with_right_to_tags(exchange, !*has_tags, std::move(copy)));
 }
 
 void copy_part(Exchange& exchange) {
