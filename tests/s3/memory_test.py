@@ -58,10 +58,11 @@ class Settings(unittest.TestCase):
             cluster.start()
             port = cluster.redis_ports[0]
             with redis.Redis("127.0.0.1", port, socket_timeout=PATIENCE) as client:
-                for key in range(22):
+                keys = range(28)  # four copies of them leave no room, however small the node is
+                for key in keys:
                     client.set(key, value_of(key, MIB))
                 self.assertRaisesRegex(redis.ResponseError, "limits.memory_bytes", client.mget,
-                                       range(22))
+                                       keys)
                 self.assertEqual(client.mget(0, 1), [value_of(0, MIB), value_of(1, MIB)])
 
 
