@@ -62,7 +62,8 @@ class Sweep {
     // The elements go with the first heads, because the next sweep may find no head.
     if (has_heads_) sweep(Target::elements);
     if (!has_removed_ && !is_cut_) return Swept::nothing;
-    // Owners may hold pages of lost changes, under the numbers that come next.
+    // A change that was never committed may have left pages at some owners. Skip their numbers, so
+    // that no new page gets one of them.
     if (root.height > 0) pages_.skip_numbers();
     tree_.lower_root();
     (void)pages_.forgive_lost_page();

@@ -135,8 +135,8 @@ class Service {
   void on_passed(const PassedRequest& passed);
   void on_passed_answer(coordinator::ClientHandle client, Answer answer);
 
-  // The coordinator and Glances call these functions to answer a request. `waits` says which
-  // owners the request has waited for; if it is null, the coordinator is asked for that.
+  // The coordinator and Glances call these functions to answer a request. `waits` tells how long
+  // the request waited for its owners. If it is null, the service asks the coordinator.
   template <class Reply>
   void answer(coordinator::ClientHandle client, const Reply& reply,
               const coordinator::Waits* waits = nullptr) {

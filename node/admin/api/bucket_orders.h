@@ -13,8 +13,8 @@ namespace coterie::admin {
 ///   "max_bytes", "evict", "redis_database" and "redis_layout". Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
 
-/// Carries out the order "set_bucket" if it is for an S3 bucket, and then returns true. That is so
-/// if it has the field "s3", or if only an S3 bucket has its name.
+/// Runs a "set_bucket" order for an S3 bucket. Returns false, and does nothing, for other orders.
+/// An order is for an S3 bucket if it has the field "s3", or if no other bucket has that name.
 [[nodiscard]] Result<bool> set_s3_bucket(const NodeStatus& status, Order order,
                                          const Source& source);
 

@@ -167,7 +167,7 @@ void read_source(Exchange& exchange, std::optional<Range> range, OnSource then,
       });
 }
 
-/// A copy that keeps the tags shows them, so the client must have the right to read them.
+/// Wraps `then` in a check that the client may read the source's tags, if the copy keeps them.
 OnSource with_right_to_tags(Exchange& exchange, bool keeps_tags, OnSource then) {
   return [&exchange, keeps_tags, kept = std::move(then)](const Target& source, Found& found) {
     if (!keeps_tags || found.object.attributes.tags.empty()) return kept(source, found);

@@ -138,8 +138,8 @@ struct Authorize {
   using Is = Traits<Done, Use::reads>;
 };
 
-/// An empty document removes the policy. If there is none, the bucket's ACL becomes private,
-/// because GetBucketPolicy shows that ACL as a policy.
+/// An empty document removes the policy. It also makes a public ACL private, unless the removed
+/// policy was not public.
 struct WritePolicy {
   using Is = Traits<Done, Use::changes>;
   Bytes document = {};

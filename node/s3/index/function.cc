@@ -25,7 +25,7 @@ Outcome<void> check_call(Index& index, const Call& call) {
       if (index.head().features.has_policy) return refusal(Fault::access_denied);
     }
   }
-  // These two check the rights for each object.
+  // Read and Delete check the rights themselves, for each object.
   if (!is_open || is_among<Call, Read, Delete>) return {};
   if (const auto& asker = index.asker()) {
     return asker->action == Action::none ? Outcome<void>()

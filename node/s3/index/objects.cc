@@ -48,7 +48,8 @@ Action action_on(Index& index, const std::optional<VersionId>& id) {
   return id && index.head().features.versioning != Versioning::never ? on_version(action) : action;
 }
 
-/// Like Amazon, this tells only those who may list a name that no object has it.
+/// Returns the version to read, if the sender may read it. As at Amazon, only a sender who may list
+/// the name learns that the object is missing.
 Outcome<Object> readable(Index& index, const Read& call) {
   auto object = find_version(index, call.name, call.version);
   const auto& asker = index.asker();

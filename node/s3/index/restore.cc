@@ -251,7 +251,7 @@ class RestoreStep {
     features.block = head.features.block;
     if (head.features.max_bytes != 0) features.max_bytes = head.features.max_bytes;
     if (head.features.locking) features.locking = head.features.locking;
-    features.versioning = head.features.versioning;  // has the backup's already, if that counts
+    features.versioning = head.features.versioning;  // install_settings() has chosen it
     if (features.locking) features.versioning = Versioning::enabled;
     head.features = features;
     store_policy(index_, staged_policy());

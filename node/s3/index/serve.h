@@ -57,7 +57,8 @@ Outcome<std::vector<Deleted>> serve(Index& index, const Delete& call);
 /// Checks the ACL, the tags and the lock that an upload asks for. Returns the visibility to store.
 [[nodiscard]] Outcome<Visibility> admit_attributes(Index& index, BytesView name,
                                                    const Attributes& attributes);
-/// Checks that the bucket can take so many further bytes in place of the object `former`.
+/// Checks that a new object of `bytes` fits the size limit. The size of `former` counts as free if
+/// the new object erases it.
 [[nodiscard]] Outcome<void> check_room(Index& index, std::uint64_t bytes,
                                        const std::optional<Object>& former);
 /// Stores an object with the current time. `former` is the object that has the name now.

@@ -48,7 +48,7 @@ void store_policy(Index& index, const WritePolicy& policy) {
 Outcome<Done> serve(Index& index, const WritePolicy& call) {
   const Features& features = index.head().features;
   if (call.statements.empty()) {
-    // Whoever deletes what shows the bucket as public means to make it private.
+    // A user who deletes a public policy expects a private bucket, so the public ACL goes too.
     const bool shows_public = !features.has_policy || features.has_public_policy;
     if (shows_public && index.head().exposure().by_acl) (void)serve(index, SetPublic{});
     if (!features.has_policy) return {};

@@ -130,7 +130,7 @@ Version push_version(Index& index, BytesView name, const std::optional<Object>& 
     link_version(index, name, *latest);
   }
   if (versioning != Versioning::never) {
-    // With the time in it, an id does not come again in a new bucket with this name.
+    // Ids start from the bucket's creation time, so a new bucket with this name repeats none.
     version.number = head.last_version = std::max(head.last_version + 1, head.created_ms << 16);
   }
   object.stamp.modified_ms = index.now_ms();

@@ -61,7 +61,8 @@ bool is_granted(const Sender& sender, const Wish& wish) {
   });
 }
 
-/// Nobody could mend a policy that denies these actions to all.
+/// Returns true if an administrator manages the policy or blocks public access. A policy cannot
+/// deny that, because it could otherwise lock everybody out for ever.
 bool mends_policy(const Sender& sender, Action action) {
   return (action == Action::get_policy || action == Action::put_policy ||
           action == Action::delete_policy || action == Action::put_access_block) &&

@@ -15,7 +15,7 @@
 
 namespace coterie::s3 {
 
-/// The ACL of an object. The numbers are stored.
+/// The ACL of an object. The index stores these values as numbers, so do not reorder them.
 enum class Visibility : std::uint8_t {
   like_bucket,
   hidden,     ///< no ACL of the bucket opens it

@@ -88,8 +88,8 @@ void Exchange::look_at_cors(std::move_only_function<void()> then) {
             }));
 }
 
-/// Returns true if, without accounts, the request comes from a page that no CORS rule names. A page
-/// can make any signature then, so the request counts as one without.
+/// Returns true if accounts are off and the request comes from a web page that no CORS rule allows.
+/// Without accounts any signature passes, so such a request is treated as unsigned.
 bool Exchange::is_from_unnamed_page() const {
   return context_.accounts.mode() == AccountsMode::off && is_from_page(request_) &&
          !is_allowed_page_;
@@ -163,7 +163,7 @@ void Exchange::with_permission(std::move_only_function<void()> then) {
   with_bucket([this, kept = std::move(then)]() mutable {
     attempt(Authorize{}, [this, go_on = std::move(kept)](const Outcome<Done>& done) mutable {
       const Fault fault = done ? Fault::none : done.error().fault;
-      // The second fault comes from an earlier release, whose buckets have no policy.
+      // not_implemented comes from a node of an earlier release, whose buckets have no policy.
       const bool lacks_policy = fault == Fault::no_such_bucket || fault == Fault::not_implemented;
       if (lacks_policy) return refuse({Fault::access_denied});
       if (accepts(done)) go_on();

@@ -19,7 +19,8 @@ Viewer::Viewer(Exchange& exchange, Read read, Found found, Response head)
       end_(found.offset + found.bytes),
       extents_(std::move(found.extents)) {
   if (all_.size() <= exchange.context().memory.s3_slots * limits::s3_viewers_a_slot) return;
-  // It leaves the list only when its connection is gone, so the next one must not choose it again.
+  // The oldest viewer stays in the list until its connection has closed. Move it to the end, so
+  // that the next new viewer does not choose it again.
   Viewer& oldest = *all_.front();
   all_.splice(all_.end(), all_, oldest.place_);
   oldest.exchange_.connection().break_off();

@@ -13,7 +13,8 @@ namespace coterie::s3 {
 
 class Exchange;
 
-/// A download without a slot remembers so many parts. It finds further ones by the object's name.
+/// The most parts that a paused download remembers. It looks up the later ones again by the
+/// object's name.
 inline constexpr std::size_t paused_extents = 1024;
 
 /// Sends the blocks of an object to a client, however slowly that reads. While it waits for the

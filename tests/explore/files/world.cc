@@ -79,7 +79,7 @@ class Indexes {
     return call(index, List{.most = 9, .is_of_versions = true}).value().entries;
   }
 
-  /// Returns the uploads that a client sees as a version of the object or as a part.
+  /// Returns the uploads whose data a client can reach, through an object version or a part.
   std::uint8_t visible(std::uint32_t index) {
     const auto [known, is_new] = visible_.try_emplace(index);
     if (!is_new) return known->second;
