@@ -162,6 +162,8 @@ Outcome<Stored> serve(Index& index, const Complete& call) {
     if (!former || former->upload != call.multipart) return refusal(Fault::no_such_upload);
     return Stored{former->stamp, former->checksum, {}, former->version.id()};
   }
+  const bool publishes = multipart->attributes.visibility == Visibility::published;
+  if (publishes && index.head().block().refuses_acls) return blocked("BlockPublicAcls");
   auto fine = check_conditions(call.conditions, former);
   if (fine) fine = check_conditions(multipart->conditions, former);
   if (!fine) return std::unexpected(fine.error());

@@ -104,6 +104,24 @@ class RestoreStep {
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }
 
+  /// Refuses a backup that would open the bucket in a way that its block on public access refuses.
+  Result<void> check_block() {
+    const AccessBlock block = index_.head().block();
+    const Exposure now = index_.head().exposure();
+    const Exposure then = staged<Head>(Kind::head, {}).exposure();
+    const bool adds_acl = (then.by_acl && !now.by_acl) || (then.by_objects && !now.by_objects);
+    const bool is_by_acl = adds_acl && block.refuses_acls && !block.ignores_acls;
+    const bool is_by_policy =
+        then.by_policy && !now.by_policy && block.refuses_policy && !block.ignores_policy;
+    if (!is_by_acl && !is_by_policy) return {};
+    return fail(ErrorCode::refused,
+                std::string("the backup would make files public, but the S3 bucket has ") +
+                    (is_by_acl ? "BlockPublicAcls" : "BlockPublicPolicy") +
+                    ". Remove that setting, or add " +
+                    (is_by_acl ? "IgnorePublicAcls" : "RestrictPublicBuckets") +
+                    " to restore the files as private ones (`aws s3api put-public-access-block`)");
+  }
+
   Result<Bytes> stage() {
     if (state_.phase != Phase::staging) return Bytes();
     for (ByteReader reader(request_.data); reader.left() > 0;) {
@@ -125,6 +143,7 @@ class RestoreStep {
                   "a newer version has written the backup's index; upgrade the nodes and "
                   "cluster-admin");
     }
+    if (auto fine = check_block(); !fine) return std::unexpected(fine.error());
     if (state_.phase == Phase::staging) state_.phase = Phase::opening;
     for (std::size_t seen = 0; state_.phase == Phase::opening; ++seen) {
       if (must_pause(seen)) return Bytes();
@@ -172,7 +191,9 @@ class RestoreStep {
       return fail(ErrorCode::invalid_argument, "the uploads of the restore are not open yet");
     }
     if (state_.phase == Phase::copying) {
-      if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
+      auto fine = check_empty();
+      if (fine) fine = check_block();
+      if (!fine) return std::unexpected(fine.error());
       state_.phase = Phase::installing;
       // Clients may have changed or deleted what the interrupted run has installed.
       if (resumes() && !is_empty()) {

@@ -322,6 +322,46 @@ TEST_CASE("a restore keeps the safer of the two settings for versions") {
   }
 }
 
+TEST_CASE("a restore does not pass the block on public access") {
+  const Statement open{.excepts_users = true, .covers_bucket = true};
+  for (const std::string way : {"acl", "object", "policy"}) {
+    CAPTURE(way);
+    Versioned backup;
+    Versioned bucket;
+    REQUIRE(backup(SetAccessBlock{}).has_value());
+    backup.put_locked("a", {.visibility = way == "object" ? Visibility::shown : Visibility{}});
+    if (way == "acl") REQUIRE(backup(SetPublic{.is_public = true}).has_value());
+    if (way == "policy") REQUIRE(backup(WritePolicy{"{}", {open}}).has_value());
+    PaperRestore restore{backup, bucket};
+    restore.prepare();
+    AccessBlock block{.refuses_acls = true, .refuses_policy = true};
+    REQUIRE(bucket(SetAccessBlock{block}).has_value());
+    for (const Step step : {Step::open, Step::install}) {
+      const auto reply = restore(step);
+      REQUIRE(!reply);
+      CHECK(reply.error().message.contains(way == "policy" ? "PublicPolicy" : "PublicAcls"));
+    }
+    block.ignores_acls = block.ignores_policy = true;
+    REQUIRE(bucket(SetAccessBlock{block}).has_value());
+    restore.repeat(Step::install);
+    CHECK(bucket.names() == "a ");
+    CHECK(!bucket(ReadBucket{}).value().first.exposure().is_public());
+  }
+}
+
+TEST_CASE_FIXTURE(Versioned, "an upload that began earlier does not pass the block") {
+  REQUIRE((*this)(SetAccessBlock{}).has_value());
+  const Multipart kind{.attributes = {.visibility = Visibility::shown}};
+  const UploadId id = (*this)(BeginMultipart{"a", kind}).value();
+  Part part = paper_part(1, 1);
+  part.upload = (*this)(Open{"a", {}, id, 1}).value().first;
+  REQUIRE((*this)(CommitPart{"a", id, part}).has_value());
+  REQUIRE((*this)(SetAccessBlock{AccessBlock{.refuses_acls = true}}).has_value());
+  const auto stored = (*this)(Complete{"a", id, {}, {part}});
+  REQUIRE(!stored);
+  CHECK(stored.error().message.contains("BlockPublicAcls"));
+}
+
 TEST_CASE("an earlier release must refuse each call that it would get wrong") {
   const auto is_marked = [](const auto& call, const std::optional<Asker>& asker = {}) {
     return arguments_of(call, asker).starts_with(format_2_mark);
