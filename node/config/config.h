@@ -73,6 +73,7 @@ struct Config {
   struct S3 {
     std::optional<Address> listen;
     std::vector<std::string> domains;
+    std::string url;  // in the form of origin_of(), or empty
     std::uint32_t garbage_wait_seconds = ::coterie::limits::s3_garbage_wait_default.count();
   } s3;
   struct Http {

@@ -32,6 +32,12 @@ std::string host_of(std::string_view text) {
   return lower_case(text);
 }
 
+std::string origin_of(const Address& address, bool is_encrypted) {
+  std::string text = lower_case(address.text());
+  if (address.port == (is_encrypted ? 443 : 80)) text.erase(text.rfind(':'));
+  return (is_encrypted ? "https://" : "http://") + text;
+}
+
 HostRules::HostRules(std::vector<std::string> names) : names_(std::move(names)) {
   // Drop IP addresses from the list, because they are always allowed. Besides, host_of() would
   // truncate an IPv6 address at a colon.

@@ -15,6 +15,9 @@ namespace coterie {
 /// removes a trailing dot.
 [[nodiscard]] std::string host_of(std::string_view text);
 
+/// Returns "http://host:port" as a browser writes it, that is, without the scheme's usual port.
+[[nodiscard]] std::string origin_of(const Address& address, bool is_encrypted);
+
 /// Says whether a host name belongs to this node now. Any thread may call it.
 using IsOwnHost = std::function<bool(std::string_view host)>;
 

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/host.h"
 #include "base/text/byte_sizes.h"
+#include "base/text/text.h"
 #include "node/config/first_start_rows.h"
+#include "node/config/host_rules.h"
 #include "node/config/setting_rows.h"
 
 namespace coterie {
@@ -253,6 +256,22 @@ Result<std::vector<std::string>> domain_names(const SettingValue& value) {
   return should_be(R"(a list of host names without `*`, as in ["s3.example.org"])");
 }
 
+Result<std::string> web_origin(const SettingValue& value) {
+  const auto wrong = should_be(R"(a URL without a path, as in "https://s3.example.org")");
+  const auto* written = std::get_if<std::string>(&value);
+  if (written == nullptr) return wrong;
+  if (written->empty()) return "";
+  std::string text = lower_case(*written);
+  if (text.ends_with('/')) text.pop_back();
+  const bool is_encrypted = text.starts_with("https://");
+  if (!is_encrypted && !text.starts_with("http://")) return wrong;
+  text.erase(0, text.find("//") + 2);
+  if (text.ends_with(']') || !text.contains(':')) text += is_encrypted ? ":443" : ":80";
+  const auto parsed = Address::parse(text);
+  if (!parsed || parsed->port == 0 || is_wildcard_host(parsed->host)) return wrong;
+  return origin_of(*parsed, is_encrypted);
+}
+
 void add_s3(std::vector<Setting>& out) {
   out.push_back(
       {"s3", "listen", "host:port",
@@ -267,6 +286,13 @@ void add_s3(std::vector<Setting>& out) {
                  set_with(
                      domain_names, [](Config & c) -> auto& { return c.s3.domains; }),
                  [](const Config& c) { return list_of(c.s3.domains); }});
+  out.push_back({"s3", "url", "URL",
+                 "The URL at which browsers reach an S3 port of the cluster, for the console and "
+                 "its links. Set it behind a proxy or a mapped port. If it is empty, the console "
+                 "uses `s3.listen`.",
+                 set_with(
+                     web_origin, [](Config & c) -> auto& { return c.s3.url; }),
+                 [](const Config& c) { return quoted(c.s3.url); }});
   out.push_back(
       {"s3", "garbage_wait_seconds", "seconds",
        "How long the blocks of a replaced or deleted object stay, so that its downloads can end. "

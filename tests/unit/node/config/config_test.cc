@@ -335,3 +335,14 @@ TEST_CASE("an error names a setting as the file does, and suggests only present 
   CHECK(complaint(sound + "[scrub]\nspeed = 1\n").ends_with("are interval_s, bytes_per_second"));
   CHECK_FALSE(contains(complaint(sound + "[unheard_of]\n"), "doors"));
 }
+
+TEST_CASE("s3.url gets the form that browsers send") {
+  const auto with = [](const std::string& url) { return sound + "[s3]\nurl = '" + url + "'\n"; };
+  CHECK(parse_config(with("HTTPS://S3.test:443/"), "").value().s3.url == "https://s3.test");
+  CHECK(parse_config(with("http://[::1]"), "").value().s3.url == "http://[::1]");
+  CHECK(parse_config(with("http://a.test:443"), "").value().s3.url == "http://a.test:443");
+  for (const char* wrong : {"a.test:9000", "http://a.test/b", "http://a; script-src *", "http://",
+                            "http://0.0.0.0:9000"}) {
+    CHECK(contains(complaint(with(wrong)), "a URL without a path"));
+  }
+}
