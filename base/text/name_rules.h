@@ -36,6 +36,9 @@ inline constexpr const char* access_key_rule =
   return text.size() >= 3 && text.size() <= 128 && std::ranges::all_of(text, is_allowed);
 }
 
+/// The ids of the keys that the console makes begin with this. Other ids cannot have a colon.
+inline constexpr std::string_view console_key_prefix = "console:";
+
 inline constexpr const char* secret_rule = "one line of UTF-8 with 8 to 1024 bytes";
 /// Returns true if the text may be a password, or the secret of an access key.
 [[nodiscard]] inline bool is_secret_line(std::string_view text) {

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text/name_rules.h"
 
 namespace coterie::accounts {
 
@@ -47,6 +48,8 @@ struct AccessKey {
   std::string id;
   std::string secret;
 
+  /// Returns true if the console has made this key. Its secret is never shown.
+  [[nodiscard]] bool is_of_console() const { return id.starts_with(console_key_prefix); }
   bool operator==(const AccessKey&) const = default;
 };
 

@@ -27,6 +27,18 @@ WayIn best_way_in(const UserTable& table) {
   return best;
 }
 
+/// Somebody who has stolen a password may have made links to files. They end with that password.
+void end_links_of_lost_passwords(const UserTable& before, UserTable& table) {
+  for (auto& [name, user] : table.users) {
+    const User* former = before.find(name);
+    const auto is_kept = [&hashes = user.password_hashes](const std::string& hash) {
+      return std::ranges::count(hashes, hash) > 0;
+    };
+    if (former == nullptr || std::ranges::all_of(former->password_hashes, is_kept)) continue;
+    std::erase_if(user.access_keys, [](const AccessKey& key) { return key.is_of_console(); });
+  }
+}
+
 User read_user(ByteReader& reader, std::uint8_t format) {
   User user{.name = Bytes(reader.sized())};
   user.is_enabled = reader.u8() == 1;
@@ -62,6 +74,7 @@ bool UserTable::has_access_keys() const {
 Result<UserTable> edited(const UserTable& before, const Edit& edit) {
   UserTable table = before;
   if (auto done = edit.apply(table); !done) return std::unexpected(done.error());
+  end_links_of_lost_passwords(before, table);
   for (const auto& [name, user] : table.users) {
     if (auto fine = check_user(user); !fine) return std::unexpected(fine.error());
   }

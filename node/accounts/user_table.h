@@ -32,7 +32,7 @@ struct Edit {
 };
 
 /// Applies `edit` to a copy of the user table. Returns an error if the edit fails, or if the result
-/// is invalid or exceeds a limit.
+/// is invalid or exceeds a limit. A user who loses a password also loses the key of the console.
 [[nodiscard]] Result<UserTable> edited(const UserTable& before, const Edit& edit);
 
 /// Encodes the user accounts for storage. docs/reference/storage-formats.md describes the format.
