@@ -76,8 +76,9 @@ inline constexpr std::chrono::seconds s3_upload_renewal{60};
 /// The collector gives up an upload that has been silent for this long.
 inline constexpr std::chrono::seconds s3_upload_silence{600};
 inline constexpr std::chrono::seconds s3_garbage_wait_default{600};
-/// When a disk was full within the first time, garbage waits only for the second.
+/// The collector hurries for this long after it has last seen a full disk.
 inline constexpr std::chrono::seconds s3_full_disk_memory{30};
+/// Garbage waits only this long while the collector hurries.
 inline constexpr std::chrono::seconds s3_garbage_wait_full{2};
 /// One record of garbage lists at most this many uploads.
 inline constexpr std::size_t s3_garbage_extents = 64;
@@ -95,6 +96,8 @@ inline constexpr std::chrono::hours s3_sweep_interval{24};
 inline constexpr std::chrono::seconds s3_hold_time{600};
 
 inline constexpr std::size_t access_keys_a_user = 4;
+/// A request of the console must begin within this time after the admin port has signed it.
+inline constexpr std::chrono::minutes s3_console_url_time{5};
 /// The status of a node lists this many buckets of the file store, the largest first.
 inline constexpr std::size_t s3_buckets_shown = 100;
 

@@ -31,6 +31,8 @@ class Answers(WithBucket):
                 ({"Forwarded": 'for=b;host="a.test:8";proto=https'}, "https://a.test:8")):
             self.assertEqual(self.location("a b/c+d", headers),
                              f"{start}/{self.bucket}/a%20b/c%2Bd")
+        # A browser would resolve the dots, and leave the bucket.
+        self.assertEqual(self.location("..", {}), f"{self.cluster.endpoint()}/{self.bucket}%2F..")
 
     def test_errors_have_the_fields_that_sdks_read(self):
         self.put("empty", b"")

@@ -4,6 +4,14 @@
 
 namespace coterie::s3 {
 
+std::string url_path(std::string_view path) {
+  // A browser would resolve such a segment, and so ask for another name.
+  const std::string whole = '/' + std::string(path);
+  const bool has_dots = (whole + '/').contains("/./") || (whole + '/').contains("/../");
+  const bool is_odd = has_dots || whole.contains("//");
+  return '/' + percent_encoded(path, is_odd ? Slashes::encoded : Slashes::kept);
+}
+
 Failure failure_of(const http::BadInput& input) {
   using Kind = http::BadInput::Kind;
   switch (input.kind) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "base/bytes.h"
@@ -12,6 +13,9 @@ namespace coterie::s3 {
 using http::is_token;
 using http::Request;
 using http::Response;
+
+/// Returns "/" and the encoded path, in a form that browsers and proxies leave as it is.
+[[nodiscard]] std::string url_path(std::string_view path);
 
 [[nodiscard]] Failure failure_of(const http::BadInput& input);
 /// Returns the answer that tells a client of a failure.

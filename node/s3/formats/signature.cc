@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/check.h"
 #include "base/s3_limits.h"
 #include "base/text/base64.h"
 #include "node/s3/formats/checksums.h"
@@ -34,6 +35,22 @@ Outcome<void> check_skew(std::string_view date, std::uint64_t now_ms) {
 
 std::unexpected<Failure> expired_url(std::uint64_t time_ms) {
   return refusal(Fault::access_denied, "the request has expired at " + iso_date(time_ms));
+}
+
+/// Returns, for example, "19941106T084937Z".
+std::string compact_date(std::uint64_t time_ms) {
+  std::string text = iso_date(time_ms).substr(0, 19) + 'Z';
+  std::erase_if(text, [](char c) { return c == '-' || c == ':'; });
+  return text;
+}
+
+/// `scope` is empty for version 2.
+Bytes signing_key(BytesView secret, std::string_view scope) {
+  Bytes key = scope.empty() ? Bytes(secret) : "AWS4" + Bytes(secret);
+  for (std::string_view rest = scope; !rest.empty(); rest = cut_at(rest, '/').second) {
+    key = hmac(Algorithm::sha256, key, cut_at(rest, '/').first);
+  }
+  return key;
 }
 
 /// Splits "key/date/region/service/aws4_request". Any region is accepted.
@@ -121,8 +138,7 @@ Outcome<Claim> header_claim_4(const Request& request, std::string_view list, std
   }
   const auto date = request.header(request.has_header("x-amz-date") ? "x-amz-date" : "date");
   if (auto fine = check_skew(date, now_ms); !fine) return std::unexpected(fine.error());
-  claim.time = iso_date(parse_date(date).value_or(0)).substr(0, 19) + 'Z';
-  std::erase_if(claim.time, [](char c) { return c == '-' || c == ':'; });
+  claim.time = compact_date(parse_date(date).value_or(0));
   const auto* payload = find_value(request.headers, "x-amz-content-sha256");
   if (payload == nullptr && (request.is_chunked || request.body_bytes.value_or(0) != 0)) {
     return refusal(Fault::invalid_request,
@@ -226,10 +242,7 @@ bool ChunkSigner::accepts(std::string_view kind, BytesView digest, std::string_v
 }
 
 std::optional<ChunkSigner> Claim::verify(BytesView secret) const {
-  Bytes key = scope.empty() ? Bytes(secret) : "AWS4" + Bytes(secret);
-  for (std::string_view rest = scope; !rest.empty(); rest = cut_at(rest, '/').second) {
-    key = hmac(Algorithm::sha256, key, cut_at(rest, '/').first);
-  }
+  const Bytes key = signing_key(secret, scope);
   for (const std::string& text : texts) {
     const std::string right = scope.empty() ? to_base64(hmac(Algorithm::sha1, key, text))
                                             : hex_of(hmac(Algorithm::sha256, key, text));
@@ -267,6 +280,25 @@ Outcome<std::optional<Claim>> claim_of_form(const Pairs& fields) {
   }
   claim.texts = {*policy};
   return claim;
+}
+
+std::string presigned(Request request, const Presigning& with) {
+  const std::string time = compact_date(with.now_ms);
+  const std::string scope = time.substr(0, 8) + "/us-east-1/s3/aws4_request";
+  const Pairs terms = {{"X-Amz-Algorithm", std::string(version_4)},
+                       {"X-Amz-Credential", with.access_key + '/' + scope},
+                       {"X-Amz-Date", time},
+                       {"X-Amz-Expires", std::to_string(with.seconds)},
+                       {"X-Amz-SignedHeaders", "host"}};
+  // The request's own parameters must not change these terms.
+  std::erase_if(request.query,
+                [&terms](const auto& each) { return find_value(terms, each.first) != nullptr; });
+  request.query.insert(request.query.end(), terms.begin(), terms.end());
+  const auto claim =
+      with_texts({.scope = scope, .time = time}, request, "host", "UNSIGNED-PAYLOAD");
+  check(claim.has_value(), "a request with only the header Host can be signed");
+  return request.raw_path + '?' + canonical_query(request) + "&X-Amz-Signature=" +
+         hex_of(hmac(Algorithm::sha256, signing_key(with.secret, scope), claim->texts.front()));
 }
 
 void adopt_headers_of_url(Request& request) {

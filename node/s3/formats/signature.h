@@ -43,6 +43,18 @@ struct Claim {
 /// Reads the signature of a form's policy. The names of the `fields` are in lower case.
 [[nodiscard]] Outcome<std::optional<Claim>> claim_of_form(const Pairs& fields);
 
+/// What a new presigned URL is signed with.
+struct Presigning {
+  std::string access_key;
+  Bytes secret;
+  std::uint64_t now_ms = 0;
+  std::uint64_t seconds = 0;  ///< how long the URL is valid
+};
+
+/// Returns the path and the query of a URL that allows this request. `request` must have the header
+/// Host, and no other.
+[[nodiscard]] std::string presigned(Request request, const Presigning& with);
+
 /// Adds the headers that a presigned URL carries as parameters. Call this after claim_of().
 void adopt_headers_of_url(Request& request);
 

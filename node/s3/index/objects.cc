@@ -73,7 +73,7 @@ Outcome<Visibility> admit_visibility(Index& index, BytesView name, Visibility vi
   if (index.head().block().refuses_acls) return blocked("BlockPublicAcls");
   const auto allowed = index.permit({Action::put_object_acl, name});
   // In a public bucket, this ACL adds nothing, so only a statement that denies it counts.
-  if (index.head().is_public && (allowed || allowed.error().message.empty())) return visibility;
+  if (index.head().is_public && (allowed || lacks_only_grant(allowed.error()))) return visibility;
   if (!allowed) return std::unexpected(allowed.error());
   const auto& asker = index.asker();
   if (!asker || (index.head().format < index_format && !asker->may_upgrade)) return needs_upgrade();

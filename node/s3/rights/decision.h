@@ -58,10 +58,14 @@ struct Wish {
 };
 
 /// Decides whether the sender may do something. A statement that denies it outweighs all else.
-/// Otherwise one grant, statement or ACL must allow it. The refusal has a message only if it has a
-/// better reason than the lack of a grant.
+/// Otherwise one grant, statement or ACL must allow it.
 [[nodiscard]] Outcome<void> decide(const Sender& sender, const Wish& wish,
                                    const BucketRights& bucket);
+/// Returns true if decide() has refused only because nothing allows the wish. Such a refusal has no
+/// message yet.
+[[nodiscard]] inline bool lacks_only_grant(const Failure& failure) {
+  return failure.fault == Fault::access_denied && failure.message.empty();
+}
 
 /// Returns true if the statement may allow something to a request without a signature.
 [[nodiscard]] bool is_public(const Statement& statement);

@@ -6,6 +6,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/s3/documents/cors.h"
+#include "node/s3/formats/console_urls.h"
 #include "node/s3/rights/policy.h"
 #include "node/s3/server/errors.h"
 #include "node/s3/server/health_checks.h"
@@ -51,7 +52,11 @@ Exchange::Exchange(Context& context, Connection& connection, Request request)
       id_(to_hex(context.random.next())) {}
 
 void Exchange::start() {
-  auto target = target_of(request_, context_.domains);
+  // The console names the bucket in the path, and may use any host name.
+  const bool is_console = is_console_url(request_);
+  if (is_console) headers_ = console_headers();
+  is_allowed_page_ = is_console;
+  auto target = target_of(request_, is_console ? std::span<std::string>() : context_.domains);
   // A public object may have the path of a health check, so the check is answered by refuse().
   is_health_check_ = target && !target->is_host_style && is_health_check(request_);
   if (is_health_check_ && context_.standing() != service::Standing::serving) {
@@ -62,13 +67,14 @@ void Exchange::start() {
       if (!connection_.has_begun_answer()) refuse({Fault::slow_down});
     }));
   }
-  if (!accepts(check_host(context_, request_.header("host"))) || !accepts(target)) return;
+  if (!is_console && !accepts(check_host(context_, request_.header("host")))) return;
+  if (!accepts(target)) return;
   target_ = *std::move(target);
   if (!target_.bucket.empty() && !is_s3_bucket_name(target_.bucket)) {
     const bool creates = request_.method == "PUT" && target_.name.empty();
     return refuse({creates ? Fault::invalid_bucket_name : Fault::no_such_bucket});
   }
-  look_at_cors([this] { authorize(); });
+  is_console ? authorize() : look_at_cors([this] { authorize(); });
 }
 
 void Exchange::look_at_cors(std::move_only_function<void()> then) {
@@ -140,9 +146,16 @@ bool Exchange::accepts_claim(const std::optional<Claim>& claim) {
     return explain_mismatch(request_, bucket, secret, context_.now_ms());
   };
   auto caller = identify(context_.accounts, {"s3", connection_.from()}, *claim, explain);
+  if (is_allowed_page_ && context_.accounts.mode() == AccountsMode::off) {
+    const Bytes secret = secret_without_accounts(context_.opener.view().epoch->cluster());
+    if (!is_console_url(request_)) {
+      caller = confined_to(target_.bucket);
+    } else if (!claim->verify(secret)) {
+      caller = refusal(Fault::signature_mismatch, explain(secret));
+    }
+  }
   if (!accepts(caller)) return false;
-  const bool is_confined = is_allowed_page_ && context_.accounts.mode() == AccountsMode::off;
-  caller_ = is_confined ? confined_to(target_.bucket) : *std::move(caller);
+  caller_ = *std::move(caller);
   return true;
 }
 
@@ -306,7 +319,7 @@ void Exchange::respond(XmlWriter& xml, Pairs headers) {
 void Exchange::refuse(Failure failure, Pairs headers) {
   if (is_health_check_) return respond(health_response(request_, context_.standing()));
   // The index knows only that nothing allows the request. The caller wants to know what it lacks.
-  if (failure.fault == Fault::access_denied && failure.message.empty()) {
+  if (lacks_only_grant(failure)) {
     const Wish wish = asker_.action == Action::none ? Wish{Action::get_location}
                                                     : Wish{asker_.action, asker_.name};
     if (is_from_unnamed_page()) {

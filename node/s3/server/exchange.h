@@ -49,7 +49,7 @@ class Exchange {
   /// Returns what the index must know to decide on another wish of this request.
   [[nodiscard]] Asker asker_for(std::string_view bucket, Action action,
                                 std::string_view name) const;
-  /// Returns true if the request has the header Origin, and a CORS rule allows it.
+  /// Returns true if the console has signed the URL, or if a CORS rule allows the header Origin.
   [[nodiscard]] bool is_allowed_page() const { return is_allowed_page_; }
   [[nodiscard]] const BucketClient& bucket() const { return *bucket_; }
 

@@ -99,12 +99,8 @@ std::vector<std::string> hosts_before_proxy(const Request& request) {
 std::string url_of(const Request& request, const Target& target, bool is_encrypted) {
   const std::string scheme = lower_case(forwarded(request, "proto"));
   if (scheme == "http" || scheme == "https") is_encrypted = scheme == "https";
-  // A browser would resolve such a segment, and so ask for another name.
-  const std::string path = '/' + target.name + '/';
-  const bool has_dots = path.contains("/./") || path.contains("/../") || path.contains("//");
-  return (is_encrypted ? "https://" : "http://") + hosts_before_proxy(request).front() + '/' +
-         (target.is_host_style ? "" : target.bucket + '/') +
-         percent_encoded(target.name, has_dots ? Slashes::encoded : Slashes::kept);
+  return (is_encrypted ? "https://" : "http://") + hosts_before_proxy(request).front() +
+         url_path(target.is_host_style ? target.name : target.bucket + '/' + target.name);
 }
 
 }  // namespace coterie::s3

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string>
+
+#include "base/ids.h"
+#include "base/text/name_rules.h"
+#include "node/s3/formats/http.h"
+
+/// The console uses the S3 port through presigned URLs, which the admin port signs. So no file ever
+/// has the origin of the console. The signature of such a URL is checked even without accounts.
+namespace coterie::s3 {
+
+[[nodiscard]] inline bool is_console_url(const Request& request) {
+  return request.has_parameter("X-Amz-Algorithm") &&
+         request.parameter("X-Amz-Credential").starts_with(console_key_prefix);
+}
+
+/// Returns the secret of the console's URLs in a cluster without accounts. It must only keep out
+/// the pages of other sites, and those cannot learn the cluster's random id.
+[[nodiscard]] inline Bytes secret_without_accounts(ClusterId cluster) {
+  return to_hex(cluster);
+}
+
+/// Returns the headers of each answer to such a URL. A page of any origin may read the answer,
+/// because the signature alone gives the right. A file that is opened as a page runs no script.
+[[nodiscard]] inline Pairs console_headers() {
+  return {{"Access-Control-Allow-Origin", "*"},   {"Access-Control-Allow-Methods", "*"},
+          {"Access-Control-Allow-Headers", "*"},  {"Access-Control-Expose-Headers", "*"},
+          {"Content-Security-Policy", "sandbox"}, {"X-Content-Type-Options", "nosniff"}};
+}
+
+}  // namespace coterie::s3
