@@ -39,40 +39,16 @@ constexpr std::string_view monitor_paths[] = {
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
 /// secrets.
-constexpr std::string_view shown_fields[] = {"action",
-                                             "address",
-                                             "bucket",
-                                             "by",
-                                             "change",
-                                             "durability",
-                                             "hash",
-                                             "id",
-                                             "kind",
-                                             "lost",
-                                             "member",
-                                             "name",
-                                             "names",
-                                             "node",
-                                             "partition",
-                                             "prefix",
-                                             "r",
-                                             "replicas",
-                                             "resolver",
-                                             "role",
-                                             "sloppy",
-                                             "target",
-                                             "time_to_live_s",
-                                             "w",
-                                             "weight",
-                                             "what",
-                                             "zone",
-                                             "site",
-                                             "redis_database",
-                                             "redis_layout",
-                                             "compression",
-                                             "feed_s",
-                                             "max_bytes",
-                                             "evict"};
+constexpr std::string_view shown_fields[] = {
+    "action", "address",        "bucket",       "by",
+    "change", "durability",     "hash",         "id",
+    "kind",   "lost",           "member",       "name",
+    "names",  "node",           "partition",    "prefix",
+    "r",      "replicas",       "resolver",     "role",
+    "sloppy", "version",        "target",       "time_to_live_s",
+    "w",      "weight",         "what",         "zone",
+    "site",   "redis_database", "redis_layout", "compression",
+    "feed_s", "max_bytes",      "evict"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post &&
@@ -81,7 +57,9 @@ bool is_public(const HttpRequest& request) {
 }
 
 std::optional<Error> objection(const User& user, const HttpRequest& request) {
-  if (user.is_administrator()) return std::nullopt;
+  // The S3 port checks the user's rights when a signed URL is used.
+  const bool is_of_files = request.path == "/v1/files" || request.path.starts_with("/v1/files/");
+  if (user.is_administrator() || is_of_files) return std::nullopt;
   const auto unless = [&user](const accounts::Need& need) {
     return user.may(need) ? std::nullopt : std::optional(lacks(user, need));
   };
@@ -154,7 +132,8 @@ class Guard {
     entry.result = result_of(out);
     if (out.status == 401 || out.status == 403) {
       accounts_.audit().record_limited(entry);
-    } else if (request.is_post) {
+    } else if (request.is_post && request.path != "/v1/files/sign") {
+      // A signed request is no order yet. The S3 port records it, like those of other clients.
       accounts_.audit().record(entry);
     }
     return out;

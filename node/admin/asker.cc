@@ -64,7 +64,8 @@ Source Asker::source() {
                            Deadline deadline) { return unread(shard, std::move(asked), deadline); },
           .advise = [this] { return advise(); },
           .count_buckets = [this] { return count_buckets(); },
-          .limit_files = std::bind_front(&Asker::limit_files, this)};
+          .limit_files = std::bind_front(&Asker::limit_files, this),
+          .config = node_.config()};
 }
 
 template <class T>

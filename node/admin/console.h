@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "node/admin/http/http_server.h"
@@ -10,8 +11,9 @@ namespace coterie::admin {
 
 /// Answers a request for the web console: `/` if the client asks for HTML, or a file under
 /// `/console/`. Returns nullopt for all other requests. The files contain no cluster data, so no
-/// login is required.
-[[nodiscard]] std::optional<HttpAnswer> console_file(const HttpRequest& request);
+/// login is required. The page may also send requests to `s3_origin`, unless that is empty.
+[[nodiscard]] std::optional<HttpAnswer> console_file(const HttpRequest& request,
+                                                     const std::string& s3_origin);
 
 struct EmbeddedFile {
   std::string_view name;

@@ -14,6 +14,7 @@
 #include "node/admin/api/compact_admin.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/explain.h"
+#include "node/admin/api/files_admin.h"
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/keys_admin.h"
 #include "node/admin/api/records_admin.h"
@@ -262,6 +263,20 @@ HttpAnswer order_drain(const NodeStatus& status, const HttpRequest& request, con
   return answer_of(drain(status, request, source));
 }
 
+HttpAnswer files(const NodeStatus& status, const HttpRequest& request, const Source&) {
+  return answer_of(files_document(status.config, request));
+}
+
+HttpAnswer order_signature(const NodeStatus& status, const HttpRequest& request, const Source&) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(sign_for_console(status, request, wall_now()));
+}
+
+HttpAnswer order_link(const NodeStatus& status, const HttpRequest& request, const Source&) {
+  if (status.view == nullptr) return refusal(forming(status));
+  return answer_of(link_to_file(status, request, wall_now()));
+}
+
 struct Route {
   std::string_view path;
   std::string_view meaning;
@@ -285,6 +300,9 @@ constexpr Route all_routes[] = {
     {"/v1/explain",
      "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=", explain},
     {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},
+    {"/v1/files", "the URL of the S3 port, and the prefixes of the user's grants", files},
+    {"/v1/files/sign", "POST: signs a request to the S3 port", no_get, order_signature},
+    {"/v1/files/link", "POST: makes a link to a file that expires", no_get, order_link},
     {"/v1/handoff", "hints for owners that missed writes; POST: pause, resume, cancel", handoff,
      order_handoff},
     {"/v1/repair", "comparison and repair of copies; POST: repair, verify, cancel, pause, resume",
@@ -359,8 +377,8 @@ HttpAnswer respond(const Source& source, const HttpRequest& request) {
     const auto serve = request.is_post ? route.act : route.answer;
     return serve(*known, guarding_redis_keys(request, *known), source);
   }
-  if (auto file = console_file(request)) return *std::move(file);
-  return not_found(request.path);
+  auto file = console_file(request, files_origin(source.config, request));
+  return file ? *std::move(file) : not_found(request.path);
 }
 
 }  // namespace

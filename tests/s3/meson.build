@@ -2,7 +2,7 @@
 foreach name, suites : {
   'first_start': ['asan', 'tsan'],
   'public_certificate': 'asan',
-  'memory': [],
+  'memory': [], 'console_urls': 'asan',
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
   'readiness': 'asan', 'policies': 'asan', 'versions': 'asan', 'web': 'asan',
 }

@@ -64,7 +64,7 @@ ARROWS = {
              "node/registers", "node/rest", "node/s3", "node/first_start", "node/eviction"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": (*ADMIN, "node/service"),
-    "node/admin/api": (*ADMIN, "storage/merging"),
+    "node/admin/api": (*ADMIN, "node/s3/formats", "storage/merging"),
     "node/admin/health": ADMIN,
     "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),
     "node/admin/metrics": ADMIN,

@@ -49,6 +49,8 @@ struct Source {
   std::function<Result<std::vector<sizes::BucketCount>>()> count_buckets = {};
   /// Sets the size limit of an S3 bucket; 0 removes it. Errors: not_found.
   std::function<Result<void>(const std::string& bucket, std::uint64_t bytes)> limit_files = {};
+  /// The settings with which the node has started. Unlike `status`, they need no answer of a loop.
+  Config config = {};
 };
 
 }  // namespace coterie::admin

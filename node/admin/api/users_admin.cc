@@ -51,6 +51,8 @@ Result<std::string> export_document(const accounts::UserTable* table) {
       {{"format", 1}, {"action", "export"}, {"users", parts.size()}, {"parts", parts}});
 }
 
+}  // namespace
+
 Result<void> change_users(const accounts::Accounts& accounts, accounts::Edit edit) {
   const auto promise = std::make_shared<std::promise<Result<void>>>();
   auto outcome = promise->get_future();
@@ -62,8 +64,6 @@ Result<void> change_users(const accounts::Accounts& accounts, accounts::Edit edi
               "the owners of the system bucket did not answer in time; `cluster-admin user list` "
               "shows later whether the change was made");
 }
-
-}  // namespace
 
 const char* mode_name(AccountsMode mode) {
   if (mode == AccountsMode::off) return "off";

@@ -12,6 +12,8 @@ namespace coterie::admin {
 [[nodiscard]] Result<std::string> users_document(accounts::Accounts& accounts);
 [[nodiscard]] Result<std::string> act_on_users(accounts::Accounts& accounts,
                                                const HttpRequest& request);
+/// Applies the edit, and waits until this node knows the result.
+[[nodiscard]] Result<void> change_users(const accounts::Accounts& accounts, accounts::Edit edit);
 
 /// Returns the name of `mode` as it is written in the accounts.mode setting.
 [[nodiscard]] const char* mode_name(AccountsMode mode);
