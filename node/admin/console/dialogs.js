@@ -2,7 +2,18 @@
 
 import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
+import {clearFiles, isFilePage} from "./folders.js";
 import {clearChart, isChartPage} from "./results.js";
+
+/** Throws unless the user may see the page. Charts and files do not need the role monitor. */
+async function checkAccount() {
+  if (isChartPage()) return get("v1/records");
+  if (isFilePage()) return get("v1/files");
+  return get("v1/status").catch(async error => {
+    if (error.status !== 403 || !(await get("v1/files")).url) throw error;
+    location.hash = "#files";
+  });
+}
 
 /** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
 export function logIn({reason, isOptional}) {
@@ -14,6 +25,7 @@ export function logIn({reason, isOptional}) {
   fill(byId("source"));
   fill(byId("explanation"));
   clearChart();
+  clearFiles();
   fill(byId("log-in-error"), reason && sentence(reason));
   form.querySelector("a").hidden = !isOptional;
   form.querySelector("a").onclick = event => {
@@ -27,8 +39,7 @@ export function logIn({reason, isOptional}) {
       event.preventDefault();
       setAccount(user.value, password.value);
       try {
-        // A chart needs only the role read.
-        await get(isChartPage() ? "v1/records" : "v1/status");
+        await checkAccount();
         form.reset();
         form.hidden = true;
         resolve();

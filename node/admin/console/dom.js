@@ -1,6 +1,6 @@
 // Makes and updates elements. A string always becomes text, and never HTML.
 
-import {capitalized} from "./format.js";
+import {capitalized, visible} from "./format.js";
 
 export const byId = id => document.getElementById(id);
 
@@ -50,6 +50,11 @@ export function fill(parent, ...children) {
 export const small = (...children) => el("small", {}, children);
 export const empty = text => el("p", {class: "empty"}, text);
 export const pill = (text, tone) => el("span", {class: `pill ${tone}`}, text);
+export const plainName = name => el("span", {class: "key"}, visible(name));
+
+/** Makes a button that looks like a link. Screen readers say `spoken` in place of its label. */
+export const linkButton = (label, onclick, spoken) =>
+  el("button", {type: "button", class: "link", "aria-label": spoken, onclick}, label);
 
 /** Says that a panel has nothing to list. Without reports, the page cannot know that. */
 export const nothing = ({reports}, text) => empty(reports.length > 0 ? text : "No figures.");

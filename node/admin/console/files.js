@@ -23,7 +23,8 @@ function noteTraffic(report) {
 const publicText = ways => ways.join() === "acl" ? "public" : `public by ${ways.join(", ")}`;
 
 const bucketRow = bucket => [
-  [bucket.name, bucket.public && [" ", pill(publicText(bucket.public_by), "warning")],
+  [el("a", {href: `#files?bucket=${bucket.name}`}, bucket.name),
+    bucket.public && [" ", pill(publicText(bucket.public_by), "warning")],
     bucket.versioning === "enabled" && [" ", pill(bucket.object_lock ? "object lock" : "versions", "")]],
   count(bucket.objects),
   bytes(bucket.bytes) + (bucket.old_bytes ? ` + ${bytes(bucket.old_bytes)} old` : "")

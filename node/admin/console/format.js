@@ -22,8 +22,14 @@ export const duration = orDash(seconds => {
 });
 
 export const timeOfDay = ms => new Date(ms).toLocaleTimeString("en-GB");
+export const moment = ms => new Date(ms).toLocaleString("en-GB",
+  {dateStyle: "medium", timeStyle: "medium"});
 export const counted = (number, thing) => `${count(number)} ${thing}${number === 1 ? "" : "s"}`;
 
 /** Begins a text with a capital letter, unless it begins with the name of a node or setting. */
 export const capitalized = text =>
   (/^([0-9a-f]{8}|\w+[._-]\w)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1));
+
+/** Spells out control characters, and those that turn the direction of text and so fake a name. */
+export const visible = name => name.replace(/[\p{Cc}\p{Bidi_Control}]/gu,
+  char => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);

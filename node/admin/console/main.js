@@ -8,6 +8,7 @@ import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
 import {showFeeds} from "./feeds.js";
 import {showFiles} from "./files.js";
+import {clearFiles, isFilePage, updateFiles} from "./folders.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
@@ -36,6 +37,7 @@ let isFrozen = false;
 let endPause = () => {};
 
 const isLoggingIn = () => !byId("log-in").hidden;
+const isClusterPage = () => !isChartPage() && !isFilePage();
 
 function colorOf(node) {
   if (!colorByNode.has(node.id)) colorByNode.set(node.id, `color${colorByNode.size % NODE_COLORS}`);
@@ -136,15 +138,28 @@ async function updateChartPage() {
   showAccount(account);
 }
 
+async function updateFilePage() {
+  const account = await get("v1/whoami");
+  await updateFiles(account);
+  if (isLoggingIn() || !isFilePage()) return;
+  byId("browser").hidden = false;
+  fill(byId("source"), account.user);
+  showAccount(account);
+}
+
 /** Leaves the page that was shown. The password stays, because the browser loads nothing. */
 function turnPage() {
-  byId("other-page").href = isChartPage() ? "#" : "#charts";
-  fill(byId("other-page"), isChartPage() ? "Cluster" : "Charts");
-  byId(isChartPage() ? "cluster" : "charts").hidden = true;
+  const [id, href] = isChartPage() ? ["charts", "#charts"]
+    : isFilePage() ? ["browser", "#files"] : ["cluster", "#"];
+  for (const page of document.querySelectorAll(`main:not(#${id})`)) page.hidden = true;
+  for (const link of byId("pages").children) {
+    link.ariaCurrent = link.getAttribute("href") === href ? "page" : null;
+  }
   byId("freeze").hidden = true;
   shownView = null;
   setFrozen(false);
   clearChart();
+  clearFiles();
   endPause();
 }
 
@@ -153,12 +168,12 @@ async function keepUpdating() {
   for (;;) {
     const address = location.hash;
     try {
-      if (!isLoggingIn() && isChartPage()) {
+      if (!isLoggingIn() && !isClusterPage()) {
         history.addGap(Date.now() / 1000);
-        await updateChartPage();
+        await (isChartPage() ? updateChartPage() : updateFilePage());
       } else if (!isLoggingIn()) {
         view = await fetchView(view);
-        if (!isLoggingIn() && !isChartPage()) show(isFrozen ? shownView : view);
+        if (!isLoggingIn() && isClusterPage()) show(isFrozen ? shownView : view);
       }
       byId("gone").hidden = true;
     } catch (error) {

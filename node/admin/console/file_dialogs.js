@@ -1,0 +1,157 @@
+// What a user can do with one file or folder: download it, link to it, see its versions, delete it.
+
+import {post} from "./api.js";
+import {byId, el, empty, fill, linkButton, pill, plainName, sentence, small, table} from "./dom.js";
+import {bytes, count, counted, moment} from "./format.js";
+import {addJobs} from "./jobs.js";
+import {S3Refusal, reasonOf, s3} from "./s3.js";
+import {bringBack, deleteFile, deleteFolder} from "./s3_changes.js";
+import {listFiles, listVersions} from "./s3_listings.js";
+
+const LINK_TIMES = {"10 minutes": 600, "1 hour": 3600, "1 day": 86400, "7 days": 604800};
+// The browser can resume a broken download for this long.
+const DOWNLOAD_S = 3600;
+const FRAME_MS = 120000;
+
+const dialog = byId("file-dialog");
+
+/**
+ * Opens the dialog. If there is a `label`, its button calls `act`, and the dialog closes when that
+ * has succeeded, unless it `stays`. Returns a function that runs any action and shows its error.
+ */
+function open({title, body, label, act, stays}) {
+  const error = el("p", {class: "bad", role: "alert"});
+  const button = label && el("button", {class: "primary"}, label);
+  const form = el("form", {autocomplete: "off", autocapitalize: "off", spellcheck: "false"},
+    el("h2", {id: "file-title"}, title), body, error, el("div", {class: "buttons"},
+      el("button", {type: "button", onclick: () => dialog.close()}, "Close"), button));
+  const attempt = action => {
+    fill(error);
+    return action().catch(failure => fill(error, sentence(reasonOf(failure))));
+  };
+  form.onsubmit = async event => {
+    event.preventDefault();
+    button.disabled = true;
+    await attempt(async () => {
+      await act();
+      if (!stays && form.isConnected) dialog.close();
+    });
+    button.disabled = false;
+  };
+  dialog.replaceChildren(form);
+  if (!dialog.open) dialog.showModal();
+  return attempt;
+}
+
+/** Makes a link only if it works, because its holder could do nothing about a refusal. */
+async function linkTo(target, seconds, version) {
+  const query = version ? {versionId: version} : {};
+  await s3({...target, method: "HEAD", query}).catch(async error => {
+    // The answer to HEAD has no message.
+    if (!(error instanceof S3Refusal)) throw error;
+    await s3({...target, method: "GET", query, headers: {Range: "bytes=0-0"}});
+  });
+  return post("v1/files/link", {...target, seconds, version});
+}
+
+// In a frame, an error cannot replace the console, and the sandbox lets no page run.
+async function save(target, version) {
+  const {url} = await linkTo(target, DOWNLOAD_S, version);
+  const frame = el("iframe", {hidden: "", sandbox: "allow-downloads", src: url});
+  document.body.append(frame);
+  setTimeout(() => frame.remove(), FRAME_MS);
+}
+
+export const download = ({bucket}, {name}) => save({bucket, name}).catch(error => open({
+  title: "The download has failed",
+  body: [plainName(name), el("p", {class: "bad"}, sentence(reasonOf(error)))],
+}));
+
+export function askForLink({bucket}, {name}) {
+  const time = el("select", {}, Object.entries(LINK_TIMES).map(([words, seconds]) =>
+    el("option", {value: seconds, selected: seconds === 3600 && ""}, words)));
+  const result = el("div", {"aria-live": "polite"});
+  time.onchange = () => fill(result);
+  const act = async () => {
+    const {url, expires_ms} = await linkTo({bucket, name}, Number(time.value));
+    const field = el("input", {readonly: "", value: url, "aria-label": "Link"});
+    // Without https, a page has no navigator.clipboard.
+    const copy = ({target}) => {
+      field.select();
+      if (document.execCommand("copy")) fill(target, "Copied");
+    };
+    const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
+    result.replaceChildren(
+      el("div", {class: "row"}, field, el("button", {type: "button", onclick: copy}, "Copy")),
+      small(`The link ends on ${moment(expires_ms)}.`),
+      el("p", {class: "warning"}, isLocal
+        && sentence("This address works only on your own computer. `s3.url` sets another one.")));
+    field.select();
+  };
+  open({title: "Link to a file", label: "Make link", act, stays: true, body: [plainName(name),
+    el("p", {}, "Anybody who has the link can download the file, as long as you may read it."),
+    el("label", {}, "Valid for", time), result]});
+}
+
+export function showVersions({bucket, onChange}, {name}) {
+  const target = {bucket, name};
+  const list = el("div", {}, empty("Reading…"));
+  const attempt = open({title: "Versions", body: [plainName(name), list]});
+  const restore = file => {
+    addJobs([{verb: "Bringing back", name, size: file.size, onEnd: onChange,
+      work: job => bringBack(job, target, file)}]);
+    dialog.close();
+  };
+  const row = file => [
+    [moment(file.timeMs), file.isLatest && [" ", pill("latest", "")]],
+    file.isDeleted ? "deleted" : bytes(file.size),
+    !file.isDeleted && [linkButton("Download", () => attempt(() => save(target, file.version))),
+      !file.isLatest && linkButton("Bring back", () => restore(file))],
+  ];
+  const read = (known, from) => attempt(async () => {
+    const {entries, next} = await listVersions(target, from);
+    const all = [...known, ...entries];
+    fill(list, table({Written: "words", Size: "number", "": "actions"}, all.map(row)),
+      next && linkButton("Show more", () => read(all, next)),
+      small("Bring back writes a copy of a version. All versions stay."));
+  });
+  read([]);
+}
+
+const afterDelete = ({versioning}, it) => (versioning === "Enabled"
+  ? `The bucket keeps versions, so you can bring ${it} back.`
+  : el("span", {class: "warning"}, versioning === "" ? "You cannot undo this."
+    : "You may not be able to undo this."));
+
+export function askToDeleteFile({bucket, settings, onChange}, file) {
+  const act = () => deleteFile(bucket, file).finally(onChange).catch(error => {
+    if (error.code !== "PreconditionFailed") throw error;
+    throw new S3Refusal(412, "", "the file has changed since it was listed, so it was not deleted");
+  });
+  open({title: "Delete this file?", label: "Delete", act,
+    body: [plainName(file.name), el("p", {}, afterDelete(settings, "it"))]});
+}
+
+export function askToDeleteFolder({bucket, settings, onChange}, {name: prefix}) {
+  const contents = el("p", {}, "Counting its files…");
+  const act = async () => addJobs([{verb: "Deleting", name: prefix, onEnd: onChange,
+    work: job => deleteFolder(job, {bucket, prefix})}]);
+  const attempt = open({title: "Delete this folder with all its files?", label: "Delete", act,
+    body: [plainName(prefix), contents, el("p", {}, afterDelete(settings, "them"))]});
+  attempt(async () => {
+    const {entries, next} = await listFiles({bucket, prefix});
+    const files = entries.filter(file => file.size > 0 || !file.name.endsWith("/"));
+    fill(contents, next ? `It has more than ${count(files.length)} files.`
+      : `It has ${counted(files.length, "file")}.`);
+  });
+}
+
+/** Asks for a name, and creates a folder. Outside of buckets, it creates a bucket. */
+export function askForNew({bucket, prefix, onChange}) {
+  const field = el("input", {required: "", pattern: "[^\\/]+", title: "A name without slashes"});
+  // A folder is an empty object whose name ends with a slash.
+  const act = () => s3({method: "PUT", bucket: bucket || field.value,
+    name: bucket && `${prefix}${field.value}/`}).finally(onChange);
+  open({title: bucket ? "New folder" : "New bucket", label: "Create", act,
+    body: el("label", {}, "Name", field)});
+}
