@@ -1,17 +1,22 @@
 // usage: node browser.js CHROMIUM
-// Reads lines of JSON like ["step", argument, ...]. Answers each with a list of failures.
+// Reads lines of JSON like ["step", argument, ...]. Answers each with [failures, result].
 
 import {createInterface} from "node:readline";
 import {chromium} from "playwright-core";
-import * as steps from "./steps.js";
+import * as fileSteps from "./file_steps.js";
+import * as pageSteps from "./steps.js";
 
+const steps = {...pageSteps, ...fileSteps};
 const browser = await chromium.launch({
   executablePath: process.argv[2],
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
     "--disable-component-update", "--disable-sync", "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
 });
-const page = await browser.newPage({viewport: {width: 1440, height: 900}});
+// The certificates of the tests come from an authority that the browser does not know.
+const context = await browser.newContext({viewport: {width: 1440, height: 900},
+  ignoreHTTPSErrors: true});
+const page = await context.newPage();
 page.setDefaultTimeout(60000);
 
 // The page updates five times as often, so that the tests wait less.
@@ -23,18 +28,20 @@ await page.addInitScript(() => {
 const failures = [];
 page.on("pageerror", error => failures.push(error.stack));
 page.on("console", message => {
-  // Requests are expected to fail before a log-in, and after a node was killed.
-  const isExpected = message.location().url.includes("/v1/");
+  // Requests are expected to fail before a log-in, and after a node was killed. The S3 port
+  // refuses some requests on purpose.
+  const isExpected = /\/v1\/|X-Amz-Signature=/.test(message.location().url);
   if (message.type() === "error" && !isExpected) failures.push(message.text());
 });
 
 for await (const line of createInterface({input: process.stdin})) {
   const [step, ...values] = JSON.parse(line);
+  let result = null;
   try {
-    await steps[step](page, ...values);
+    result = await steps[step](page, ...values);
   } catch (error) {
     failures.push(error.stack, await page.innerText("body"));
   }
-  console.log(JSON.stringify(failures.splice(0)));
+  console.log(JSON.stringify([failures.splice(0), result]));
 }
 await browser.close();

@@ -4,9 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
-import shutil
 import socket
-import subprocess
 import sys
 import threading
 import unittest
@@ -18,7 +16,8 @@ import redis
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from cluster import ADMIN, BUILD, COTERIE, Cluster, run, wait_until  # noqa: E402
+from cluster import ADMIN, COTERIE, Cluster, wait_until  # noqa: E402
+from in_chromium import InChromium, output, url_of  # noqa: E402
 from redis_cluster import SETTINGS, RedisCluster  # noqa: E402
 
 KEY_WITH_MARKUP = '<b id="markup">a+b&c=%20 ü</b>'
@@ -28,18 +27,8 @@ NEW_YEAR = 1767225600
 PASSWORD = "pässword: for tests"
 
 
-def output(*command, **options):
-    code, out, errors = run(command, **options)
-    assert code == 0, f"{command}: {out}{errors}"
-    return out
-
-
 def admin(peer, *words):
     return json.loads(output(ADMIN, *words, "--json", "--node", peer.address("admin")))
-
-
-def url_of(peer):
-    return f"http://{peer.address('admin')}/"
 
 
 @contextlib.contextmanager
@@ -64,26 +53,7 @@ def hot_key(port, key):
         writer.join()
 
 
-class Console(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        chromium = shutil.which("chromium")
-        assert chromium, "chromium is not on the PATH; `tests/setup full` installs it"
-        directory = os.path.join(BUILD, "tests/console/node")
-        shutil.copytree(HERE, directory, dirs_exist_ok=True)
-        output("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
-               cwd=directory)
-        cls.browser = cls.enterClassContext(subprocess.Popen(
-            ["node", "browser.js", chromium], cwd=directory, text=True, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE))
-
-    def user(self, *step):
-        """Runs a function of steps.js."""
-        print(json.dumps(step), file=self.browser.stdin, flush=True)
-        failures = json.loads(self.browser.stdout.readline())
-        if failures:
-            self.fail("\n".join(failures))
-
+class Console(InChromium):
     def test_the_arithmetic(self):
         output("node", os.path.join(HERE, "figures_test.js"))
 

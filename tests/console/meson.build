@@ -1,1 +1,2 @@
-process_tests += [['console', files('console_test.py'), {}]]
+process_tests += [['console', files('console_test.py'), {}],
+                  ['console files', files('files_test.py'), {}]]

@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 
 const button = (page, name) => page.getByRole("button", {name, exact: true});
 
-export const opens = (page, url) => page.goto(url);
+export async function opens(page, url) {
+  await page.goto(url);
+}
 
 export const sees = (page, selector, pattern = "") =>
   page.locator(selector, {hasText: new RegExp(pattern)}).first().waitFor();
@@ -34,7 +36,9 @@ export const follows = (page, name) => page.getByRole("link", {name, exact: true
 
 export const choosesBucket = (page, name) => page.locator("#choice select").selectOption(name);
 
-export const reloads = page => page.reload();
+export async function reloads(page) {
+  await page.reload();
+}
 
 export const clicksHotKey = (page, key) => button(page.locator("#hot-keys"), key).click();
 

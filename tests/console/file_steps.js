@@ -1,0 +1,118 @@
+// The things that a user does in the browser of files, or expects to see there.
+
+import assert from "node:assert/strict";
+import {createHash} from "node:crypto";
+import {readFile} from "node:fs/promises";
+import {follows, misses, presses, sees} from "./steps.js";
+
+const dialog = page => page.locator("#file-dialog");
+
+/** Waits until the listing has exactly these names. */
+export const seesNames = (page, ...names) => page.waitForFunction(wanted =>
+  JSON.stringify([...document.querySelectorAll("#folder .key")].map(name => name.textContent))
+    === wanted, JSON.stringify(names)).then(() => null);
+
+export const countsNames = (page, number) => page.waitForFunction(wanted =>
+  document.querySelectorAll("#folder .key").length === wanted, number).then(() => null);
+
+export const searches = (page, text) => page.getByLabel("Search").fill(text);
+
+export const showsDeletedFiles = page => page.getByLabel("Show deleted files").check();
+
+export async function chooses(page, label, ...paths) {
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), presses(page, label)]);
+  await chooser.setFiles(paths);
+}
+
+/** Drops files and folders as the desktop does. */
+export async function drops(page, ...files) {
+  const session = await page.context().newCDPSession(page);
+  for (const type of ["dragEnter", "dragOver", "drop"]) {
+    await session.send("Input.dispatchDragEvent",
+      {type, x: 700, y: 600, data: {items: [], files, dragOperationsMask: 1}});
+  }
+}
+
+export async function creates(page, label, name) {
+  await presses(page, label);
+  await dialog(page).getByLabel("Name").fill(name);
+  await presses(page, "Create");
+}
+
+export async function createsAndOpensBucket(page, name) {
+  await creates(page, "New bucket", name);
+  await follows(page, name);
+}
+
+async function saved(page, start) {
+  const [download] = await Promise.all([page.waitForEvent("download"), start()]);
+  const md5 = createHash("md5").update(await readFile(await download.path())).digest("hex");
+  return [download.suggestedFilename(), md5];
+}
+
+/** Returns the name and the MD5 of the saved file. */
+export const downloads = (page, name) => saved(page, () => presses(page, `Download ${name}`));
+
+export const downloadsVersion = (page, row) => saved(page, () =>
+  dialog(page).locator("tbody tr").nth(row).getByRole("button", {name: "Download"}).click());
+
+export const bringsBack = (page, row) =>
+  dialog(page).locator("tbody tr").nth(row).getByRole("button", {name: "Bring back"}).click();
+
+/** Returns the link. */
+export async function makesLink(page, name, time) {
+  await presses(page, `Link ${name}`);
+  await dialog(page).getByLabel("Valid for").selectOption(time);
+  await presses(page, "Make link");
+  const link = await dialog(page).getByLabel("Link", {exact: true}).inputValue();
+  await presses(page, "Close");
+  return link;
+}
+
+export async function deletes(page, name, warning) {
+  await presses(page, `Delete ${name}`);
+  await sees(page, "#file-dialog", warning);
+  await presses(page, "Delete");
+}
+
+export async function closesDialog(page) {
+  await presses(page, "Close");
+  await misses(page, "#file-dialog");
+}
+
+/** Holds back the requests whose URLs have this text, until `letsGo`. */
+export const holdsBack = (page, text) => page.route(url => url.href.includes(text), () => {});
+
+export const letsGo = page => page.unrouteAll({behavior: "ignoreErrors"});
+
+/** Breaks the connection of the next request whose URL has this text. */
+export const loses = (page, text) =>
+  page.route(url => url.href.includes(text), route => route.abort(), {times: 1});
+
+export async function seesProgress(page, least, most) {
+  await page.waitForFunction(share => document.querySelector("#jobs progress")?.value > share, least);
+  assert.ok(await page.locator("#jobs progress").evaluate(bar => bar.value) < most);
+}
+
+async function inNewTab(page, use) {
+  const tab = await page.context().newPage();
+  try {
+    return await use(tab);
+  } finally {
+    await tab.close();
+  }
+}
+
+/** Clicks a link on a page of another site, as the reader of a message would. */
+export const followsLinkElsewhere = (page, link) => inNewTab(page, async tab => {
+  await tab.setContent("<a>file</a>");
+  await tab.locator("a").evaluate((element, href) => (element.href = href), link);
+  return saved(tab, () => tab.click("a"));
+});
+
+/** Opens an uploaded page, and returns its title once that is not "waiting". */
+export const visits = (page, url) => inNewTab(page, async tab => {
+  await tab.goto(url);
+  while (await tab.title() === "waiting") await tab.waitForTimeout(50);
+  return tab.title();
+});
