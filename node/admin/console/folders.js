@@ -168,20 +168,30 @@ function openFolder() {
   if (access.url) read(folder);
 }
 
-/** Forgets all names, for example before another user logs in. Jobs go on. */
-export function clearFiles() {
+/** Leaves the folder that was shown, and opens the one in the address. Jobs go on. */
+export function turnFolder() {
   folder = null;
   clearTimeout(typing);
   byId("file-dialog").close();
   fill(byId("folder"));
+  if (access && isFilePage()) openFolder();
 }
 
-/** Opens the folder in the address, unless it is open. Throws if the node wants a log-in. */
+/** Forgets all names, before another user logs in. */
+export function clearFiles() {
+  access = null;
+  turnFolder();
+}
+
+/** Asks the node where the S3 port is. Throws if it does not answer, or wants a log-in. */
 export async function updateFiles(account) {
-  if (account.user !== user) clearJobs();
+  if (account.user !== user) {
+    clearJobs();
+    clearFiles();
+  }
   user = account.user;
-  if (!folder) access = await get("v1/files");
-  if (!folder && isFilePage()) openFolder();
+  access = await get("v1/files");
+  if (!folder) turnFolder();
 }
 
 function uploadInto({bucket, prefix}, chosen) {

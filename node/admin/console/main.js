@@ -8,7 +8,7 @@ import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
 import {showFeeds} from "./feeds.js";
 import {showFiles} from "./files.js";
-import {clearFiles, isFilePage, updateFiles} from "./folders.js";
+import {isFilePage, turnFolder, updateFiles} from "./folders.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
@@ -159,7 +159,7 @@ function turnPage() {
   shownView = null;
   setFrozen(false);
   clearChart();
-  clearFiles();
+  turnFolder();
   endPause();
 }
 
