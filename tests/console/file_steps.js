@@ -1,4 +1,4 @@
-// The things that a user does in the browser of files, or expects to see there.
+// The things that a user does in the file browser, or expects to see there.
 
 import assert from "node:assert/strict";
 import {createHash} from "node:crypto";
@@ -69,11 +69,14 @@ export async function makesLink(page, name, time) {
   return link;
 }
 
-export async function deletes(page, name, warning) {
-  await presses(page, `Delete ${name}`);
-  await sees(page, "#file-dialog", warning);
-  await presses(page, "Delete");
+/** Presses a button, reads the question, and answers with the button `answer`. */
+export async function confirms(page, label, question, answer) {
+  await presses(page, label);
+  await sees(page, "#file-dialog[open]", question);
+  await presses(page, answer);
 }
+
+export const deletes = (page, name, warning) => confirms(page, `Delete ${name}`, warning, "Delete");
 
 export async function closesDialog(page) {
   await presses(page, "Close");
@@ -85,9 +88,13 @@ export const holdsBack = (page, text) => page.route(url => url.href.includes(tex
 
 export const letsGo = page => page.unrouteAll({behavior: "ignoreErrors"});
 
-/** Breaks the connection of the next request whose URL has this text. */
-export const loses = (page, text) =>
-  page.route(url => url.href.includes(text), route => route.abort(), {times: 1});
+/** Breaks the connections of the next requests whose URLs have this text. */
+export const loses = (page, text, times = 1) =>
+  page.route(url => url.href.includes(text), route => route.abort(), {times});
+
+/** The same, but the node gets the request, without its body. */
+export const losesAnswer = (page, text) => page.route(url => url.href.includes(text),
+  route => route.fetch().then(() => route.abort()), {times: 1});
 
 export async function seesProgress(page, least, most) {
   await page.waitForFunction(share => document.querySelector("#jobs progress")?.value > share, least);
@@ -113,6 +120,6 @@ export const followsLinkElsewhere = (page, link) => inNewTab(page, async tab => 
 /** Opens an uploaded page, and returns its title once that is not "waiting". */
 export const visits = (page, url) => inNewTab(page, async tab => {
   await tab.goto(url);
-  while (await tab.title() === "waiting") await tab.waitForTimeout(50);
+  await tab.waitForFunction(() => document.title !== "waiting");
   return tab.title();
 });

@@ -1,4 +1,4 @@
-"""The console's browser of files in Chromium, with real nodes."""
+"""The console's file browser in Chromium, with real nodes."""
 
 import hashlib
 import os
@@ -85,7 +85,7 @@ class Files(InChromium):
         self.user("chooses", "Upload files", self.local("cat.png", noise(12 * MIB)))
         self.user("sees", "#jobs", "a file with this name exists")
         self.assertEqual(self.get("new/cat.png"), b"cat")
-        self.user("presses", "Replace")
+        self.user("confirms", "Replace…", "Replace 1 file.photos/new/cat.png", "Replace")
         self.user("sees", "#folder tr", "cat.png12.6 MB")
 
         self.local("tree/a/b", b"deep")
@@ -97,8 +97,9 @@ class Files(InChromium):
         self.user("fitsOnAPhone")
         self.user("followsTheTheme")
 
+        self.user("presses", "Delete cat.png")
         self.put("new/cat.png", b"what somebody else has written meanwhile")
-        self.user("deletes", "cat.png", "You cannot undo this")
+        self.user("presses", "Delete")
         self.user("sees", "#file-dialog .bad", "has changed since it was listed")
         self.user("closesDialog")
         self.user("follows", "photos")
@@ -116,6 +117,7 @@ class Files(InChromium):
         self.user("chooses", "Upload files", path)
         self.user("seesProgress", 0.4, 0.5)
         self.user("presses", "Cancel")
+        self.user("sees", "#jobs-now", "1 cancelled")
         wait_until(lambda: "Uploads" not in self.s3.list_multipart_uploads(Bucket="photos"),
                    "the upload is aborted")
         self.user("letsGo")
@@ -125,7 +127,13 @@ class Files(InChromium):
         self.assertEqual(self.user("downloads", "large"), ["large", md5(data)])
         self.user("chooses", "Upload files", path)
         self.user("sees", "#jobs", "a file with this name exists")
-        self.user("presses", "Dismiss")
+        self.user("losesAnswer", "/photos/lost?")
+        self.user("chooses", "Upload files", self.local("lost", b""))
+        self.user("sees", "#jobs", "an answer was lost")
+        self.user("confirms", "Replace all…", "2 files.photos/largephotos/lost", "Replace")
+        self.user("sees", "#jobs-now", "^2 done$")
+        self.user("deletes", "lost", "")
+        self.user("seesNames", "large")
 
     def use_odd_names(self):
         odd = {MARKUP: MARKUP, "..": "..", " two  spaces ": " two  spaces ",
@@ -159,8 +167,14 @@ class Files(InChromium):
         self.user("searches", "22")
         self.user("countsNames", 10)
         self.user("follows", "photos")
+        # A delete that is repeated later leaves what was written since the confirmation.
+        self.user("loses", "delete=", 8)
         self.user("deletes", "many/", "more than 200 files")
-        self.user("seesNames", "..", "large")
+        self.user("sees", "#jobs .bad", "Deleting has failed")
+        self.put("many/later")
+        self.user("presses", "Try again")
+        self.user("sees", "#jobs-now", "^1 done$")
+        self.assertEqual(self.names(), ["..", "large", "many/later"])
 
     def bring_back(self):
         self.s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
@@ -168,7 +182,7 @@ class Files(InChromium):
             self.put(MARKUP, data, ContentType="text/" + data.decode())
         self.put(MARKUP + " and more")
         self.user("searches", "<")
-        self.user("deletes", MARKUP, "you can bring it back")
+        self.user("deletes", MARKUP, "you can bring files back")
         self.user("seesNames", MARKUP + " and more")
         self.user("showsDeletedFiles")
         self.user("presses", "Versions " + MARKUP)
@@ -176,11 +190,19 @@ class Files(InChromium):
         self.user("fitsOnAPhone")
         self.assertEqual(self.user("downloadsVersion", 1)[1], md5(b"second"))
         self.user("bringsBack", 2)
-        self.user("sees", "#folder tr", "5 BD?")
+        self.user("sees", "#folder tr", "`5 B")
         found = self.s3.get_object(Bucket="photos", Key=MARKUP)
         self.assertEqual((found["Body"].read(), found["ContentType"]), (b"first", "text/first"))
         self.user("follows", "Cluster")
         self.user("sees", "#files tr", "photos versions")
+        self.user("follows", "photos")
+        self.user("presses", "Versions " + MARKUP)
+        self.s3.put_bucket_versioning(Bucket="photos",
+                                      VersioningConfiguration={"Status": "Suspended"})
+        self.user("bringsBack", 2)
+        self.user("sees", "#file-dialog .warning", "lost for good")
+        self.user("presses", "Replace")
+        self.user("sees", "#folder tr", "`6 B")
 
     def test_with_accounts_and_tls(self):
         self.start(peers=1, accounts=True, tls=True)
@@ -195,6 +217,7 @@ class Files(InChromium):
         self.user("opens", page)
         self.user("logsIn", "ann", PASSWORD)
         self.user("seesNames", "photos")
+        self.user("opens", page + "#")  # leads back, because ann may not see the cluster
         self.user("follows", "photos")
         self.user("follows", "home/ann/")
         intruder = INTRUDER.replace("CONSOLE", page).encode()
@@ -220,9 +243,7 @@ class Files(InChromium):
         self.user("sees", "#jobs .bad", "bob lacks the role write")
         self.assertEqual(self.names(), ["home/ann/page.html", "home/bob/diary"])
 
-        self.user("loses", "max-buckets")
-        self.user("loses", "max-buckets")
-        self.user("loses", "max-buckets")
+        self.user("loses", "max-buckets", 3)
         self.user("follows", "Buckets")
         self.user("sees", "#folder", "does not answer.*forward that port.*s3.url")
 

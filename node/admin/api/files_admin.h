@@ -5,7 +5,7 @@
 #include "node/admin/api/source.h"
 #include "node/admin/http/http_server.h"
 
-/// The handlers below /v1/files, for the console's browser of files. They only sign URLs. The S3
+/// The handlers below /v1/files, for the console's file browser. They only sign URLs. The S3
 /// port moves the bytes, and checks the user's rights when a URL is used.
 namespace coterie::admin {
 

@@ -2,18 +2,22 @@
 
 import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
-import {clearFiles, isFilePage} from "./folders.js";
+import {clearFiles, isFilePage, noteUser} from "./folders.js";
 import {clearChart, isChartPage} from "./results.js";
 
-/** Throws unless the user may see the page. Charts and files do not need the role monitor. */
-async function checkAccount() {
-  if (isChartPage()) return get("v1/records");
-  if (isFilePage()) return get("v1/files");
-  return get("v1/status").catch(async error => {
-    if (error.status !== 403 || !(await get("v1/files")).url) throw error;
-    location.hash = "#files";
-  });
+/** Leads a user without the role monitor to the files. Returns false if that is no help. */
+export async function turnsToFiles(error) {
+  if (error.status !== 403 || isChartPage() || isFilePage()) return false;
+  const {url} = await get("v1/files").catch(() => ({}));
+  if (url) location.replace("#files");
+  return Boolean(url);
 }
+
+/** Throws unless the user may see the page. Charts and files do not need the role monitor. */
+const checkAccount = () =>
+  get(isChartPage() ? "v1/records" : isFilePage() ? "v1/files" : "v1/status").catch(async error => {
+    if (!await turnsToFiles(error)) throw error;
+  });
 
 /** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
 export function logIn({reason, isOptional}) {
@@ -37,6 +41,7 @@ export function logIn({reason, isOptional}) {
   return new Promise(resolve => {
     form.onsubmit = async event => {
       event.preventDefault();
+      noteUser(user.value);
       setAccount(user.value, password.value);
       try {
         await checkAccount();

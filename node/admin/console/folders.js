@@ -3,7 +3,8 @@
 import {get} from "./api.js";
 import {filesOfDrop, filesOfInput} from "./chosen_files.js";
 import {byId, el, empty, fill, linkButton, pill, plainName, sentence, small, table} from "./dom.js";
-import * as dialogs from "./file_dialogs.js";
+import * as actions from "./file_actions.js";
+import {closeDialog} from "./file_dialog.js";
 import {bytes, moment, visible} from "./format.js";
 import {addJobs, clearJobs, refuseJobs} from "./jobs.js";
 import {NoAnswer, reasonOf} from "./s3.js";
@@ -48,15 +49,15 @@ function entryRow(shown, entry) {
     `${label} ${visible(name)}`);
   if (entry.isFolder) {
     return [nameLink(linkWithin(shown, entry.name), name), null, null,
-      action("Delete", dialogs.askToDeleteFolder)];
+      action("Delete", actions.askToDeleteFolder)];
   }
-  const versions = shown.settings.versioning !== "" && action("Versions", dialogs.showVersions);
+  const versions = shown.settings.versioning !== "" && action("Versions", actions.showVersions);
   if (entry.isDeleted) {
     return [el("s", {class: "faint"}, plainName(name)), "deleted", moment(entry.timeMs), versions];
   }
   return [plainName(name), bytes(entry.size), moment(entry.timeMs),
-    [action("Download", dialogs.download), action("Link", dialogs.askForLink), versions,
-      action("Delete", dialogs.askToDeleteFile)]];
+    [action("Download", actions.download), action("Link", actions.askForLink), versions,
+      action("Delete", actions.askToDeleteFile)]];
 }
 
 function failure(shown) {
@@ -80,7 +81,7 @@ function failure(shown) {
 function contents(shown) {
   const {bucket, prefix, search, next, error} = shown;
   if (!shown.entries) return error ? failure(shown) : empty("Reading…");
-  // An empty object with the name of the folder only keeps the folder in being.
+  // An empty object with the name of the folder only marks the folder.
   const entries = shown.entries.filter(entry => entry.name !== prefix || entry.size > 0);
   const none = search ? "No name begins like this." : bucket
     ? "This folder is empty. Drop files here to upload them." : "You have no buckets yet.";
@@ -93,7 +94,6 @@ function contents(shown) {
     // A policy can open a bucket that the list leaves out.
     !bucket && search && entries.length === 0 && el("p", {class: "links"},
       el("a", {href: linkTo({bucket: search})}, "Open the bucket with this name")),
-    error && failure(shown),
     next && el("p", {class: "links"}, el("button", {onclick: () => readMore(shown)}, "Show more")),
   ];
 }
@@ -136,12 +136,9 @@ async function read(shown) {
   if (reading === shown.readings) show(Object.assign(shown, found));
 }
 
-async function readMore(shown) {
-  const reading = ++shown.readings;
-  const page = await readPage(shown, shown.next).catch(error => ({error}));
-  if (reading !== shown.readings) return;
-  show(Object.assign(shown, page.error ? page : {entries: shown.entries.concat(page.entries),
-    next: page.next, pages: shown.pages + 1, error: null}));
+function readMore(shown) {
+  ++shown.pages;
+  read(shown);
 }
 
 // Many uploads may end in one second. They share one reading, and readings do not overlap.
@@ -172,7 +169,8 @@ function openFolder() {
 export function turnFolder() {
   folder = null;
   clearTimeout(typing);
-  byId("file-dialog").close();
+  closeDialog();
+  if (byId("folder").contains(document.activeElement)) byId("folder-path").focus();
   fill(byId("folder"));
   if (access && isFilePage()) openFolder();
 }
@@ -183,21 +181,24 @@ export function clearFiles() {
   turnFolder();
 }
 
+/** Cancels the jobs of any other user, so that they do not go on with this user's rights. */
+export function noteUser(name) {
+  if (name === user) return;
+  user = name;
+  clearJobs();
+  clearFiles();
+}
+
 /** Asks the node where the S3 port is. Throws if it does not answer, or wants a log-in. */
-export async function updateFiles(account) {
-  if (account.user !== user) {
-    clearJobs();
-    clearFiles();
-  }
-  user = account.user;
+export async function updateFiles() {
   access = await get("v1/files");
   if (!folder) turnFolder();
 }
 
 function uploadInto({bucket, prefix}, chosen) {
   addJobs(chosen.map(({file, path}) => ({
-    verb: "Uploading", name: prefix + path, size: file.size, mayReplace: true, onEnd: refreshSoon,
-    work: job => upload(job, {bucket, name: prefix + path}, file),
+    verb: "Uploading", bucket, name: prefix + path, size: file.size, mayReplace: true,
+    onEnd: refreshSoon, work: job => upload(job, {bucket, name: prefix + path}, file),
   })));
 }
 
@@ -221,7 +222,7 @@ function search() {
 
 fields.upload.onclick = () => choose({});
 fields.upload_folder.onclick = () => choose({webkitdirectory: ""});
-fields.create.onclick = () => dialogs.askForNew(folder);
+fields.create.onclick = () => actions.askForNew(folder);
 fields.deleted.onchange = search;
 fields.search.oninput = () => {
   clearTimeout(typing);

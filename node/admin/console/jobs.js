@@ -1,6 +1,7 @@
 // The uploads and other long changes of files: their queue, and the panel that shows them.
 
 import {bar, byId, el, fill, plainName, sentence, small} from "./dom.js";
+import {openDialog} from "./file_dialog.js";
 import {bytes, count, counted} from "./format.js";
 import {reasonOf} from "./s3.js";
 
@@ -14,6 +15,7 @@ let waiting = [];
 const running = new Set();
 let failed = [];
 let finished = 0;
+let cancelled = 0;
 let refusal = null;
 let isRedrawDue = false;
 
@@ -41,7 +43,8 @@ async function run(job) {
     await job.work(job);
     ++finished;
   } catch (error) {
-    if (!job.signal.aborted) failed.push(Object.assign(job, {error}));
+    if (job.signal.aborted) ++cancelled;
+    else failed.push(Object.assign(job, {error}));
   }
   running.delete(job);
   job.onEnd();
@@ -54,14 +57,14 @@ function startNext() {
 }
 
 /**
- * Queues jobs. Each has a `verb`, a `name`, the functions `work` and `onEnd`, and a `size` if its
- * progress counts bytes. With `mayReplace`, the user can repeat it with `replaces` set.
+ * Queues jobs. Each has a `verb`, a `bucket`, a `name`, the functions `work` and `onEnd`, and a
+ * `size` if its progress counts bytes. With `mayReplace`, the user can repeat it with `replaces` set.
  */
 export function addJobs(jobs) {
   if (waiting.length + jobs.length > WAITING_MOST) {
     return refuseJobs(`At most ${count(WAITING_MOST)} files can wait. Use an S3 client for more.`);
   }
-  if (running.size === 0 && failed.length === 0) finished = 0;
+  if (running.size === 0 && failed.length === 0) finished = cancelled = 0;
   refusal = null;
   waiting = waiting.concat(jobs);
   startNext();
@@ -73,6 +76,7 @@ export function refuseJobs(reason) {
 }
 
 function cancelJobs() {
+  cancelled += waiting.length;
   waiting = [];
   for (const job of running) job.cancel();
 }
@@ -81,19 +85,31 @@ function cancelJobs() {
 export function clearJobs() {
   cancelJobs();
   failed = [];
-  finished = 0;
+  finished = cancelled = 0;
   refusal = null;
   redrawSoon();
 }
 
+// After a double click, the jobs are queued already.
 function repeat(jobs, replaces) {
-  const repeated = new Set(jobs);
-  failed = failed.filter(job => !repeated.has(job));
-  addJobs(jobs.map(job => ({...job, replaces: replaces || job.replaces})));
+  const chosen = new Set(jobs);
+  const again = failed.filter(job => chosen.has(job));
+  failed = failed.filter(job => !chosen.has(job));
+  addJobs(again.map(job => ({...job, replaces: replaces || job.replaces})));
 }
 
+const pathOf = job => plainName(`${job.bucket}/${job.name}`);
+
+// The rows move while jobs run, so a click alone must not replace a file.
+const askToReplace = jobs => openDialog({
+  title: `Replace ${counted(jobs.length, "file")}?`, label: "Replace",
+  body: [jobs.slice(0, FAILED_SHOWN).map(pathOf),
+    jobs.length > FAILED_SHOWN && small(`and ${count(jobs.length - FAILED_SHOWN)} more`)],
+  act: async () => repeat(jobs, true),
+});
+
 const jobRow = (job, action, ...details) => el("div", {class: "job"},
-  el("div", {class: "row"}, plainName(job.name), action), details);
+  el("div", {class: "row"}, pathOf(job), action), details);
 
 function runningRow(job) {
   const hasSize = job.size !== undefined;
@@ -103,8 +119,10 @@ function runningRow(job) {
 }
 
 const failedRow = job => (isConflict(job)
-  ? jobRow(job, button("Replace", () => repeat([job], true)),
-    el("p", {class: "warning"}, "Not uploaded, because a file with this name exists."))
+  ? jobRow(job, button("Replace…", () => askToReplace([job])),
+    el("p", {class: "warning"}, job.error.wasRepeated
+      ? "A file with this name exists. It may be this upload, because an answer was lost."
+      : "Not uploaded, because a file with this name exists."))
   : jobRow(job, button("Try again", () => repeat([job])),
     el("p", {class: "bad"}, `${job.verb} has failed. `, sentence(reasonOf(job.error)))));
 
@@ -112,14 +130,14 @@ function showJobs() {
   const conflicts = failed.filter(isConflict);
   const others = failed.filter(job => !isConflict(job));
   const counts = [[running.size + waiting.length, "to do"], [finished, "done"],
-    [conflicts.length, "with a name that exists"], [others.length, "failed"]];
+    [conflicts.length, "already there"], [others.length, "failed"], [cancelled, "cancelled"]];
   byId("jobs-card").hidden = !refusal && counts.every(([number]) => number === 0);
   fill(byId("jobs-error"), refusal);
   fill(byId("jobs-now"), counts.filter(([number]) => number > 0)
     .map(([number, words]) => `${count(number)} ${words}`).join(" · "));
   // The buttons keep their places while the rows of running jobs come and go.
   Object.assign(byId("jobs-replace"),
-    {hidden: conflicts.length < 2, onclick: () => repeat(conflicts, true)});
+    {hidden: conflicts.length < 2, onclick: () => askToReplace(conflicts)});
   Object.assign(byId("jobs-repeat"), {hidden: others.length < 2, onclick: () => repeat(others)});
   byId("jobs-cancel").hidden = running.size === 0;
   byId("jobs-close").hidden = running.size > 0;

@@ -3,12 +3,12 @@
 import {Refusal, get, hasAccount} from "./api.js";
 import {latestAdvice, showAutopilot} from "./autopilot.js";
 import {showCharts} from "./charts.js";
-import {logIn} from "./dialogs.js";
+import {logIn, turnsToFiles} from "./dialogs.js";
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
 import {showFeeds} from "./feeds.js";
 import {showFiles} from "./files.js";
-import {isFilePage, turnFolder, updateFiles} from "./folders.js";
+import {isFilePage, noteUser, turnFolder, updateFiles} from "./folders.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
@@ -96,6 +96,7 @@ function showHeader({status, nodes, self, account, timeMs}) {
 }
 
 function showAccount(account) {
+  byId("pages").firstElementChild.hidden = !account.may_monitor;
   byId("account").hidden = account.mode === "off";
   fill(byId("account"), hasAccount() ? "Log out" : "Log in");
 }
@@ -140,7 +141,8 @@ async function updateChartPage() {
 
 async function updateFilePage() {
   const account = await get("v1/whoami");
-  await updateFiles(account);
+  noteUser(account.user);
+  await updateFiles();
   if (isLoggingIn() || !isFilePage()) return;
   byId("browser").hidden = false;
   fill(byId("source"), account.user);
@@ -178,6 +180,7 @@ async function keepUpdating() {
       byId("gone").hidden = true;
     } catch (error) {
       history.addGap(Date.now() / 1000);
+      if (await turnsToFiles(error)) continue;
       if (error.status === 401 || error.status === 403) {
         await logIn({reason: hasAccount() && error.message});
         setFrozen(false);

@@ -70,8 +70,9 @@ function exchange(url, {method, headers = {}, body = null, signal, onProgress}) 
 }
 
 // Another node learns a new key of the console only after a moment.
-const mayPass = error => !(error instanceof Refusal) || error.code === "InvalidAccessKeyId"
-  || [500, 502, 503, 504].includes(error.status) || ["InternalError", "SlowDown"].includes(error.code);
+const isTemporary = error => !(error instanceof Refusal)
+  || [500, 502, 503, 504].includes(error.status)
+  || ["InternalError", "SlowDown", "InvalidAccessKeyId"].includes(error.code);
 
 const pause = (ms, signal) => new Promise(resolve => {
   setTimeout(resolve, ms);
@@ -79,7 +80,7 @@ const pause = (ms, signal) => new Promise(resolve => {
 });
 
 /**
- * Sends a request, and tries again after errors that may pass. Headers that begin with `x-amz-`
+ * Sends a request, and tries again after temporary errors. Headers that begin with `x-amz-`
  * belong into `query`, where the signature covers them. Resolves to the XML `root` of the answer,
  * and the `request`.
  */
@@ -92,7 +93,9 @@ export async function s3({bucket, name, query = {}, pausesMs = PAUSES_MS, ...det
       return await exchange(url, details);
     } catch (error) {
       details.signal?.throwIfAborted();
-      if (tries === pausesMs.length || !mayPass(error)) throw error;
+      if (tries === pausesMs.length || !isTemporary(error)) {
+        throw Object.assign(error, {wasRepeated: tries > 0});
+      }
     }
     await pause(pausesMs[tries], details.signal);
   }

@@ -40,7 +40,7 @@ const exists = target => s3({...target, method: "HEAD"}).then(() => true, () => 
 
 /** Unless `job.replaces` is set, this fails with the code PreconditionFailed if the name exists. */
 export async function upload(job, target, file) {
-  if (file.size > FILE_BYTES_MOST) throw new S3Refusal(400, "EntityTooLarge", "a file may have 5 TiB");
+  if (file.size > FILE_BYTES_MOST) throw new S3Refusal(400, "", "a file can be at most 5 TiB");
   const headers = {"Content-Type": file.type || "application/octet-stream"};
   if (!job.replaces) headers["If-None-Match"] = "*";
   const put = async (details, start, end) => {
@@ -99,12 +99,16 @@ export const deleteFile = (bucket, {name, etag}, details) =>
 
 const fitsIntoXml = ({name}) => !/[\p{Cc}\ufffe\uffff]/u.test(name);
 
-/** Deletes all files whose names begin with the prefix. It stops after a page with a failure. */
-export async function deleteFolder(job, {bucket, prefix}) {
+/**
+ * Deletes the files whose names begin with the prefix, except those written after `confirmedMs`.
+ * It stops after a page with a failure.
+ */
+export async function deleteFolder(job, {bucket, prefix}, confirmedMs) {
   let deleted = 0;
   for (let next = {}; next;) {
     const page = await listFiles({bucket, prefix}, next, patience(job));
-    const objects = page.entries.filter(fitsIntoXml).map(({name, etag}) =>
+    const files = page.entries.filter(file => file.timeMs <= confirmedMs);
+    const objects = files.filter(fitsIntoXml).map(({name, etag}) =>
       `<Object><Key>${escaped(name)}</Key><ETag>${escaped(etag)}</ETag></Object>`);
     if (objects.length > 0) {
       const {root} = await s3({method: "POST", bucket, query: {delete: ""}, ...patience(job),
@@ -114,10 +118,10 @@ export async function deleteFolder(job, {bucket, prefix}) {
         throw new S3Refusal(400, "", `${textOf(failure, "Message")} (${textOf(failure, "Key")})`);
       }
     }
-    for (const file of page.entries.filter(entry => !fitsIntoXml(entry))) {
+    for (const file of files.filter(entry => !fitsIntoXml(entry))) {
       await deleteFile(bucket, file, patience(job));
     }
-    job.advance(deleted += page.entries.length);
+    job.advance(deleted += files.length);
     next = page.next;
   }
 }

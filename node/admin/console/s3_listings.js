@@ -19,13 +19,14 @@ const fileOf = element => ({
 });
 
 async function list(bucket, query, details) {
-  const {root} = await s3({method: "GET", bucket, ...details,
+  const {root, request} = await s3({method: "GET", bucket, ...details,
     query: {"encoding-type": "url", "max-keys": PAGE_ENTRIES, ...query}});
   const files = [...root.children]
     .filter(child => ["Contents", "Version", "DeleteMarker"].includes(child.localName)).map(fileOf);
   const folders = children(root, "CommonPrefixes")
     .map(element => ({name: nameIn(element, "Prefix"), isFolder: true}));
-  return {root, files, folders, hasMore: textOf(root, "IsTruncated") === "true"};
+  return {root, files, folders, hasMore: textOf(root, "IsTruncated") === "true",
+    nowMs: Date.parse(request.getResponseHeader("Date"))};
 }
 
 export async function listBuckets(prefix, next) {
@@ -38,11 +39,11 @@ export async function listBuckets(prefix, next) {
   };
 }
 
-/** Without a `delimiter`, this lists the files of all folders below the prefix. */
+/** Without a `delimiter`, this also lists the files of inner folders. `nowMs` is the node's time. */
 export async function listFiles({bucket, prefix, delimiter = ""}, next, details) {
-  const {root, files, folders, hasMore} =
+  const {root, files, folders, hasMore, nowMs} =
     await list(bucket, {"list-type": 2, prefix, delimiter, ...next}, details);
-  return {entries: [...folders, ...files],
+  return {entries: [...folders, ...files], nowMs,
     next: hasMore && {"continuation-token": textOf(root, "NextContinuationToken")}};
 }
 

@@ -1,47 +1,18 @@
 // What a user can do with one file or folder: download it, link to it, see its versions, delete it.
 
 import {post} from "./api.js";
-import {byId, el, empty, fill, linkButton, pill, plainName, sentence, small, table} from "./dom.js";
+import {el, empty, fill, linkButton, pill, plainName, sentence, small, table} from "./dom.js";
+import {closeDialog, openDialog} from "./file_dialog.js";
 import {bytes, count, counted, moment} from "./format.js";
 import {addJobs} from "./jobs.js";
 import {S3Refusal, reasonOf, s3} from "./s3.js";
 import {bringBack, deleteFile, deleteFolder} from "./s3_changes.js";
-import {listFiles, listVersions} from "./s3_listings.js";
+import {listFiles, listVersions, settingsOf} from "./s3_listings.js";
 
 const LINK_TIMES = {"10 minutes": 600, "1 hour": 3600, "1 day": 86400, "7 days": 604800};
 // The browser can resume a broken download for this long.
 const DOWNLOAD_S = 3600;
-const FRAME_MS = 120000;
-
-const dialog = byId("file-dialog");
-
-/**
- * Opens the dialog. If there is a `label`, its button calls `act`, and the dialog closes when that
- * has succeeded, unless it `stays`. Returns a function that runs any action and shows its error.
- */
-function open({title, body, label, act, stays}) {
-  const error = el("p", {class: "bad", role: "alert"});
-  const button = label && el("button", {class: "primary"}, label);
-  const form = el("form", {autocomplete: "off", autocapitalize: "off", spellcheck: "false"},
-    el("h2", {id: "file-title"}, title), body, error, el("div", {class: "buttons"},
-      el("button", {type: "button", onclick: () => dialog.close()}, "Close"), button));
-  const attempt = action => {
-    fill(error);
-    return action().catch(failure => fill(error, sentence(reasonOf(failure))));
-  };
-  form.onsubmit = async event => {
-    event.preventDefault();
-    button.disabled = true;
-    await attempt(async () => {
-      await act();
-      if (!stays && form.isConnected) dialog.close();
-    });
-    button.disabled = false;
-  };
-  dialog.replaceChildren(form);
-  if (!dialog.open) dialog.showModal();
-  return attempt;
-}
+const FRAME_MS = 600000;
 
 /** Makes a link only if it works, because its holder could do nothing about a refusal. */
 async function linkTo(target, seconds, version) {
@@ -62,7 +33,7 @@ async function save(target, version) {
   setTimeout(() => frame.remove(), FRAME_MS);
 }
 
-export const download = ({bucket}, {name}) => save({bucket, name}).catch(error => open({
+export const download = ({bucket}, {name}) => save({bucket, name}).catch(error => openDialog({
   title: "The download has failed",
   body: [plainName(name), el("p", {class: "bad"}, sentence(reasonOf(error)))],
 }));
@@ -83,12 +54,12 @@ export function askForLink({bucket}, {name}) {
     const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
     result.replaceChildren(
       el("div", {class: "row"}, field, el("button", {type: "button", onclick: copy}, "Copy")),
-      small(`The link ends on ${moment(expires_ms)}.`),
+      small(`The link expires on ${moment(expires_ms)}.`),
       el("p", {class: "warning"}, isLocal
         && sentence("This address works only on your own computer. `s3.url` sets another one.")));
     field.select();
   };
-  open({title: "Link to a file", label: "Make link", act, stays: true, body: [plainName(name),
+  openDialog({title: "Link to a file", label: "Make link", act, stays: true, body: [plainName(name),
     el("p", {}, "Anybody who has the link can download the file, as long as you may read it."),
     el("label", {}, "Valid for", time), result]});
 }
@@ -96,48 +67,61 @@ export function askForLink({bucket}, {name}) {
 export function showVersions({bucket, onChange}, {name}) {
   const target = {bucket, name};
   const list = el("div", {}, empty("Reading…"));
-  const attempt = open({title: "Versions", body: [plainName(name), list]});
-  const restore = file => {
-    addJobs([{verb: "Bringing back", name, size: file.size, onEnd: onChange,
-      work: job => bringBack(job, target, file)}]);
-    dialog.close();
-  };
+  const attempt = openDialog({title: "Versions", body: [plainName(name), list]});
+  const restore = file => attempt(async () => {
+    const act = async () => addJobs([{verb: "Bringing back", ...target, size: file.size,
+      onEnd: onChange, work: job => bringBack(job, target, file)}]);
+    if ((await settingsOf(bucket)).versioning === "Enabled") return act().then(closeDialog);
+    openDialog({title: "Replace the latest version?", label: "Replace", act, body: [plainName(name),
+      el("p", {class: "warning"}, "The bucket may keep no new versions. What was last written "
+        + "without versions is then lost for good.")]});
+  });
+  const action = (label, file, act) => linkButton(label, act, `${label} ${moment(file.timeMs)}`);
   const row = file => [
     [moment(file.timeMs), file.isLatest && [" ", pill("latest", "")]],
     file.isDeleted ? "deleted" : bytes(file.size),
-    !file.isDeleted && [linkButton("Download", () => attempt(() => save(target, file.version))),
-      !file.isLatest && linkButton("Bring back", () => restore(file))],
+    !file.isDeleted && [action("Download", file, () => attempt(() => save(target, file.version))),
+      !file.isLatest && action("Bring back", file, () => restore(file))],
   ];
   const read = (known, from) => attempt(async () => {
     const {entries, next} = await listVersions(target, from);
     const all = [...known, ...entries];
     fill(list, table({Written: "words", Size: "number", "": "actions"}, all.map(row)),
       next && linkButton("Show more", () => read(all, next)),
-      small("Bring back writes a copy of a version. All versions stay."));
+      small("Bring back writes a copy of a version as the latest one."));
   });
   read([]);
 }
 
-const afterDelete = ({versioning}, it) => (versioning === "Enabled"
-  ? `The bucket keeps versions, so you can bring ${it} back.`
-  : el("span", {class: "warning"}, versioning === "" ? "You cannot undo this."
-    : "You may not be able to undo this."));
+/** Says whether a delete can be undone. The settings may have changed since the listing. */
+function warningOfDelete(bucket) {
+  const warning = el("p", {class: "warning"}, "You may not be able to undo this.");
+  settingsOf(bucket).then(({versioning}) => {
+    if (versioning === "") fill(warning, "You cannot undo this.");
+    if (versioning !== "Enabled") return;
+    warning.replaceWith(el("p", {}, "The bucket keeps versions, so you can bring files back."));
+  });
+  return warning;
+}
 
-export function askToDeleteFile({bucket, settings, onChange}, file) {
+export function askToDeleteFile({bucket, onChange}, file) {
   const act = () => deleteFile(bucket, file).finally(onChange).catch(error => {
     if (error.code !== "PreconditionFailed") throw error;
     throw new S3Refusal(412, "", "the file has changed since it was listed, so it was not deleted");
   });
-  open({title: "Delete this file?", label: "Delete", act,
-    body: [plainName(file.name), el("p", {}, afterDelete(settings, "it"))]});
+  openDialog({title: "Delete this file?", label: "Delete", act,
+    body: [plainName(file.name), warningOfDelete(bucket)]});
 }
 
-export function askToDeleteFolder({bucket, settings, onChange}, {name: prefix}) {
+export function askToDeleteFolder({bucket, onChange}, {name: prefix}) {
   const contents = el("p", {}, "Counting its files…");
-  const act = async () => addJobs([{verb: "Deleting", name: prefix, onEnd: onChange,
-    work: job => deleteFolder(job, {bucket, prefix})}]);
-  const attempt = open({title: "Delete this folder with all its files?", label: "Delete", act,
-    body: [plainName(prefix), contents, el("p", {}, afterDelete(settings, "them"))]});
+  const act = async () => {
+    const {nowMs} = await listFiles({bucket, prefix});
+    addJobs([{verb: "Deleting", bucket, name: prefix, onEnd: onChange,
+      work: job => deleteFolder(job, {bucket, prefix}, nowMs)}]);
+  };
+  const attempt = openDialog({title: "Delete this folder with all its files?", label: "Delete", act,
+    body: [plainName(prefix), contents, warningOfDelete(bucket)]});
   attempt(async () => {
     const {entries, next} = await listFiles({bucket, prefix});
     const files = entries.filter(file => file.size > 0 || !file.name.endsWith("/"));
@@ -150,8 +134,11 @@ export function askToDeleteFolder({bucket, settings, onChange}, {name: prefix}) 
 export function askForNew({bucket, prefix, onChange}) {
   const field = el("input", {required: "", pattern: "[^\\/]+", title: "A name without slashes"});
   // A folder is an empty object whose name ends with a slash.
-  const act = () => s3({method: "PUT", bucket: bucket || field.value,
-    name: bucket && `${prefix}${field.value}/`}).finally(onChange);
-  open({title: bucket ? "New folder" : "New bucket", label: "Create", act,
+  const act = () => s3(bucket
+    ? {method: "PUT", bucket, name: `${prefix}${field.value}/`, headers: {"If-None-Match": "*"}}
+    : {method: "PUT", bucket: field.value}).finally(onChange).catch(error => {
+    if (error.code !== "PreconditionFailed") throw error;
+  });
+  openDialog({title: bucket ? "New folder" : "New bucket", label: "Create", act,
     body: el("label", {}, "Name", field)});
 }
