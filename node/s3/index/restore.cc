@@ -104,18 +104,16 @@ class RestoreStep {
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }
 
-  /// Refuses a backup that would open the bucket in a way that its block on public access refuses.
+  /// Refuses a backup that is public in a way that the bucket's block on public access refuses.
   Result<void> check_block() {
     const AccessBlock block = index_.head().block();
-    const Exposure now = index_.head().exposure();
-    const Exposure then = staged<Head>(Kind::head, {}).exposure();
-    const bool adds_acl = (then.by_acl && !now.by_acl) || (then.by_objects && !now.by_objects);
-    const bool is_by_acl = adds_acl && block.refuses_acls && !block.ignores_acls;
-    const bool is_by_policy =
-        then.by_policy && !now.by_policy && block.refuses_policy && !block.ignores_policy;
+    const Exposure wanted = staged<Head>(Kind::head, {}).exposure();
+    const bool is_by_acl =
+        (wanted.by_acl || wanted.by_objects) && block.refuses_acls && !block.ignores_acls;
+    const bool is_by_policy = wanted.by_policy && block.refuses_policy && !block.ignores_policy;
     if (!is_by_acl && !is_by_policy) return {};
     return fail(ErrorCode::refused,
-                std::string("the backup would make files public, but the S3 bucket has ") +
+                std::string("the backup has public files, but the S3 bucket has ") +
                     (is_by_acl ? "BlockPublicAcls" : "BlockPublicPolicy") +
                     ". Remove that setting, or add " +
                     (is_by_acl ? "IgnorePublicAcls" : "RestrictPublicBuckets") +

@@ -332,6 +332,9 @@ TEST_CASE("a restore does not pass the block on public access") {
     backup.put_locked("a", {.visibility = way == "object" ? Visibility::shown : Visibility{}});
     if (way == "acl") REQUIRE(backup(SetPublic{.is_public = true}).has_value());
     if (way == "policy") REQUIRE(backup(WritePolicy{"{}", {open}}).has_value());
+    // The bucket is public already, but the backup may open more.
+    REQUIRE(bucket(SetPublic{.is_public = true}).has_value());
+    REQUIRE(bucket(WritePolicy{"{}", {open}}).has_value());
     PaperRestore restore{backup, bucket};
     restore.prepare();
     AccessBlock block{.refuses_acls = true, .refuses_policy = true};
