@@ -5,7 +5,7 @@ import itertools
 import socket
 import unittest
 
-from s3_cluster import MIB, Answer, S3Cluster, WithBucket, noise
+from s3_cluster import BLOCKS, MIB, Answer, S3Cluster, WithBucket, noise
 
 import namespaces
 from cluster import ADMIN, run, wait_until
@@ -104,6 +104,23 @@ class Viewers(WithBucket):
         self.assert_same(self.get("film", Range="bytes=7-"), film[7:])
         for connection in viewers[::20]:
             self.assert_same(Answer(connection).body, film)
+
+
+class StuckGarbage(unittest.TestCase):
+    def test_the_status_still_follows_the_bucket(self):
+        with S3Cluster() as cluster:
+            cluster.start()
+            cluster.signed("PUT", "/files")
+            cluster.signed("PUT", "/files/large", body=noise(MIB))
+            cluster.admin("bucket", "set", BLOCKS, "--w", "3")
+            cluster.peers[2].kill()
+            wait_until(lambda: cluster.signed("DELETE", "/files/large").status == 204, "the delete")
+            wait_until(lambda: any("garbage cannot be collected now" in peer.log_text()
+                                   for peer in cluster.peers), "garbage that stays")
+            wait_until(lambda: cluster.files().get("garbage_bytes"), "the garbage in the status")
+            cluster.signed("PUT", "/files/small", {"x-amz-acl": "public-read"}, b"small")
+            wait_until(lambda: cluster.files()["public_buckets"] == ["files"], "the public bucket")
+            self.assertEqual(cluster.files()["garbage_bytes"], MIB)
 
 
 class OnSmallDisk(OwnDisks, S3Cluster):

@@ -47,11 +47,15 @@ Collector::Collector(const StoreParts& parts, NodeId self, std::function<const R
   alarm_.set(parts_.clock.now() + limits::s3_collector_pause);
 }
 
+void Collector::note_trouble(const Failure& failure) {
+  if (failure.fault != Fault::no_such_bucket) trouble_ = message_of(failure);
+}
+
 template <class Then>
 auto Collector::step(Then then) {
   return lifeline_.guard([this, kept = std::move(then)](auto reply) mutable {
     if (reply) return kept(*std::move(reply));
-    if (reply.error().fault != Fault::no_such_bucket) trouble_ = message_of(reply.error());
+    note_trouble(reply.error());
     next_bucket();
   });
 }
@@ -143,7 +147,7 @@ void Collector::erase_garbage(Tended tended) {
   // Garbage that cannot be erased must not keep the status from showing the bucket as it is.
   const auto end = [this, head = tended.head](const auto& outcome) {
     if (outcome) come_again();
-    if (!outcome) trouble_ = message_of(outcome.error());
+    if (!outcome) note_trouble(outcome.error());
     report(head);
   };
   erase_blocks(*bucket_, std::move(all),

@@ -41,6 +41,7 @@ class Collector {
   [[nodiscard]] bool is_ours(const std::string& name) const;
   void next_bucket();
   void come_again();
+  void note_trouble(const Failure& failure);
   void erase_garbage(Tended tended);
   void report(const std::optional<Head>& head);
   void expire(const Head& head);
