@@ -53,11 +53,11 @@ async function saved(page, start) {
 /** Returns the name and the MD5 of the saved file. */
 export const downloads = (page, name) => saved(page, () => presses(page, `Download ${name}`));
 
-export const downloadsVersion = (page, row) => saved(page, () =>
-  dialog(page).locator("tbody tr").nth(row).getByRole("button", {name: "Download"}).click());
+export const pressesAtVersion = (page, row, name) =>
+  dialog(page).locator("tbody tr").nth(row).getByRole("button", {name}).click();
 
-export const bringsBack = (page, row) =>
-  dialog(page).locator("tbody tr").nth(row).getByRole("button", {name: "Bring back"}).click();
+export const downloadsVersion = (page, row) =>
+  saved(page, () => pressesAtVersion(page, row, "Download"));
 
 /** Returns the link. */
 export async function makesLink(page, name, time) {

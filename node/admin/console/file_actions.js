@@ -76,12 +76,20 @@ export function showVersions({bucket, onChange}, {name}) {
       el("p", {class: "warning"}, "The bucket may keep no new versions. What was last written "
         + "without versions is then lost for good.")]});
   });
+  const erase = file => openDialog({
+    title: "Erase this version?", label: "Erase",
+    act: () => s3({...target, method: "DELETE", query: {versionId: file.version},
+      headers: {"If-Match": file.etag}}).finally(onChange),
+    body: [plainName(name), el("p", {}, `${moment(file.timeMs)} · ${bytes(file.size)}`),
+      el("p", {class: "warning"}, "This frees its space. You cannot undo it.")],
+  });
   const action = (label, file, act) => linkButton(label, act, `${label} ${moment(file.timeMs)}`);
   const row = file => [
     [moment(file.timeMs), file.isLatest && [" ", pill("latest", "")]],
     file.isDeleted ? "deleted" : bytes(file.size),
     !file.isDeleted && [action("Download", file, () => attempt(() => save(target, file.version))),
-      !file.isLatest && action("Bring back", file, () => restore(file))],
+      !file.isLatest && [action("Bring back", file, () => restore(file)),
+        action("Erase", file, () => erase(file))]],
   ];
   const read = (known, from) => attempt(async () => {
     const {entries, next} = await listVersions(target, from);
@@ -99,7 +107,7 @@ function warningOfDelete(bucket) {
   settingsOf(bucket).then(({versioning}) => {
     if (versioning === "") fill(warning, "You cannot undo this.");
     if (versioning !== "Enabled") return;
-    warning.replaceWith(el("p", {}, "The bucket keeps versions, so you can bring files back."));
+    warning.replaceWith(el("p", {}, "The bucket keeps versions, so you can bring each file back."));
   });
   return warning;
 }
@@ -114,16 +122,17 @@ export function askToDeleteFile({bucket, onChange}, file) {
 }
 
 export function askToDeleteFolder({bucket, onChange}, {name: prefix}) {
+  const counting = listFiles({bucket, prefix});
   const contents = el("p", {}, "Counting its files…");
   const act = async () => {
-    const {nowMs} = await listFiles({bucket, prefix});
+    const {nowMs} = await counting;
     addJobs([{verb: "Deleting", bucket, name: prefix, onEnd: onChange,
       work: job => deleteFolder(job, {bucket, prefix}, nowMs)}]);
   };
   const attempt = openDialog({title: "Delete this folder with all its files?", label: "Delete", act,
     body: [plainName(prefix), contents, warningOfDelete(bucket)]});
   attempt(async () => {
-    const {entries, next} = await listFiles({bucket, prefix});
+    const {entries, next} = await counting;
     const files = entries.filter(file => file.size > 0 || !file.name.endsWith("/"));
     fill(contents, next ? `It has more than ${count(files.length)} files.`
       : `It has ${counted(files.length, "file")}.`);

@@ -98,18 +98,25 @@ function contents(shown) {
   ];
 }
 
+/** If the focused row goes, the heading takes the focus, so that the keyboard keeps its place. */
+function fillFolder(...rows) {
+  const focused = document.activeElement;
+  fill(byId("folder"), rows);
+  if (focused && !focused.isConnected) byId("folder-path").focus({preventScroll: true});
+}
+
 function show(shown) {
   if (shown !== folder) return;
-  const {bucket, settings: {versioning, isPublic}} = shown;
+  const {bucket, settings: {versioning, isPublic, hasLock}} = shown;
   document.title = [visible(shown.prefix), bucket || "Files", "Coterie"].filter(Boolean).join(" · ");
   fill(byId("folder-path"), breadcrumbs(shown));
   fill(byId("folder-marks"), isPublic && pill("public", "warning"), " ",
-    versioning === "Enabled" && pill("versions", ""));
+    versioning === "Enabled" && pill(hasLock ? "object lock" : "versions", ""));
   byId("folder-tools").hidden = !access.url;
   fields.upload.hidden = fields.upload_folder.hidden = !bucket;
-  fields.deleted.parentElement.hidden = !bucket || versioning === "";
+  fields.deleted.parentElement.hidden = !shown.deleted && (!bucket || !shown.entries || versioning === "");
   fill(fields.create, bucket ? "New folder" : "New bucket");
-  fill(byId("folder"), access.url ? contents(shown) : empty(sentence("This node has no S3 port. "
+  fillFolder(access.url ? contents(shown) : empty(sentence("This node has no S3 port. "
     + "Set `s3.listen`, or set `s3.url` to the S3 port of another node.")));
 }
 
@@ -170,8 +177,7 @@ export function turnFolder() {
   folder = null;
   clearTimeout(typing);
   closeDialog();
-  if (byId("folder").contains(document.activeElement)) byId("folder-path").focus();
-  fill(byId("folder"));
+  fillFolder();
   if (access && isFilePage()) openFolder();
 }
 

@@ -100,14 +100,14 @@ export const deleteFile = (bucket, {name, etag}, details) =>
 const fitsIntoXml = ({name}) => !/[\p{Cc}\ufffe\uffff]/u.test(name);
 
 /**
- * Deletes the files whose names begin with the prefix, except those written after `confirmedMs`.
+ * Deletes the files whose names begin with the prefix, except those written after `askedMs`.
  * It stops after a page with a failure.
  */
-export async function deleteFolder(job, {bucket, prefix}, confirmedMs) {
+export async function deleteFolder(job, {bucket, prefix}, askedMs) {
   let deleted = 0;
   for (let next = {}; next;) {
     const page = await listFiles({bucket, prefix}, next, patience(job));
-    const files = page.entries.filter(file => file.timeMs <= confirmedMs);
+    const files = page.entries.filter(file => file.timeMs <= askedMs);
     const objects = files.filter(fitsIntoXml).map(({name, etag}) =>
       `<Object><Key>${escaped(name)}</Key><ETag>${escaped(etag)}</ETag></Object>`);
     if (objects.length > 0) {

@@ -70,5 +70,6 @@ export async function settingsOf(bucket) {
     .then(({root}) => textOf(root, field), () => undefined);
   const [versioning, isPublic] =
     await Promise.all([read("versioning", "Status"), read("policyStatus", "IsPublic")]);
-  return {versioning, isPublic: isPublic === "true"};
+  const lock = versioning === "Enabled" && await read("object-lock", "ObjectLockEnabled");
+  return {versioning, isPublic: isPublic === "true", hasLock: lock === "Enabled"};
 }
