@@ -27,7 +27,7 @@ WayIn best_way_in(const UserTable& table) {
   return best;
 }
 
-/// Somebody who has stolen a password may have made links to files. They end with that password.
+/// Somebody who has stolen a password may have made links to files. A new password ends them.
 void end_links_of_lost_passwords(const UserTable& before, UserTable& table) {
   for (auto& [name, user] : table.users) {
     const User* former = before.find(name);

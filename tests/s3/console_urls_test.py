@@ -129,6 +129,9 @@ class WithAccounts(unittest.TestCase):
         user("password", "ann", "--new-password-file", str(file))
         wait_for(link, "InvalidAccessKeyId")
 
+        # A role for all buckets alone opens no files.
+        user("grant", "ann", "read", "--all-buckets")
+        self.assertEqual(make_link("another password")[0], 403)
         for _ in range(4):
             user("key", "create", "ann")
         self.assertIn("has 4 already", make_link("another password")[1]["error"]["message"])

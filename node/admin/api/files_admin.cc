@@ -45,6 +45,19 @@ std::optional<AccessKey> console_key_of(const User* user) {
   return key == user->access_keys.end() ? std::nullopt : std::optional(*key);
 }
 
+/// Returns true if an administrator has meant the user to reach files. A role for all buckets does
+/// not show that, because applications get it for their records.
+bool is_meant_for_files(const User& user) {
+  const auto has_role_for = [&user](accounts::Scope scope) {
+    return std::ranges::any_of(user.grants, [scope](const accounts::Grant& grant) {
+      return grant.scope == scope && grant.role != accounts::Role::monitor;
+    });
+  };
+  return user.is_administrator() ||
+         !std::ranges::all_of(user.access_keys, &AccessKey::is_of_console) ||
+         (has_role_for(accounts::Scope::bucket) && !has_role_for(accounts::Scope::cluster));
+}
+
 /// `sender` is the user as it was when its password was checked.
 Result<void> add_console_key(const User& sender, accounts::UserTable& table) {
   const auto found = table.users.find(sender.name);
@@ -68,8 +81,16 @@ Result<void> add_console_key(const User& sender, accounts::UserTable& table) {
 /// Returns the key that signs for the sender. A user gets one at the first use.
 Result<AccessKey> key_for(const NodeStatus& status, const HttpRequest& request) {
   if (!has_accounts(request)) {
+    const Epoch& epoch = *status.view->epoch;
     return AccessKey{std::string(console_key_prefix),
-                     s3::secret_without_accounts(status.view->epoch->cluster())};
+                     s3::secret_without_accounts(epoch.cluster(), epoch.hash_seed())};
+  }
+  if (!is_meant_for_files(*request.account)) {
+    return fail(
+        ErrorCode::forbidden,
+        "this user has no access key, and either a role for all buckets or no grant for "
+        "a bucket. To allow files, an administrator can run `cluster-admin user key create " +
+            request.user + '`');
   }
   if (auto key = console_key_of(request.account)) return *std::move(key);
   accounts::Accounts& users = request.visitor->accounts();
@@ -133,7 +154,7 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
 std::string files_origin(const Config& config, const HttpRequest& request) {
   if (!config.s3.url.empty() || !config.s3.listen) return config.s3.url;
   Address address = *config.s3.listen;
-  // The host that leads to the admin port also fits its certificate, and any tunnel.
+  // Prefer the host that the browser uses. It also works with the certificate, and in a tunnel.
   if (is_wildcard_host(address.host) || address.host == config.doors.admin.host) {
     const auto header = request.headers.find("host");
     const std::string host = header == request.headers.end() ? "" : host_of(header->second);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <string>
+#include <cstdint>
 
 #include "base/ids.h"
 #include "base/text/name_rules.h"
@@ -16,9 +16,9 @@ namespace coterie::s3 {
 }
 
 /// Returns the secret of the console's URLs in a cluster without accounts. It must only keep out
-/// the pages of other sites, and those cannot learn the cluster's random id.
-[[nodiscard]] inline Bytes secret_without_accounts(ClusterId cluster) {
-  return to_hex(cluster);
+/// the pages of other sites. Both parts are random, and no log or status shows the second one.
+[[nodiscard]] inline Bytes secret_without_accounts(ClusterId cluster, std::uint64_t hash_seed) {
+  return to_hex(cluster) + to_hex(hash_seed);
 }
 
 /// Returns the headers of each answer to such a URL. A page of any origin may read the answer,

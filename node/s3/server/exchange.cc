@@ -147,7 +147,8 @@ bool Exchange::accepts_claim(const std::optional<Claim>& claim) {
   };
   auto caller = identify(context_.accounts, {"s3", connection_.from()}, *claim, explain);
   if (is_allowed_page_ && context_.accounts.mode() == AccountsMode::off) {
-    const Bytes secret = secret_without_accounts(context_.opener.view().epoch->cluster());
+    const Epoch& epoch = *context_.opener.view().epoch;
+    const Bytes secret = secret_without_accounts(epoch.cluster(), epoch.hash_seed());
     if (!is_console_url(request_)) {
       caller = confined_to(target_.bucket);
     } else if (!claim->verify(secret)) {
