@@ -104,7 +104,9 @@ class Slots {
     while (!returning_.empty() && !returners_.contains(returning_.front().connection)) {
       returning_.pop_front();
     }
-    if (returning_.empty() || !make_room(limits::s3_viewer_turn)) return false;
+    if (returning_.empty() || clock_.now() < next_return_) return false;
+    if (!make_room(limits::s3_viewer_turn)) return false;
+    next_return_ = clock_.now() + limits::s3_viewer_gap;
     Waiter first = std::move(returning_.front());
     returning_.pop_front();
     returners_.erase(first.connection);
@@ -122,7 +124,9 @@ class Slots {
     }
     is_turn_of_new_ = !is_turn_of_new_;
     if (!waiting_.empty()) alarm_.set(waiting_.front().until);
-    if (!returning_.empty()) alarm_.set(clock_.now() + limits::s3_viewer_turn / 10);
+    if (returning_.empty()) return;
+    const Instant now = clock_.now();
+    alarm_.set(now < next_return_ ? next_return_ : now + limits::s3_viewer_turn / 10);
   }
 
   const Clock& clock_;
@@ -132,6 +136,7 @@ class Slots {
   std::deque<Waiter> waiting_;
   std::deque<Waiter> returning_;      // may have connections that are closed
   std::set<ConnectionId> returners_;  // the others
+  Instant next_return_ = Instant::min();
   bool is_turn_of_new_ = false;
   Alarm alarm_;
 };
