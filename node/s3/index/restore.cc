@@ -106,8 +106,12 @@ class RestoreStep {
 
   /// Refuses a backup that is public in a way that the bucket's block on public access refuses.
   Result<void> check_block() {
-    const AccessBlock block = index_.head().block();
-    const Exposure wanted = staged<Head>(Kind::head, {}).exposure();
+    const auto backup = staged<Head>(Kind::head, {});
+    const Exposure wanted = backup.exposure();
+    AccessBlock block = index_.head().block();
+    // An interrupted run has already given the bucket the block of the backup.
+    if (resumes() && backup.block().refuses_acls) block.refuses_acls = false;
+    if (resumes() && backup.block().refuses_policy) block.refuses_policy = false;
     const bool is_by_acl =
         (wanted.by_acl || wanted.by_objects) && block.refuses_acls && !block.ignores_acls;
     const bool is_by_policy = wanted.by_policy && block.refuses_policy && !block.ignores_policy;

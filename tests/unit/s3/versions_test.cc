@@ -352,6 +352,21 @@ TEST_CASE("a restore does not pass the block on public access") {
   }
 }
 
+TEST_CASE_FIXTURE(Versioned, "the block of a backup does not keep its restore from resuming") {
+  Versioned backup;
+  for (int i = 0; i < 400; ++i) backup.put(std::to_string(i), 1);
+  REQUIRE(backup(SetPublic{.is_public = true}).has_value());
+  REQUIRE(backup(SetAccessBlock{AccessBlock{.refuses_acls = true}}).has_value());
+  PaperRestore restore{backup, *this, 1, false};
+  restore.prepare();
+  REQUIRE(restore(Step::install).value().empty());
+  restore.run = 3;
+  restore.prepare();
+  restore.repeat(Step::install);
+  CHECK(shown() == backup.shown());
+  CHECK((*this)(ReadBucket{}).value().first.block().refuses_acls);
+}
+
 TEST_CASE_FIXTURE(Versioned, "an upload that began earlier does not pass the block") {
   REQUIRE((*this)(SetAccessBlock{}).has_value());
   const Multipart kind{.attributes = {.visibility = Visibility::shown}};
