@@ -63,7 +63,7 @@ inline constexpr std::size_t s3_queued_bytes_a_block = 256U << 10;
 inline constexpr std::size_t s3_piece_bytes_least = 16U << 10;
 /// A download keeps its slot for this long, unless a new request needs it.
 inline constexpr std::chrono::milliseconds s3_viewer_turn{250};
-/// Paused downloads go on one by one, with this gap. Each reads a whole block, so many at once
+/// Paused downloads resume one by one, with this gap. Each reads a whole block, so many at once
 /// would delay other requests.
 inline constexpr std::chrono::milliseconds s3_viewer_gap{2};
 

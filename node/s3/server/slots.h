@@ -106,7 +106,9 @@ class Slots {
     }
     if (returning_.empty() || clock_.now() < next_return_) return false;
     if (!make_room(limits::s3_viewer_turn)) return false;
-    next_return_ = clock_.now() + limits::s3_viewer_gap;
+    // A busy loop comes here late. It may catch up by a few gaps.
+    next_return_ =
+        std::max(next_return_, clock_.now() - 4 * limits::s3_viewer_gap) + limits::s3_viewer_gap;
     Waiter first = std::move(returning_.front());
     returning_.pop_front();
     returners_.erase(first.connection);
