@@ -133,7 +133,7 @@ class Guard {
     if (out.status == 401 || out.status == 403) {
       accounts_.audit().record_limited(entry);
     } else if (request.is_post && request.path != "/v1/files/sign") {
-      // The file browser has each request signed. The S3 port records the orders among them.
+      // Signing is not an order. The S3 port records a signed request if it manages a bucket.
       accounts_.audit().record(entry);
     }
     return out;

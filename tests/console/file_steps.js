@@ -97,7 +97,8 @@ export const losesAnswer = (page, text) => page.route(url => url.href.includes(t
   route => route.fetch().then(() => route.abort()), {times: 1});
 
 export async function seesProgress(page, least, most) {
-  await page.waitForFunction(share => document.querySelector("#jobs progress")?.value > share, least);
+  await page.waitForFunction(share =>
+    document.querySelector("#jobs progress")?.value > share, least);
   assert.ok(await page.locator("#jobs progress").evaluate(bar => bar.value) < most);
 }
 

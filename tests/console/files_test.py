@@ -51,7 +51,8 @@ class Files(InChromium):
         return self.s3.get_object(Bucket="photos", Key=name)["Body"].read()
 
     def names(self):
-        return [each["Key"] for each in self.s3.list_objects_v2(Bucket="photos").get("Contents", [])]
+        page = self.s3.list_objects_v2(Bucket="photos")
+        return [each["Key"] for each in page.get("Contents", [])]
 
     def test_without_accounts(self):
         self.start()
@@ -73,7 +74,8 @@ class Files(InChromium):
         self.user("creates", "New folder", "new")
         self.user("follows", "new/")
         self.user("sees", "#folder", "This folder is empty")
-        self.user("chooses", "Upload files", self.local("cat.png", b"cat"), self.local("empty", b""))
+        self.user("chooses", "Upload files", self.local("cat.png", b"cat"),
+                  self.local("empty", b""))
         self.user("seesNames", "cat.png", "empty")
         self.assertEqual(self.s3.head_object(Bucket="photos", Key="new/cat.png")["ContentType"],
                          "image/png")
@@ -93,7 +95,7 @@ class Files(InChromium):
         self.user("chooses", "Upload folder", self.cluster.path("local/tree"))
         self.user("drops", self.cluster.path("local/dropped"), self.local("loose", b""))
         self.user("seesNames", "dropped/", "tree/", "cat.png", "empty", "loose")
-        self.assertEqual((self.get("new/tree/a/b"), self.get("new/dropped/c/d")), (b"deep", b"deep"))
+        self.assertEqual([self.get("new/tree/a/b"), self.get("new/dropped/c/d")], [b"deep"] * 2)
         self.user("fitsOnAPhone")
         self.user("followsTheTheme")
 
@@ -173,15 +175,17 @@ class Files(InChromium):
         self.user("sees", "#jobs .bad", "Deleting has failed")
         self.put("many/later")
         self.user("presses", "Try again")
-        self.user("sees", "#jobs-now", "^1 done$")
+        self.user("sees", "#jobs .bad", "1 file was written meanwhile")
         self.assertEqual(self.names(), ["..", "large", "many/later"])
 
     def bring_back(self):
-        self.s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
+        self.s3.put_bucket_versioning(Bucket="photos",
+                                      VersioningConfiguration={"Status": "Enabled"})
         for data in (b"first", b"second"):
             self.put(MARKUP, data, ContentType="text/" + data.decode())
         self.put(MARKUP + " and more")
         self.user("searches", "<")
+        self.user("seesNames", MARKUP, MARKUP + " and more")
         self.user("deletes", MARKUP, "you can bring each file back")
         self.user("seesNames", MARKUP + " and more")
         self.user("showsDeletedFiles")
@@ -200,7 +204,7 @@ class Files(InChromium):
         self.s3.put_bucket_versioning(Bucket="photos",
                                       VersioningConfiguration={"Status": "Suspended"})
         self.user("pressesAtVersion", 2, "Bring back")
-        self.user("sees", "#file-dialog .warning", "lost for good")
+        self.user("sees", "#file-dialog .warning", "permanently replaces")
         self.user("presses", "Replace")
         self.user("sees", "#folder tr", "`6 B")
         self.user("presses", "Versions " + MARKUP)

@@ -54,7 +54,8 @@ class WithoutAccounts(WithBucket):
         self.call("put_bucket_acl", ACL="public-read")
         answer = self.unsigned("GET", "a?X-Amz-Credential=console%3A", PAGE)
         self.assertNotIn("Access-Control-Allow-Origin", answer.headers)
-        self.assertEqual(ask(self.cluster.peers[0], "/sign", {"method": "GET"}, headers=PAGE)[0], 403)
+        status, _ = ask(self.cluster.peers[0], "/sign", {"method": "GET"}, headers=PAGE)
+        self.assertEqual(status, 403)
 
     def test_a_link_expires(self):
         self.put("a")
@@ -78,8 +79,8 @@ class WithoutAccounts(WithBucket):
                 ("/sign", {"method": "GET", "bucket": "a/b/c"}, "3 to 63"),
                 ("/sign", {"method": "GET", "name": "a"}, "3 to 63"),
                 ("/link", file | {"name": "ü" * 513, "seconds": 1}, "1024 bytes"),
-                ("/link", file | {"name": "", "seconds": 1}, '"name"'), ("/link", file, '"seconds"'),
-                ("/link", file | {"seconds": 604801}, "604800")):
+                ("/link", file | {"name": "", "seconds": 1}, '"name"'),
+                ("/link", file, '"seconds"'), ("/link", file | {"seconds": 604801}, "604800")):
             status, document = ask(self.cluster.peers[0], path, order)
             self.assertEqual(status, 400)
             self.assertIn(words, document["error"]["message"])
@@ -91,7 +92,8 @@ class WithAccounts(unittest.TestCase):
         first = cluster.peers[0]
         # The first node signs for the S3 port of the last one.
         config = pathlib.Path(first.config)
-        config.write_text(config.read_text().replace("[s3]", f'[s3]\nurl = "{cluster.endpoint(2)}"'))
+        setting = f'[s3]\nurl = "{cluster.endpoint(2)}"'
+        config.write_text(config.read_text().replace("[s3]", setting))
         cluster.start()
         file = pathlib.Path(cluster.path("password"))
         file.touch(0o600)
@@ -132,6 +134,7 @@ class WithAccounts(unittest.TestCase):
         # A role for all buckets alone opens no files.
         user("grant", "ann", "read", "--all-buckets")
         self.assertEqual(make_link("another password")[0], 403)
+        self.assertFalse(ask(first, "", user="ann:another password")[1]["may_use"])
         for _ in range(4):
             user("key", "create", "ann")
         self.assertIn("has 4 already", make_link("another password")[1]["error"]["message"])

@@ -45,9 +45,9 @@ std::optional<AccessKey> console_key_of(const User* user) {
   return key == user->access_keys.end() ? std::nullopt : std::optional(*key);
 }
 
-/// Returns true if an administrator has meant the user to reach files. A role for all buckets does
-/// not show that, because applications get it for their records.
-bool is_meant_for_files(const User& user) {
+/// Returns true if the user may use the file browser. A role for all buckets is not enough, because
+/// applications get it for their records.
+bool may_use_files(const User& user) {
   const auto has_role_for = [&user](accounts::Scope scope) {
     return std::ranges::any_of(user.grants, [scope](const accounts::Grant& grant) {
       return grant.scope == scope && grant.role != accounts::Role::monitor;
@@ -85,12 +85,11 @@ Result<AccessKey> key_for(const NodeStatus& status, const HttpRequest& request) 
     return AccessKey{std::string(console_key_prefix),
                      s3::secret_without_accounts(epoch.cluster(), epoch.hash_seed())};
   }
-  if (!is_meant_for_files(*request.account)) {
-    return fail(
-        ErrorCode::forbidden,
-        "this user has no access key, and either a role for all buckets or no grant for "
-        "a bucket. To allow files, an administrator can run `cluster-admin user key create " +
-            request.user + '`');
+  if (!may_use_files(*request.account)) {
+    return fail(ErrorCode::forbidden,
+                "this user needs an access key to use files. An administrator can create one with "
+                "`cluster-admin user key create " +
+                    request.user + '`');
   }
   if (auto key = console_key_of(request.account)) return *std::move(key);
   accounts::Accounts& users = request.visitor->accounts();
@@ -168,6 +167,7 @@ Result<std::string> files_document(const Config& config, const HttpRequest& requ
   const std::string origin = files_origin(config, request);
   on_files::Json out = {{"format", 1}, {"url", nullptr}, {"prefixes", on_files::Json::array()}};
   if (!origin.empty()) out["url"] = origin;
+  out["may_use"] = request.account == nullptr || on_files::may_use_files(*request.account);
   if (request.account == nullptr) return on_files::text_of(out);
   for (const accounts::Grant& grant : request.account->grants) {
     if (grant.scope != accounts::Scope::bucket || grant.prefix.empty()) continue;

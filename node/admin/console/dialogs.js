@@ -2,15 +2,16 @@
 
 import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
-import {clearFiles, isFilePage, noteUser} from "./folders.js";
+import {cancelJobsUnlessOf, clearFiles, isFilePage} from "./folders.js";
 import {clearChart, isChartPage} from "./results.js";
 
-/** Leads a user without the role monitor to the files. Returns false if that is no help. */
+/** Opens the file page for a user without the role monitor. Returns true if it did. */
 export async function turnsToFiles(error) {
   if (error.status !== 403 || isChartPage() || isFilePage()) return false;
-  const {url} = await get("v1/files").catch(() => ({}));
-  if (url) location.replace("#files");
-  return Boolean(url);
+  const {url, may_use} = await get("v1/files").catch(() => ({}));
+  if (!url || !may_use) return false;
+  location.replace("#files");
+  return true;
 }
 
 /** Throws unless the user may see the page. Charts and files do not need the role monitor. */
@@ -41,7 +42,7 @@ export function logIn({reason, isOptional}) {
   return new Promise(resolve => {
     form.onsubmit = async event => {
       event.preventDefault();
-      noteUser(user.value);
+      cancelJobsUnlessOf(user.value);
       setAccount(user.value, password.value);
       try {
         await checkAccount();

@@ -14,7 +14,7 @@ const LINK_TIMES = {"10 minutes": 600, "1 hour": 3600, "1 day": 86400, "7 days":
 const DOWNLOAD_S = 3600;
 const FRAME_MS = 600000;
 
-/** Makes a link only if it works, because its holder could do nothing about a refusal. */
+/** Checks first that the file can be read, so that nobody gets a link that fails. */
 async function linkTo(target, seconds, version) {
   const query = version ? {versionId: version} : {};
   await s3({...target, method: "HEAD", query}).catch(async error => {
@@ -73,8 +73,8 @@ export function showVersions({bucket, onChange}, {name}) {
       onEnd: onChange, work: job => bringBack(job, target, file)}]);
     if ((await settingsOf(bucket)).versioning === "Enabled") return act().then(closeDialog);
     openDialog({title: "Replace the latest version?", label: "Replace", act, body: [plainName(name),
-      el("p", {class: "warning"}, "The bucket may keep no new versions. What was last written "
-        + "without versions is then lost for good.")]});
+      el("p", {class: "warning"}, "Versioning may be suspended. Then this permanently replaces "
+        + "the copy that was written without versioning.")]});
   });
   const erase = file => openDialog({
     title: "Erase this version?", label: "Erase",
@@ -125,9 +125,9 @@ export function askToDeleteFolder({bucket, onChange}, {name: prefix}) {
   const counting = listFiles({bucket, prefix});
   const contents = el("p", {}, "Counting its files…");
   const act = async () => {
-    const {nowMs} = await counting;
+    const first = await counting;
     addJobs([{verb: "Deleting", bucket, name: prefix, onEnd: onChange,
-      work: job => deleteFolder(job, {bucket, prefix}, nowMs)}]);
+      work: job => deleteFolder(job, {bucket, prefix}, first)}]);
   };
   const attempt = openDialog({title: "Delete this folder with all its files?", label: "Delete", act,
     body: [plainName(prefix), contents, warningOfDelete(bucket)]});

@@ -6,7 +6,7 @@ import {byId, el, empty, fill, linkButton, pill, plainName, sentence, small, tab
 import * as actions from "./file_actions.js";
 import {closeDialog} from "./file_dialog.js";
 import {bytes, moment, visible} from "./format.js";
-import {addJobs, clearJobs, refuseJobs} from "./jobs.js";
+import {addJobs, cancelJobs, clearJobs, refuseJobs} from "./jobs.js";
 import {NoAnswer, reasonOf} from "./s3.js";
 import {upload} from "./s3_changes.js";
 import {listBuckets, listFiles, listWithDeleted, settingsOf} from "./s3_listings.js";
@@ -66,7 +66,7 @@ function failure(shown) {
   const own = access.prefixes.filter(grant => error.code === "AccessDenied"
     && grant.bucket === bucket && grant.prefix.startsWith(prefix) && grant.prefix !== prefix);
   if (own.length > 0) {
-    return [small("You may see only the names that begin like this."),
+    return [small("You may see only names that begin with these prefixes."),
       table({Name: "words"}, [...new Set(own.map(grant => grant.prefix))]
         .map(start => [nameLink(linkWithin(shown, ...placeOf(start)), start)]))];
   }
@@ -108,13 +108,15 @@ function fillFolder(...rows) {
 function show(shown) {
   if (shown !== folder) return;
   const {bucket, settings: {versioning, isPublic, hasLock}} = shown;
-  document.title = [visible(shown.prefix), bucket || "Files", "Coterie"].filter(Boolean).join(" · ");
+  document.title =
+    [visible(shown.prefix), bucket || "Files", "Coterie"].filter(Boolean).join(" · ");
   fill(byId("folder-path"), breadcrumbs(shown));
   fill(byId("folder-marks"), isPublic && pill("public", "warning"), " ",
     versioning === "Enabled" && pill(hasLock ? "object lock" : "versions", ""));
   byId("folder-tools").hidden = !access.url;
   fields.upload.hidden = fields.upload_folder.hidden = !bucket;
-  fields.deleted.parentElement.hidden = !shown.deleted && (!bucket || !shown.entries || versioning === "");
+  fields.deleted.parentElement.hidden =
+    !shown.deleted && (!bucket || !shown.entries || versioning === "");
   fill(fields.create, bucket ? "New folder" : "New bucket");
   fillFolder(access.url ? contents(shown) : empty(sentence("This node has no S3 port. "
     + "Set `s3.listen`, or set `s3.url` to the S3 port of another node.")));
@@ -188,6 +190,11 @@ export function clearFiles() {
 }
 
 /** Cancels the jobs of any other user, so that they do not go on with this user's rights. */
+export function cancelJobsUnlessOf(name) {
+  if (name !== user) cancelJobs();
+}
+
+/** Forgets all that was shown to any other user. */
 export function noteUser(name) {
   if (name === user) return;
   user = name;
@@ -250,5 +257,5 @@ window.ondrop = event => {
   const into = folder;
   if (!into?.bucket) return;
   filesOfDrop(event.dataTransfer).then(chosen => uploadInto(into, chosen),
-    () => refuseJobs("The browser cannot read all that you have dropped."));
+    () => refuseJobs("The browser cannot read some of the dropped files."));
 };

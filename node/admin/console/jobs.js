@@ -58,7 +58,8 @@ function startNext() {
 
 /**
  * Queues jobs. Each has a `verb`, a `bucket`, a `name`, the functions `work` and `onEnd`, and a
- * `size` if its progress counts bytes. With `mayReplace`, the user can repeat it with `replaces` set.
+ * `size` if its progress counts bytes. With `mayReplace`, the user can repeat it with `replaces`
+ * set.
  */
 export function addJobs(jobs) {
   if (waiting.length + jobs.length > WAITING_MOST) {
@@ -75,7 +76,7 @@ export function refuseJobs(reason) {
   redrawSoon();
 }
 
-function cancelJobs() {
+export function cancelJobs() {
   cancelled += waiting.length;
   waiting = [];
   for (const job of running) job.cancel();
@@ -121,7 +122,7 @@ function runningRow(job) {
 const failedRow = job => (isConflict(job)
   ? jobRow(job, button("Replace…", () => askToReplace([job])),
     el("p", {class: "warning"}, job.error.wasRepeated
-      ? "A file with this name exists. It may be this upload, because an answer was lost."
+      ? "A file with this name exists. It may be your own upload, because an answer was lost."
       : "Not uploaded, because a file with this name exists."))
   : jobRow(job, button("Try again", () => repeat([job])),
     el("p", {class: "bad"}, `${job.verb} has failed. `, sentence(reasonOf(job.error)))));

@@ -180,7 +180,7 @@ async function keepUpdating() {
       byId("gone").hidden = true;
     } catch (error) {
       history.addGap(Date.now() / 1000);
-      if (await turnsToFiles(error)) continue;
+      if (address !== location.hash || await turnsToFiles(error)) continue;
       if (error.status === 401 || error.status === 403) {
         await logIn({reason: hasAccount() && error.message});
         setFrozen(false);

@@ -1,6 +1,7 @@
 // Uploads, copies and deletes files. These take a `job` of jobs.js, which can be cancelled and
 // shows their progress.
 
+import {counted} from "./format.js";
 import {LONG_PAUSES_MS, S3Refusal, children, escaped, s3, textOf} from "./s3.js";
 import {listFiles} from "./s3_listings.js";
 
@@ -99,29 +100,38 @@ export const deleteFile = (bucket, {name, etag}, details) =>
 
 const fitsIntoXml = ({name}) => !/[\p{Cc}\ufffe\uffff]/u.test(name);
 
-/**
- * Deletes the files whose names begin with the prefix, except those written after `askedMs`.
- * It stops after a page with a failure.
- */
-export async function deleteFolder(job, {bucket, prefix}, askedMs) {
-  let deleted = 0;
-  for (let next = {}; next;) {
-    const page = await listFiles({bucket, prefix}, next, patience(job));
-    const files = page.entries.filter(file => file.timeMs <= askedMs);
-    const objects = files.filter(fitsIntoXml).map(({name, etag}) =>
-      `<Object><Key>${escaped(name)}</Key><ETag>${escaped(etag)}</ETag></Object>`);
-    if (objects.length > 0) {
-      const {root} = await s3({method: "POST", bucket, query: {delete: ""}, ...patience(job),
-        body: `<Delete><Quiet>true</Quiet>${objects.join("")}</Delete>`});
-      const [failure] = children(root, "Error");
-      if (failure) {
-        throw new S3Refusal(400, "", `${textOf(failure, "Message")} (${textOf(failure, "Key")})`);
-      }
-    }
-    for (const file of files.filter(entry => !fitsIntoXml(entry))) {
-      await deleteFile(bucket, file, patience(job));
-    }
-    job.advance(deleted += files.length);
-    next = page.next;
+/** Deletes files as they were listed. Returns how many stay, because they were replaced since. */
+async function deleteListed(job, bucket, files) {
+  const objects = files.filter(fitsIntoXml).map(({name, etag, timeMs}) =>
+    `<Object><Key>${escaped(name)}</Key><ETag>${escaped(etag)}</ETag>`
+    + `<LastModifiedTime>${new Date(timeMs).toUTCString()}</LastModifiedTime></Object>`);
+  const answer = objects.length > 0 && await s3({method: "POST", bucket, query: {delete: ""},
+    ...patience(job), body: `<Delete><Quiet>true</Quiet>${objects.join("")}</Delete>`});
+  const errors = children(answer.root, "Error").map(error => new S3Refusal(400,
+    textOf(error, "Code"), `${textOf(error, "Message")} (${textOf(error, "Key")})`));
+  for (const file of files.filter(entry => !fitsIntoXml(entry))) {
+    await deleteFile(bucket, file, patience(job)).catch(error => errors.push(error));
   }
+  const failure = errors.find(error => error.code !== "PreconditionFailed");
+  if (failure) throw failure;
+  return errors.length;
+}
+
+/**
+ * Deletes the files whose names begin with the prefix. `first` is the page that was listed when the
+ * user was asked. Files that were written after that stay.
+ */
+export async function deleteFolder(job, {bucket, prefix}, first) {
+  let deleted = 0;
+  let kept = 0;
+  for (let page = first; page;) {
+    const files = page.entries.filter(file => page === first || file.timeMs <= first.nowMs);
+    const gone = files.length - await deleteListed(job, bucket, files);
+    kept += page.entries.length - gone;
+    job.advance(deleted += gone);
+    page = page.next && await listFiles({bucket, prefix}, page.next, patience(job));
+  }
+  if (kept === 0) return;
+  throw new S3Refusal(412, "", `${counted(kept, "file")} ${kept === 1 ? "was" : "were"} written `
+    + "meanwhile, and not deleted.");
 }

@@ -39,7 +39,7 @@ export async function listBuckets(prefix, next) {
   };
 }
 
-/** Without a `delimiter`, this also lists the files of inner folders. `nowMs` is the node's time. */
+/** Without a `delimiter`, this lists the files of inner folders. `nowMs` is the node's time. */
 export async function listFiles({bucket, prefix, delimiter = ""}, next, details) {
   const {root, files, folders, hasMore, nowMs} =
     await list(bucket, {"list-type": 2, prefix, delimiter, ...next}, details);
