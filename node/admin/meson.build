@@ -2,11 +2,11 @@ httplib = dependency('cpp-httplib', version: ['>=0.11.4', '<0.19'], include_type
 fmt = dependency('fmt', include_type: 'system')
 subdir('console')
 admin_lib = static_library('coterie_admin',
-  'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'routes.cc', 'shard_reads.cc',
+  'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'file_urls.cc', 'routes.cc', 'shard_reads.cc',
   'api/activity_admin.cc', 'api/autopilot_admin.cc', 'api/bucket_orders.cc', 'api/change_documents.cc',
   'health/bucket_reports.cc', 'metrics/bucket_metrics.cc',
   'api/changes_admin.cc', 'api/compact_admin.cc',
-  'api/documents.cc', 'api/explain.cc', 'api/files_admin.cc', 'api/handoff_admin.cc',
+  'api/documents.cc', 'api/explain.cc', 'api/handoff_admin.cc',
   'api/keys_admin.cc', 'api/merging_values.cc', 'api/orders.cc', 'api/repair_admin.cc', 'api/scrub_admin.cc',
   'api/feed_reports.cc', 'api/record_pages.cc', 'api/records_admin.cc', 'api/redis_keys.cc',
   'api/user_orders.cc', 'api/users_admin.cc', 'api/versions.cc',

@@ -1,4 +1,4 @@
-#include "node/admin/api/files_admin.h"
+#include "node/admin/file_urls.h"
 
 #include <algorithm>
 #include <chrono>
