@@ -10,6 +10,7 @@
 #include "base/host.h"
 #include "base/local_user.h"
 #include "base/s3_limits.h"
+#include "base/text/text.h"
 #include "node/accounts/passwords.h"
 #include "node/accounts/visitor.h"
 #include "node/admin/api/orders.h"
@@ -120,6 +121,13 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
   if (origin.empty()) {
     return fail(ErrorCode::refused, "this node has no S3 port; set s3.listen or s3.url");
   }
+  const std::string host = origin.substr(origin.find("//") + 2);
+  if (const auto own = request.headers.find("host");
+      own != request.headers.end() && lower_case(own->second) == host) {
+    return fail(ErrorCode::refused,
+                "the S3 port has the same address as the console, so an uploaded page could act as "
+                "the console; give the S3 port its own host name or port, and set s3.url to it");
+  }
   const std::string bucket = field(wanted.order, "bucket");
   const std::string name = field(wanted.order, "name");
   if (!is_s3_bucket_name(bucket) && !(bucket.empty() && name.empty())) {
@@ -141,7 +149,7 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
       {.method = std::move(wanted.method),
        .raw_path = s3::url_path(name.empty() ? bucket : bucket + '/' + name),
        .query = std::move(wanted.query),
-       .headers = {{"host", origin.substr(origin.find("//") + 2)}}},
+       .headers = {{"host", host}}},
       {key->id, key->secret, ms(begin), static_cast<std::uint64_t>(wanted.time.count())});
   return text_of(
       {{"format", 1}, {"url", origin + target}, {"expires_ms", ms(begin + wanted.time)}});

@@ -50,6 +50,9 @@ class WithoutAccounts(WithBucket):
                               ("GET", url.replace("Expires=300", "Expires=301"))):
             self.assertEqual(self.cluster.request(method, wrong, PAGE).outcome,
                              "SignatureDoesNotMatch")
+        # The signature replaces the check of the host, so a proxy may have any name.
+        self.assertEqual(self.cluster.request("GET", url, PAGE | {"Host": "a.test"}).outcome,
+                         "SignatureDoesNotMatch")
         # Half a signature must not let a page read a public bucket that has no CORS rule.
         self.call("put_bucket_acl", ACL="public-read")
         answer = self.unsigned("GET", "a?X-Amz-Credential=console%3A", PAGE)
@@ -72,6 +75,13 @@ class WithoutAccounts(WithBucket):
         self.assertTrue(url.startswith(f"http://{host}/{self.bucket}/a?"), url)
         self.assertEqual(self.cluster.request("GET", url, {"Host": host}).body, b"data")
 
+    def test_both_ports_may_not_share_an_origin(self):
+        peer = self.cluster.peers[0]
+        proxy = {"Host": peer.address("s3")}
+        status, document = ask(peer, "/sign", {"method": "GET"}, headers=proxy)
+        self.assertEqual(status, 409)
+        self.assertIn("same address", document["error"]["message"])
+
     def test_bad_orders_are_named(self):
         file = {"bucket": self.bucket, "name": "a"}
         for path, order, words in (
@@ -90,7 +100,7 @@ class WithAccounts(unittest.TestCase):
     def test_a_link_has_the_rights_that_its_user_has_now(self):
         cluster = self.enterContext(S3Cluster(accounts=True))
         first = cluster.peers[0]
-        # The first node signs for the S3 port of the last one.
+        # s3.url of node 0 names node 2, so the links also test that the new key spreads.
         config = pathlib.Path(first.config)
         setting = f'[s3]\nurl = "{cluster.endpoint(2)}"'
         config.write_text(config.read_text().replace("[s3]", setting))
