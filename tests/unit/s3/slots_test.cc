@@ -16,7 +16,7 @@ TEST_CASE("paused downloads resume one by one, and a new request does not wait f
   }
   timers.advance(limits::s3_viewer_gap);
   const int at_first = resumed;
-  CHECK(at_first < 10);
+  CHECK(at_first == 6);  // one at once, four to catch up, and one after the gap
   slots.request(ConnectionId{201}, [](bool /*is_granted*/) {});
   CHECK(slots.holds(ConnectionId{201}));
   timers.advance(100 * limits::s3_viewer_gap);
