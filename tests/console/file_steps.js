@@ -92,9 +92,43 @@ export const letsGo = page => page.unrouteAll({behavior: "ignoreErrors"});
 export const loses = (page, text, times = 1) =>
   page.route(url => url.href.includes(text), route => route.abort(), {times});
 
-/** The same, but the node gets the request, without its body. */
+/** Lets the next such request reach the node, but loses the answer. The body is not sent. */
 export const losesAnswer = (page, text) => page.route(url => url.href.includes(text),
   route => route.fetch().then(() => route.abort()), {times: 1});
+
+let delayed = null;
+let network = null;
+
+/** Breaks the connection of the next request with this method, and keeps the request. */
+export async function delays(page, method) {
+  let keep = null;
+  delayed = new Promise(resolve => (keep = resolve));
+  await page.route(/X-Amz-Signature=/, route => {
+    const request = route.request();
+    if (!keep || request.method() !== method) return route.fallback();
+    const conditions = Object.entries(request.headers()).filter(([name]) => name.startsWith("if-"));
+    keep([method, request.url(), Object.fromEntries(conditions)]);
+    keep = null;
+    return route.abort();
+  });
+}
+
+/** Returns the method, URL and conditions of that request, so that a test can send it late. */
+export const delayedRequest = () => delayed;
+
+/** Limits the speed of uploads; -1 lifts the limit. */
+export async function uploadsAt(page, uploadThroughput) {
+  network ??= await page.context().newCDPSession(page);
+  await network.send("Network.enable");
+  await network.send("Network.emulateNetworkConditions",
+    {offline: false, latency: 0, downloadThroughput: -1, uploadThroughput});
+}
+
+/** Leaves the page although it asks the user to stay. */
+export async function leaves(page) {
+  page.once("dialog", question => question.accept());
+  await page.goto("about:blank");
+}
 
 export async function seesProgress(page, least, most) {
   await page.waitForFunction(share =>

@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import sys
+import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -15,7 +16,7 @@ from s3_cluster import MIB, S3Cluster, noise  # noqa: E402
 
 MARKUP = '<img id="markup" src=x onerror=alert(1)> a+b&c=%20#?`ü`'
 PASSWORD = "pässword: for tests"
-# This page tries to read the console's data, and to give an order.
+# An uploaded page whose script calls the admin API. The browser must block both calls.
 INTRUDER = """<title>no script</title><script>
 document.title = "waiting";
 const order = {method: "POST", body: '{"action": "scrub"}'};
@@ -123,6 +124,14 @@ class Files(InChromium):
         wait_until(lambda: "Uploads" not in self.s3.list_multipart_uploads(Bucket="photos"),
                    "the upload is aborted")
         self.user("letsGo")
+        self.user("uploadsAt", 200_000)
+        self.user("chooses", "Upload files", path)
+        self.user("seesProgress", 0, 0.5)
+        self.user("leaves")
+        wait_until(lambda: "Uploads" not in self.s3.list_multipart_uploads(Bucket="photos"),
+                   "the closed page aborts its upload")
+        self.user("uploadsAt", -1)
+        self.user("opens", self.page + "#files?bucket=photos")
         self.user("loses", "partNumber=2")
         self.user("chooses", "Upload files", path)
         self.user("seesNames", "large")
@@ -169,14 +178,17 @@ class Files(InChromium):
         self.user("searches", "22")
         self.user("countsNames", 10)
         self.user("follows", "photos")
-        # A delete that is repeated later leaves what was written since the confirmation.
+        # A repeated delete keeps the files that were written after the dialog opened.
         self.user("loses", "delete=", 8)
         self.user("deletes", "many/", "more than 200 files")
         self.user("sees", "#jobs .bad", "Deleting has failed")
-        self.put("many/later")
+        later = ["many/000", "many/000 new", "many/later"]  # the first has the same bytes as before
+        for name in later:
+            self.put(name)
         self.user("presses", "Try again")
-        self.user("sees", "#jobs .bad", "1 file was written meanwhile")
-        self.assertEqual(self.names(), ["..", "large", "many/later"])
+        self.user("sees", "#jobs .bad", "written after you asked")
+        self.user("misses", "#jobs button")
+        self.assertEqual(self.names(), ["..", "large", *later])
 
     def bring_back(self):
         self.s3.put_bucket_versioning(Bucket="photos",
@@ -214,6 +226,39 @@ class Files(InChromium):
         self.user("misses", "#file-dialog")
         versions = self.s3.list_object_versions(Bucket="photos", Prefix=MARKUP)["Versions"]
         self.assertEqual([each["Size"] for each in versions if each["Key"] == MARKUP], [6, 6, 5])
+
+    def test_a_late_first_attempt_undoes_nothing(self):
+        self.start(peers=1)
+        self.s3.create_bucket(Bucket="photos")
+        self.s3.put_bucket_versioning(Bucket="photos",
+                                      VersioningConfiguration={"Status": "Enabled"})
+        self.put("a")
+        self.user("opens", url_of(self.cluster.peers[0]) + "#files?bucket=photos")
+        self.user("chooses", "Upload files", self.local("a", b""))
+        self.user("sees", "#jobs", "a file with this name exists")
+
+        def arrives_late(newer):
+            self.put("a", newer)
+            self.assertEqual(self.cluster.request(*self.user("delayedRequest")).status, 412)
+            self.assertEqual(self.get("a"), newer)
+
+        self.user("delays", "PUT")
+        self.user("confirms", "Replace…", "Replace 1 file", "Replace")
+        self.user("sees", "#folder tr", "a0 B")
+        arrives_late(b"newer")
+        self.user("presses", "Versions a")
+        self.user("delays", "PUT")
+        self.user("pressesAtVersion", 2, "Bring back")
+        self.user("sees", "#folder tr", "a4 B")
+        listed = time.time()
+        late_copy = self.user("delayedRequest")
+        self.user("delays", "DELETE")
+        self.user("deletes", "a", "")
+        self.user("sees", "#folder", "This folder is empty")
+        # The same bytes have the same ETag, so only their time tells them from the deleted file.
+        wait_until(lambda: time.time() > listed + 1, "the next second")
+        arrives_late(b"data")
+        self.assertEqual(self.cluster.request(*late_copy).status, 412)
 
     def test_with_accounts_and_tls(self):
         self.start(peers=1, accounts=True, tls=True)

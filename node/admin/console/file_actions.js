@@ -78,8 +78,7 @@ export function showVersions({bucket, onChange}, {name}) {
   });
   const erase = file => openDialog({
     title: "Erase this version?", label: "Erase",
-    act: () => s3({...target, method: "DELETE", query: {versionId: file.version},
-      headers: {"If-Match": file.etag}}).finally(onChange),
+    act: () => deleteFile(bucket, file, {query: {versionId: file.version}}).finally(onChange),
     body: [plainName(name), el("p", {}, `${moment(file.timeMs)} · ${bytes(file.size)}`),
       el("p", {class: "warning"}, "This frees its space. You cannot undo it.")],
   });

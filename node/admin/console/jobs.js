@@ -124,7 +124,7 @@ const failedRow = job => (isConflict(job)
     el("p", {class: "warning"}, job.error.wasRepeated
       ? "A file with this name exists. It may be your own upload, because an answer was lost."
       : "Not uploaded, because a file with this name exists."))
-  : jobRow(job, button("Try again", () => repeat([job])),
+  : jobRow(job, !job.error.isFinal && button("Try again", () => repeat([job])),
     el("p", {class: "bad"}, `${job.verb} has failed. `, sentence(reasonOf(job.error)))));
 
 function showJobs() {
@@ -139,7 +139,9 @@ function showJobs() {
   // The buttons keep their places while the rows of running jobs come and go.
   Object.assign(byId("jobs-replace"),
     {hidden: conflicts.length < 2, onclick: () => askToReplace(conflicts)});
-  Object.assign(byId("jobs-repeat"), {hidden: others.length < 2, onclick: () => repeat(others)});
+  const repeatable = others.filter(job => !job.error.isFinal);
+  Object.assign(byId("jobs-repeat"),
+    {hidden: repeatable.length < 2, onclick: () => repeat(repeatable)});
   byId("jobs-cancel").hidden = running.size === 0;
   byId("jobs-close").hidden = running.size > 0;
   fill(byId("jobs"), failed.slice(0, FAILED_SHOWN).map(failedRow), [...running].map(runningRow));

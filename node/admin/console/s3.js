@@ -79,16 +79,20 @@ const pause = (ms, signal) => new Promise(resolve => {
   signal?.addEventListener("abort", resolve, {once: true});
 });
 
+/** Resolves to a URL that allows one request for five minutes. */
+export const signedUrl = ({method, bucket, name, query = {}}) =>
+  post("v1/files/sign", {method, bucket, name, query: String(new URLSearchParams(query))})
+    .then(({url}) => url);
+
 /**
  * Sends a request, and tries again after temporary errors. Headers that begin with `x-amz-`
  * belong into `query`, where the signature covers them. Resolves to the XML `root` of the answer,
  * and the `request`.
  */
-export async function s3({bucket, name, query = {}, pausesMs = PAUSES_MS, ...details}) {
-  const order = {method: details.method, bucket, name, query: String(new URLSearchParams(query))};
+export async function s3({pausesMs = PAUSES_MS, ...details}) {
   for (let tries = 0; ; ++tries) {
     try {
-      const {url} = await post("v1/files/sign", order);
+      const url = await signedUrl(details);
       details.signal?.throwIfAborted();
       return await exchange(url, details);
     } catch (error) {

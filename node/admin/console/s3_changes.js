@@ -1,8 +1,7 @@
 // Uploads, copies and deletes files. These take a `job` of jobs.js, which can be cancelled and
 // shows their progress.
 
-import {counted} from "./format.js";
-import {LONG_PAUSES_MS, S3Refusal, children, escaped, s3, textOf} from "./s3.js";
+import {LONG_PAUSES_MS, S3Refusal, children, escaped, s3, signedUrl, textOf} from "./s3.js";
 import {listFiles} from "./s3_listings.js";
 
 const PART_BYTES = 16 << 20;
@@ -21,10 +20,16 @@ async function writeInParts(job, target, {size, leastPartBytes, headers, query, 
   const {root} = await s3({...target, method: "POST", headers, query: {...query, uploads: ""}});
   const uploadId = textOf(root, "UploadId");
   const partBytes = Math.max(leastPartBytes, Math.ceil(size / PARTS_MOST));
+  const abort = {...target, method: "DELETE", query: {uploadId}};
+  // A closing page has no time to ask for a signature, so each part renews one in advance.
+  let abortUrl = null;
+  const onClose = () => abortUrl && fetch(abortUrl, {method: "DELETE", keepalive: true});
+  window.addEventListener("pagehide", onClose);
   try {
     let parts = "";
     for (let start = 0, partNumber = 1; start < size; start += partBytes, ++partNumber) {
       const end = Math.min(size, start + partBytes);
+      abortUrl = await signedUrl(abort).catch(() => abortUrl);
       const etag = await sendPart({uploadId, partNumber}, start, end);
       parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${escaped(etag)}</ETag></Part>`;
       job.advance(end);
@@ -32,18 +37,31 @@ async function writeInParts(job, target, {size, leastPartBytes, headers, query, 
     await s3({...target, ...patience(job), method: "POST", query: {uploadId},
       body: `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`});
   } catch (error) {
-    await s3({...target, method: "DELETE", query: {uploadId}}).catch(() => {});
+    await s3(abort).catch(() => {});
     throw error;
+  } finally {
+    window.removeEventListener("pagehide", onClose);
   }
 }
 
-const exists = target => s3({...target, method: "HEAD"}).then(() => true, () => false);
+const IF_ABSENT = {"If-None-Match": "*"};
+
+/**
+ * Returns the header that lets a write replace only the present file. So a write that is repeated,
+ * or arrives late, cannot undo a newer one. A user who may not read the file gets no header.
+ */
+const ifUnchanged = (job, target) => s3({...target, ...patience(job), method: "HEAD"}).then(
+  ({request}) => ({"If-Match": request.getResponseHeader("ETag")}),
+  error => {
+    if (error.status !== 404 && error.status !== 403) throw error;
+    return error.status === 404 ? IF_ABSENT : {};
+  });
 
 /** Unless `job.replaces` is set, this fails with the code PreconditionFailed if the name exists. */
 export async function upload(job, target, file) {
   if (file.size > FILE_BYTES_MOST) throw new S3Refusal(400, "", "a file can be at most 5 TiB");
-  const headers = {"Content-Type": file.type || "application/octet-stream"};
-  if (!job.replaces) headers["If-None-Match"] = "*";
+  const headers = {"Content-Type": file.type || "application/octet-stream",
+    ...job.replaces ? await ifUnchanged(job, target) : IF_ABSENT};
   const put = async (details, start, end) => {
     const body = file.slice(start, end);
     // A request would report a file that cannot be read as a fault of the network.
@@ -54,7 +72,9 @@ export async function upload(job, target, file) {
   };
   if (file.size <= PART_BYTES) return put({headers}, 0, file.size);
   // The node checks the condition only after the last part.
-  if (!job.replaces && await exists(target)) throw new S3Refusal(412, "PreconditionFailed", "");
+  if (!job.replaces && "If-Match" in await ifUnchanged(job, target)) {
+    throw new S3Refusal(412, "PreconditionFailed", "");
+  }
   return writeInParts(job, target, {size: file.size, leastPartBytes: PART_BYTES, headers,
     sendPart: (query, start, end) => put({query}, start, end)});
 }
@@ -77,26 +97,34 @@ async function attributesOf(target, versionId) {
   };
 }
 
-/** Makes a copy of an earlier version the latest one. All versions stay. */
+/** Copies an earlier version, so that the copy becomes the latest version. */
 export async function bringBack(job, target, {version, size}) {
   const source = `${encodeURIComponent(`${target.bucket}/${target.name}`)}?versionId=${version}`;
-  const copy = async query => {
-    const {root} = await s3({...target, ...patience(job), method: "PUT",
+  const copy = async (query, headers) => {
+    const {root} = await s3({...target, ...patience(job), method: "PUT", headers,
       query: {...query, "x-amz-copy-source": source}});
     if (!textOf(root, "ETag")) throw new S3Refusal(500, "", "the copy has ended without a result");
     return textOf(root, "ETag");
   };
-  if (size <= COPY_BYTES_MOST) return copy({});
-  return writeInParts(job, target, {
-    ...await attributesOf(target, version), size, leastPartBytes: COPY_PART_BYTES,
-    sendPart: (query, start, end) =>
-      copy({...query, "x-amz-copy-source-range": `bytes=${start}-${end - 1}`}),
+  const condition = await ifUnchanged(job, target);
+  const copyInParts = ({headers, query}) => writeInParts(job, target, {
+    headers: {...headers, ...condition}, query, size, leastPartBytes: COPY_PART_BYTES,
+    sendPart: (part, start, end) =>
+      copy({...part, "x-amz-copy-source-range": `bytes=${start}-${end - 1}`}),
+  });
+  const copying =
+    size <= COPY_BYTES_MOST ? copy({}, condition) : attributesOf(target, version).then(copyInParts);
+  return copying.catch(error => {
+    if (error.code !== "PreconditionFailed") throw error;
+    throw new S3Refusal(412, "", "the file has changed meanwhile, perhaps by this very copy. "
+      + "Look at its versions.");
   });
 }
 
-/** Deletes a file, unless somebody has replaced it since it was listed. */
-export const deleteFile = (bucket, {name, etag}, details) =>
-  s3({method: "DELETE", bucket, name, headers: {"If-Match": etag}, ...details});
+/** Deletes a file, unless it was replaced since it was listed. `query` may name a version. */
+export const deleteFile = (bucket, {name, etag, timeMs}, {query, ...details} = {}) =>
+  s3({method: "DELETE", bucket, name, headers: {"If-Match": etag}, ...details,
+    query: {...query, "x-amz-if-match-last-modified-time": new Date(timeMs).toUTCString()}});
 
 const fitsIntoXml = ({name}) => !/[\p{Cc}\ufffe\uffff]/u.test(name);
 
@@ -123,15 +151,13 @@ async function deleteListed(job, bucket, files) {
  */
 export async function deleteFolder(job, {bucket, prefix}, first) {
   let deleted = 0;
-  let kept = 0;
   for (let page = first; page;) {
     const files = page.entries.filter(file => page === first || file.timeMs <= first.nowMs);
-    const gone = files.length - await deleteListed(job, bucket, files);
-    kept += page.entries.length - gone;
-    job.advance(deleted += gone);
+    job.advance(deleted += files.length - await deleteListed(job, bucket, files));
     page = page.next && await listFiles({bucket, prefix}, page.next, patience(job));
   }
-  if (kept === 0) return;
-  throw new S3Refusal(412, "", `${counted(kept, "file")} ${kept === 1 ? "was" : "were"} written `
-    + "meanwhile, and not deleted.");
+  const left = await listFiles({bucket, prefix}, {}, patience(job));
+  if (left.entries.length === 0) return;
+  const message = "the folder still has files, because they were written after you asked.";
+  throw Object.assign(new S3Refusal(412, "", message), {isFinal: true});
 }
