@@ -3,7 +3,7 @@
 import {Refusal, get} from "./api.js";
 import {axisStyle, themed, withoutCharts} from "./charts.js";
 import {byId, el, empty, fill, sentence} from "./dom.js";
-import {count, counted, timeOfDay} from "./format.js";
+import {count, counted, moment, timeOfDay} from "./format.js";
 import {LINES_MOST, firstOpenRow, linesOf, rowOf} from "./result_lines.js";
 
 // Earlier rows may change or expire, too, so the page reads all rows again after this time.
@@ -33,7 +33,7 @@ const fullNumber = value => value?.toLocaleString("en",
   Math.abs(value) < 1 ? {maximumSignificantDigits: 3} : {maximumFractionDigits: 2}) ?? "–";
 const dayOf = (timeS, more) =>
   new Date(timeS * 1000).toLocaleDateString("en-GB", {day: "numeric", month: "short", ...more});
-const momentOf = timeS => `${dayOf(timeS, {year: "numeric"})}, ${timeOfDay(timeS * 1000)}`;
+const momentOf = timeS => moment(timeS * 1000);
 
 function timeTicks(_, ticks, axis, space, stepS) {
   if (stepS >= DAY_S) return ticks.map(timeS => dayOf(timeS, {year: "2-digit"}));
