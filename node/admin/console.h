@@ -11,7 +11,7 @@ namespace coterie::admin {
 
 /// Answers a request for the web console: `/` if the client asks for HTML, or a file under
 /// `/console/`. Returns nullopt for all other requests. The files contain no cluster data, so no
-/// login is required. The page may also send requests to `s3_origin`, unless that is empty.
+/// login is required. `s3_origin` is the S3 port that the page may call; it may be empty.
 [[nodiscard]] std::optional<HttpAnswer> console_file(const HttpRequest& request,
                                                      const std::string& s3_origin);
 

@@ -59,7 +59,7 @@ bool may_use_files(const User& user) {
          (has_role_for(accounts::Scope::bucket) && !has_role_for(accounts::Scope::cluster));
 }
 
-/// `sender` is the user as it was when its password was checked.
+/// Adds the key, unless the user's passwords have changed since `sender` logged in.
 Result<void> add_console_key(const User& sender, accounts::UserTable& table) {
   const auto found = table.users.find(sender.name);
   if (found == table.users.end() || found->second.password_hashes != sender.password_hashes) {
@@ -106,7 +106,7 @@ Result<AccessKey> key_for(const NodeStatus& status, const HttpRequest& request) 
   return *std::move(key);
 }
 
-/// A request to the S3 port, with the bucket and the name that `order` has.
+/// The S3 request to sign. `order` has its bucket and its name.
 struct Wanted {
   const Order& order;
   std::string method;

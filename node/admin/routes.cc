@@ -302,7 +302,7 @@ constexpr Route all_routes[] = {
     {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},
     {"/v1/files", "the URL of the S3 port, and the prefixes of the user's grants", files},
     {"/v1/files/sign", "POST: signs a request to the S3 port", no_get, order_signature},
-    {"/v1/files/link", "POST: makes a link to a file that expires", no_get, order_link},
+    {"/v1/files/link", "POST: makes an expiring link to a file", no_get, order_link},
     {"/v1/handoff", "hints for owners that missed writes; POST: pause, resume, cancel", handoff,
      order_handoff},
     {"/v1/repair", "comparison and repair of copies; POST: repair, verify, cancel, pause, resume",

@@ -30,6 +30,6 @@ export const counted = (number, thing) => `${count(number)} ${thing}${number ===
 export const capitalized = text =>
   (/^([0-9a-f]{8}|\w+[._-]\w)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1));
 
-/** Spells out control characters, and those that turn the direction of text and so fake a name. */
+/** Escapes control characters. Some reverse the text, so that a name looks like another one. */
 export const visible = name => name.replace(/[\p{Cc}\p{Bidi_Control}]/gu,
   char => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);

@@ -91,7 +91,7 @@ export function clearJobs() {
   redrawSoon();
 }
 
-// After a double click, the jobs are queued already.
+// This skips jobs that are no longer failed, so a double click repeats each job once.
 function repeat(jobs, replaces) {
   const chosen = new Set(jobs);
   const again = failed.filter(job => chosen.has(job));

@@ -37,8 +37,8 @@ function answerOf(request) {
     textOf(root, "Message") || `the S3 port has answered with the status ${request.status}`);
 }
 
-// Unlike fetch(), XMLHttpRequest tells the progress of an upload. It also parses XML, which the
-// page's policy forbids to DOMParser.
+// Unlike fetch(), XMLHttpRequest reports the progress of an upload. It also parses XML. The page
+// cannot use DOMParser for that, because its Content Security Policy blocks it.
 function exchange(url, {method, headers = {}, body = null, signal, onProgress}) {
   const request = new XMLHttpRequest();
   const abort = () => request.abort();
@@ -69,7 +69,7 @@ function exchange(url, {method, headers = {}, body = null, signal, onProgress}) 
   }).then(answerOf);
 }
 
-// Another node learns a new key of the console only after a moment.
+// InvalidAccessKeyId is temporary too, because a new key takes a moment to reach all nodes.
 const isTemporary = error => !(error instanceof Refusal)
   || [500, 502, 503, 504].includes(error.status)
   || ["InternalError", "SlowDown", "InvalidAccessKeyId"].includes(error.code);

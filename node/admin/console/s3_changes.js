@@ -116,8 +116,8 @@ export async function bringBack(job, target, {version, size}) {
     size <= COPY_BYTES_MOST ? copy({}, condition) : attributesOf(target, version).then(copyInParts);
   return copying.catch(error => {
     if (error.code !== "PreconditionFailed") throw error;
-    throw new S3Refusal(412, "", "the file has changed meanwhile, perhaps by this very copy. "
-      + "Look at its versions.");
+    throw new S3Refusal(412, "", "the file has changed meanwhile. If an answer was lost, the copy "
+      + "may have succeeded, so check the file's versions.");
   });
 }
 

@@ -19,8 +19,8 @@ inline constexpr std::string_view kept_headers[] = {"cache-control",    "content
 [[nodiscard]] Outcome<Attributes> attributes_of(const Request& request, std::uint64_t now_ms);
 /// Reads the document Tagging.
 [[nodiscard]] Outcome<Pairs> tags_of(const Element& tagging, std::size_t most);
-/// Reads the ACL from the header x-amz-acl or from the body, and refuses a request with both.
-/// Returns nullopt if the request asks for neither a public nor a private ACL.
+/// Returns the ACL that the request asks for, in the header x-amz-acl or in the body. Using both is
+/// an error. Returns nullopt if there is no ACL, or if it only names the bucket's owner.
 [[nodiscard]] Outcome<std::optional<Acl>> acl_of(const Request& request,
                                                  const Element& policy = {});
 /// The same for an object.

@@ -6,8 +6,8 @@
 #include "base/text/name_rules.h"
 #include "node/s3/formats/http.h"
 
-/// The console uses the S3 port through presigned URLs, which the admin port signs. So no file ever
-/// has the origin of the console. The signature of such a URL is checked even without accounts.
+/// The console uses the S3 port through presigned URLs, which the admin port signs. So browsers
+/// never treat a file as a page of the console. These signatures are checked even without accounts.
 namespace coterie::s3 {
 
 [[nodiscard]] inline bool is_console_url(const Request& request) {
@@ -15,8 +15,8 @@ namespace coterie::s3 {
          request.parameter("X-Amz-Credential").starts_with(console_key_prefix);
 }
 
-/// Returns the secret of the console's URLs in a cluster without accounts. It must only keep out
-/// the pages of other sites. Both parts are random, and no log or status shows the second one.
+/// Returns the secret that signs the console's URLs if accounts are off. Its only job is to stop
+/// other web sites from signing. Both arguments are random, and no log or status shows the seed.
 [[nodiscard]] inline Bytes secret_without_accounts(ClusterId cluster, std::uint64_t hash_seed) {
   return to_hex(cluster) + to_hex(hash_seed);
 }

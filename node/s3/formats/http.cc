@@ -5,7 +5,7 @@
 namespace coterie::s3 {
 
 std::string url_path(std::string_view path) {
-  // A browser would resolve such a segment, and so ask for another name.
+  // Browsers resolve "." and "..", and proxies merge "//". Encoded slashes prevent both.
   const std::string whole = '/' + std::string(path);
   const bool has_dots = (whole + '/').contains("/./") || (whole + '/').contains("/../");
   const bool is_odd = has_dots || whole.contains("//");

@@ -43,7 +43,7 @@ struct Claim {
 /// Reads the signature of a form's policy. The names of the `fields` are in lower case.
 [[nodiscard]] Outcome<std::optional<Claim>> claim_of_form(const Pairs& fields);
 
-/// What a new presigned URL is signed with.
+/// The key and the times for a new presigned URL.
 struct Presigning {
   std::string access_key;
   Bytes secret;
@@ -51,8 +51,8 @@ struct Presigning {
   std::uint64_t seconds = 0;  ///< how long the URL is valid
 };
 
-/// Returns the path and the query of a URL that allows this request. `request` must have the header
-/// Host, and no other.
+/// Signs the request, and returns its presigned URL without the scheme and the host. Host must be
+/// the only header of the request.
 [[nodiscard]] std::string presigned(Request request, const Presigning& with);
 
 /// Adds the headers that a presigned URL carries as parameters. Call this after claim_of().

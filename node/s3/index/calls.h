@@ -138,8 +138,8 @@ struct Authorize {
   using Is = Traits<Done, Use::reads>;
 };
 
-/// An empty document removes the policy. It also makes a public ACL private, unless the removed
-/// policy was not public.
+/// An empty document removes the policy. If that policy was public, or if there was none, the
+/// bucket's ACL also becomes private.
 struct WritePolicy {
   using Is = Traits<Done, Use::changes>;
   Bytes document = {};

@@ -104,7 +104,7 @@ class RestoreStep {
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }
 
-  /// Refuses a backup that is public in a way that the bucket's block on public access refuses.
+  /// Refuses the restore if the backup has a public ACL or policy, and the bucket blocks those.
   Result<void> check_block() {
     const auto backup = staged<Head>(Kind::head, {});
     const Exposure wanted = backup.exposure();

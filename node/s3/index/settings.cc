@@ -48,7 +48,7 @@ void store_policy(Index& index, const WritePolicy& policy) {
 Outcome<Done> serve(Index& index, const WritePolicy& call) {
   const Features& features = index.head().features;
   if (call.statements.empty()) {
-    // A user who deletes a public policy expects a private bucket, so the public ACL goes too.
+    // Users delete a public policy to make the bucket private. So also reset a public ACL.
     const bool shows_public = !features.has_policy || features.has_public_policy;
     if (shows_public && index.head().exposure().by_acl) (void)serve(index, SetPublic{});
     if (!features.has_policy) return {};

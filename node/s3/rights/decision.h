@@ -57,8 +57,8 @@ struct Wish {
   Visibility visibility = Visibility::like_bucket;
 };
 
-/// Decides whether the sender may do something. A statement that denies it outweighs all else.
-/// Otherwise one grant, statement or ACL must allow it.
+/// Decides whether the sender may do an action. If a policy denies the action, it is refused.
+/// Otherwise it is allowed if a grant, the policy or an ACL allows it.
 [[nodiscard]] Outcome<void> decide(const Sender& sender, const Wish& wish,
                                    const BucketRights& bucket);
 /// Returns true if decide() has refused only because nothing allows the wish. Such a refusal has no

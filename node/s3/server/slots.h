@@ -106,7 +106,7 @@ class Slots {
     }
     if (returning_.empty() || clock_.now() < next_return_) return false;
     if (!make_room(limits::s3_viewer_turn)) return false;
-    // A busy loop comes here late. It may catch up by a few gaps.
+    // If the event loop was busy, resume up to four more downloads to catch up.
     next_return_ =
         std::max(next_return_, clock_.now() - 4 * limits::s3_viewer_gap) + limits::s3_viewer_gap;
     Waiter first = std::move(returning_.front());

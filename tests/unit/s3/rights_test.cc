@@ -8,7 +8,7 @@
 namespace coterie::s3::rights_test {
 namespace {
 
-/// Returns a policy statement as JSON. Tests write ' for a quote, and B for the bucket's name.
+/// Builds one statement of a policy. In the arguments, ' stands for ", and B for the bucket's ARN.
 std::string statement(std::string_view effect, const std::string& who, const std::string& actions,
                       const std::string& resources, const std::string& more = "") {
   std::string out = "{'Effect':'" + std::string(effect) + "'," + who + ",'Action':[" + actions +
