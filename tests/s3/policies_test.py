@@ -152,6 +152,8 @@ class Upgrade(unittest.TestCase):
             for peer in cluster.peers[1:]:
                 new_program, peer.program = peer.program, node_of(LAST)
             cluster.start()
+            # A node answers unsigned requests with 404 until it has learned of the file store.
+            cluster.wait_for_outcome(cluster.key, 200)
             s3 = self.enterContext(contextlib.closing(cluster.client()))
             # Several buckets, so that old and new nodes coordinate an index.
             buckets = [f"bucket{number}" for number in range(8)]
