@@ -73,6 +73,27 @@ class Users(WithPolicies):
                      AccessControlPolicy={"Grants": [{"Grantee": anybody, "Permission": "READ"}]})
         self.assertEqual(self.statuses("name"), [403])
 
+    def test_a_condition_sees_the_acl_wherever_it_stands(self):
+        self.put("name")
+        upload = self.call("create_multipart_upload", "parts", ACL="public-read")["UploadId"]
+        part = self.call("upload_part", "parts", UploadId=upload, PartNumber=1, Body=b"data")
+        policy = json.loads(self.policy(("Deny", "*", "s3:Put*Acl", "", "/*")))
+        policy["Statement"][0]["Condition"] = {"StringEquals": {"s3:x-amz-acl": "public-read"}}
+        self.call("put_bucket_policy", Policy=json.dumps(policy))
+        anybody = {"Type": "Group", "URI": "http://acs.amazonaws.com/groups/global/AllUsers"}
+        reads, writes = ({"Grantee": anybody, "Permission": each} for each in ("READ", "WRITE"))
+        for grants in ([reads], [reads, writes]):
+            self.refused("AccessDenied", "put_bucket_acl", AccessControlPolicy={"Grants": grants})
+            self.refused("AccessDenied", "put_object_acl", "name",
+                         AccessControlPolicy={"Grants": grants})
+        for acl in ("public-read", "public-read-write"):
+            self.refused("AccessDenied", "put_object_acl", "name", ACL=acl)
+            self.refused("AccessDenied", "put_object", "name", ACL=acl)
+        self.refused("AccessDenied", "complete_multipart_upload", "parts", UploadId=upload,
+                     MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": part["ETag"]}]})
+        self.assertEqual(self.statuses("name", "parts", ""), [403] * 3)
+        self.call("put_object_acl", "name", AccessControlPolicy={"Grants": []})
+
     def test_a_url_for_an_upload_sets_no_lock(self):
         url = self.client(signature="s3").generate_presigned_url(
             "put_object", {"Bucket": self.bucket, "Key": "name"})
@@ -106,6 +127,16 @@ class Strangers(WithPolicies):
         answer = self.signed("PUT", "?policy=", body=text.replace("GetObject", "Get").encode())
         self.assertIn(b"s3:Get", answer.body)
         self.assertEqual((answer.outcome, self.statuses("open/a")), ("MalformedPolicy", [200]))
+
+    def test_no_unsigned_request_changes_a_policy(self):
+        text = self.policy(("Allow", "*", "s3:*", "", "/*"))
+        self.call("put_bucket_policy", Policy=text)
+        self.assertEqual(self.unsigned("PUT", "name", body=b"data").status, 200)
+        denial = text.replace("Allow", "Deny").encode()
+        self.assertEqual([self.unsigned("PUT", "?policy", body=denial).status,
+                          self.unsigned("DELETE", "?policy").status,
+                          self.unsigned("DELETE", "?publicAccessBlock").status], [403] * 3)
+        self.assertEqual(self.call("get_bucket_policy")["Policy"], text)
 
     def test_one_command_makes_a_bucket_private(self):
         self.put("own", ACL="public-read")

@@ -108,7 +108,7 @@ Outcome<Pairs> tags_of(const Element& tagging, std::size_t most) {
 Outcome<std::optional<Acl>> acl_of(const Request& request, const Element& policy) {
   const std::string_view canned = request.header("x-amz-acl");
   const Element* list = policy.child("AccessControlList");
-  // A policy's condition sees only the header, so the body must not say something else.
+  // A policy's condition sees only one ACL.
   if (!canned.empty() && list != nullptr) {
     return refusal(Fault::invalid_request, "give the ACL in x-amz-acl or in the body, not in both");
   }
@@ -137,8 +137,8 @@ Outcome<std::optional<Acl>> acl_of(const Request& request, const Element& policy
 }
 
 // As at Amazon, the right to write means nothing for an object.
-Outcome<Visibility> visibility_of(const Request& request, const Element& policy) {
-  const auto acl = acl_of(request, policy);
+Outcome<Visibility> visibility_of(const Request& request) {
+  const auto acl = acl_of(request);
   if (!acl) return std::unexpected(acl.error());
   if (!*acl) return Visibility::like_bucket;
   return **acl == Acl::none ? Visibility::hidden : Visibility::shown;

@@ -24,7 +24,7 @@ inline constexpr std::string_view kept_headers[] = {"cache-control",    "content
 [[nodiscard]] Outcome<std::optional<Acl>> acl_of(const Request& request,
                                                  const Element& policy = {});
 /// The same for an object.
-[[nodiscard]] Outcome<Visibility> visibility_of(const Request& request, const Element& policy = {});
+[[nodiscard]] Outcome<Visibility> visibility_of(const Request& request);
 
 /// Buckets and objects have no owners. Answers name this one, because clients expect the element.
 void add_owner(XmlWriter& xml, std::string_view element = "Owner");

@@ -204,10 +204,11 @@ void delete_tags(Exchange& exchange) {
 }
 
 void put_object_acl(Exchange& exchange) {
-  const auto visibility = visibility_of(exchange.request(), exchange.document());
-  if (!exchange.accepts(visibility)) return;
-  const Visibility chosen = *visibility == Visibility::shown ? *visibility : Visibility::hidden;
-  amend(exchange, {.visibility = chosen}, 200);
+  const auto acl = acl_of(exchange.request(), exchange.document());
+  if (!exchange.accepts(acl)) return;
+  exchange.note_acl(acl->value_or(Acl::none));
+  const bool is_public = *acl >= Acl::public_read;
+  amend(exchange, {.visibility = is_public ? Visibility::shown : Visibility::hidden}, 200);
 }
 
 void begin_multipart(Exchange& exchange) {

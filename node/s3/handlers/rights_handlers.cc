@@ -44,6 +44,7 @@ void put_bucket_acl(Exchange& exchange) {
   if (!exchange.request().has_header("x-amz-acl") && !*acl) {
     return exchange.refuse({Fault::malformed_xml, "the request has no ACL"});
   }
+  exchange.note_acl(acl->value_or(Acl::none));
   exchange.call(SetPublic{*acl >= Acl::public_read, *acl == Acl::public_read_write},
                 [&exchange](Done) { exchange.respond({}); });
 }

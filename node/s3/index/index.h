@@ -98,6 +98,7 @@ class Index {
   /// Says for which request the call is made. Without that, the caller has checked the grants.
   void set_asker(std::optional<Asker> asker) { asker_ = std::move(asker); }
   [[nodiscard]] const std::optional<Asker>& asker() const { return asker_; }
+  [[nodiscard]] BucketRights rights();
   /// Decides whether the asker may do this.
   [[nodiscard]] Outcome<void> permit(const Wish& wish);
   /// Decides whether the asker may list this name, and so know that no object has it.
@@ -116,8 +117,6 @@ class Index {
   [[nodiscard]] registers::Draft& draft() { return draft_; }
 
  private:
-  [[nodiscard]] BucketRights rights();
-
   registers::Draft& draft_;
   bool is_damaged_ = false;
   std::optional<Head> head_before_;

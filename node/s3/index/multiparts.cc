@@ -163,8 +163,8 @@ Outcome<Stored> serve(Index& index, const Complete& call) {
     return Stored{former->stamp, former->checksum, {}, former->version.id()};
   }
   const bool publishes = multipart->attributes.visibility == Visibility::published;
-  if (publishes && index.head().block().refuses_acls) return blocked("BlockPublicAcls");
-  auto fine = check_conditions(call.conditions, former);
+  auto fine = publishes ? check_public_acl(index, call.name) : Outcome<void>();
+  if (fine) fine = check_conditions(call.conditions, former);
   if (fine) fine = check_conditions(multipart->conditions, former);
   if (!fine) return std::unexpected(fine.error());
   const auto stored = stored_parts(index, call.multipart);

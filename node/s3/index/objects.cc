@@ -6,6 +6,7 @@
 #include "node/s3/index/locks.h"
 #include "node/s3/index/serve.h"
 #include "node/s3/index/versions.h"
+#include "node/s3/rights/policy.h"
 
 namespace coterie::s3 {
 namespace {
@@ -70,7 +71,7 @@ Outcome<Object> readable(Index& index, const Read& call) {
 
 Outcome<Visibility> admit_visibility(Index& index, BytesView name, Visibility visibility) {
   if (visibility != Visibility::shown) return visibility;
-  if (index.head().block().refuses_acls) return blocked("BlockPublicAcls");
+  if (auto fine = check_public_acl(index, name); !fine) return std::unexpected(fine.error());
   const auto allowed = index.permit({Action::put_object_acl, name});
   // In a public bucket, this ACL adds nothing, so only a statement that denies it counts.
   if (index.head().is_public && (allowed || lacks_only_grant(allowed.error()))) return visibility;
@@ -116,6 +117,21 @@ Outcome<std::optional<VersionId>> delete_one(Index& index, BytesView name,
 }
 
 }  // namespace
+
+Outcome<void> check_public_acl(Index& index, BytesView name) {
+  if (index.head().block().refuses_acls) return blocked("BlockPublicAcls");
+  const auto& asker = index.asker();
+  if (!asker) return {};
+  Sender sender = asker->sender;
+  add_acl(sender.facts, Acl::public_read);
+  const bool is_of_object = facts_of(asker->action).resource == Resource::object;
+  for (const Action action :
+       {asker->action, is_of_object ? Action::put_object_acl : Action::none}) {
+    auto fine = decide(sender, {action, name}, index.rights());
+    if (!fine && !lacks_only_grant(fine.error())) return fine;
+  }
+  return {};
+}
 
 Outcome<Visibility> admit_attributes(Index& index, BytesView name, const Attributes& attributes) {
   Outcome<void> fine = attributes.has_lock() ? check_has_locking(index) : Outcome<void>();

@@ -54,6 +54,9 @@ Outcome<Stored> serve(Index& index, const Commit& call);
 Outcome<Found> serve(Index& index, const Read& call);
 Outcome<Stored> serve(Index& index, const Amend& call);
 Outcome<std::vector<Deleted>> serve(Index& index, const Delete& call);
+/// Fails if the block on public access or the policy denies that the object or bucket gets the ACL
+/// public-read, in whatever words the request has asked for it.
+[[nodiscard]] Outcome<void> check_public_acl(Index& index, BytesView name);
 /// Checks the ACL, the tags and the lock that an upload asks for. Returns the visibility to store.
 [[nodiscard]] Outcome<Visibility> admit_attributes(Index& index, BytesView name,
                                                    const Attributes& attributes);

@@ -29,7 +29,8 @@ Outcome<Done> serve(Index& index, const Authorize& /*call*/) {
 }
 
 Outcome<Done> serve(Index& index, const SetPublic& call) {
-  if (call.is_public && index.head().block().refuses_acls) return blocked("BlockPublicAcls");
+  if (auto fine = call.is_public ? check_public_acl(index, {}) : Outcome<void>(); !fine)
+    return std::unexpected(fine.error());
   if (call.is_writable && !index.upgrade()) return needs_upgrade();
   index.head().is_public = call.is_public;
   index.head().features.is_writable = call.is_writable;

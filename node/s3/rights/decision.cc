@@ -44,8 +44,9 @@ bool applies(const Statement& statement, const Sender& sender, const Wish& wish)
           ? std::ranges::any_of(statement.names, names_it) != statement.excepts_names
           : statement.covers_bucket;
   const auto is_met = [&](const PolicyCondition& each) {
-    const bool was_checked =
-        each.key.starts_with("s3:x-amz-") && find_value(sender.facts, begun_upload_key) != nullptr;
+    const bool was_checked = each.key.starts_with("s3:x-amz-") &&
+                             find_value(sender.facts, each.key) == nullptr &&
+                             find_value(sender.facts, begun_upload_key) != nullptr;
     return was_checked ? !statement.denies : holds(each, sender);
   };
   return is_named != statement.excepts_users && covers &&
@@ -89,8 +90,13 @@ bool is_continuation(char byte) {
 
 }  // namespace
 
+bool is_beyond_policy(const Sender& sender, Action action) {
+  return sender.user.empty() && action != Action::none && facts_of(action).role == Role::admin;
+}
+
 Outcome<void> decide(const Sender& sender, const Wish& wish, const BucketRights& bucket) {
   bool is_allowed = is_granted(sender, wish);
+  if (!is_allowed && is_beyond_policy(sender, wish.action)) return refusal(Fault::access_denied);
   for (const Statement& statement : bucket.policy) {
     if (!statement.denies && (is_allowed || (bucket.block.ignores_policy && is_public(statement))))
       continue;

@@ -57,6 +57,9 @@ struct Wish {
   Visibility visibility = Visibility::like_bucket;
 };
 
+/// Returns true if no policy can allow the action to the sender. Only a user can be allowed what
+/// needs the role `admin`. Otherwise `s3:*` for anybody would let anybody replace the policy.
+[[nodiscard]] bool is_beyond_policy(const Sender& sender, Action action);
 /// Decides whether the sender may do an action. If a policy denies the action, it is refused.
 /// Otherwise it is allowed if a grant, the policy or an ACL allows it.
 [[nodiscard]] Outcome<void> decide(const Sender& sender, const Wish& wish,

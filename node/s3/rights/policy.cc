@@ -17,6 +17,7 @@ using Texts = std::vector<std::string>;
 
 constexpr std::string_view resource_prefix = "arn:aws:s3:::";
 constexpr std::string_view transport_key = "aws:securetransport";
+constexpr std::string_view acl_key = "s3:x-amz-acl";
 /// The Sid of the statements that only show an ACL.
 constexpr std::string_view acl_statement = "ShowsTheACL";
 
@@ -30,7 +31,7 @@ constexpr FactSource fact_sources[] = {
     {"s3:prefix", "prefix", true},
     {"s3:delimiter", "delimiter", true},
     {"aws:referer", "referer"},
-    {"s3:x-amz-acl", "x-amz-acl"},
+    {acl_key, "x-amz-acl"},
     {"s3:x-amz-storage-class", "x-amz-storage-class"},
 };
 
@@ -196,7 +197,7 @@ bool may_have(const Statement& statement, std::string_view key) {
   if (!key.starts_with("s3:x-amz-"))
     return has({Action::list_objects, Action::list_versions, Action::list_multiparts});
   return has({Action::put_object}) ||
-         (key == "s3:x-amz-acl" &&
+         (key == acl_key &&
           has({Action::put_object_acl, Action::put_version_acl, Action::put_bucket_acl}));
 }
 
@@ -314,6 +315,11 @@ Pairs facts_in(const Request& request, const Pairs& form, Action action, bool is
     out.emplace_back(key, value->substr(0, limits::s3_fact_bytes));
   }
   return out;
+}
+
+void add_acl(Pairs& facts, Acl acl) {
+  constexpr std::string_view names[] = {"private", "public-read", "public-read-write"};
+  facts.emplace(facts.begin(), acl_key, names[std::to_underlying(acl)]);
 }
 
 }  // namespace coterie::s3

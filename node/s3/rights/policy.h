@@ -22,5 +22,7 @@ namespace coterie::s3 {
 /// `form`, its fields stand for the headers that begin with x-amz.
 [[nodiscard]] Pairs facts_in(const Request& request, const Pairs& form, Action action,
                              bool is_encrypted);
+/// Adds the fact that a request with this ACL in its header would have. It outweighs the header.
+void add_acl(Pairs& facts, Acl acl);
 
 }  // namespace coterie::s3

@@ -168,12 +168,18 @@ bool Exchange::accepts_form(const std::optional<Claim>& claim, Pairs fields) {
   return true;
 }
 
+void Exchange::note_acl(Acl acl) {
+  if (!request_.has_header("x-amz-acl")) add_acl(asker_.sender.facts, acl);
+}
+
 void Exchange::with_permission(std::move_only_function<void()> then) {
   const bool is_granted = asker_.action != Action::none && asker_.is_granted();
   // A read of a public bucket gets its permission with its answer.
   if (is_granted || facts_of(asker_.action).acl == Acl::public_read)
     return with_bucket(std::move(then));
-  if (!context_.opener.ids()) return refuse({Fault::access_denied});
+  // The index may run on a node of an earlier release, which does not know is_beyond_policy().
+  if (!context_.opener.ids() || is_beyond_policy(asker_.sender, asker_.action))
+    return refuse({Fault::access_denied});
   with_bucket([this, kept = std::move(then)]() mutable {
     attempt(Authorize{}, [this, go_on = std::move(kept)](const Outcome<Done>& done) mutable {
       const Fault fault = done ? Fault::none : done.error().fault;

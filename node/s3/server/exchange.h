@@ -62,6 +62,8 @@ class Exchange {
   /// Checks the signature of a form, and takes the object's name from it.
   [[nodiscard]] bool accepts_form(const std::optional<Claim>& claim, Pairs fields);
   [[nodiscard]] const Pairs& form() const { return form_; }
+  /// Shows the policy the ACL that this request sets, also if the body has it.
+  void note_acl(Acl acl);
   /// Unlike call(), this passes a failure to `then`.
   template <class Call, class Then>
   void attempt(const BucketClient& bucket, Asker asker, const Call& call, Then then) {

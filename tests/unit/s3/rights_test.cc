@@ -120,6 +120,21 @@ TEST_CASE("statements that allow") {
   });
 }
 
+TEST_CASE("a policy gives the role admin only to users") {
+  const auto all = statement("Allow", anybody, "'s3:*'", "'B','B/*'");
+  for (const Action action : {put_policy, delete_policy, put_access_block, put_bucket_acl,
+                              put_lifecycle, put_versioning, delete_bucket, bypass_governance}) {
+    CAPTURE(std::string(facts_of(action).name));
+    check_rows({
+        {"no signature", all, stranger, {action, "a"}, false},
+        {"a web page", all, {"", {{Role::write, ""}}}, {action, "a"}, false},
+        {"no accounts", all, {"", root.grants}, {action, "a"}, true},
+        {"a user", all, bob, {action, "a"}, true},
+    });
+  }
+  check_rows({{"an upload", all, stranger, {put_object, "a"}, true}});
+}
+
 TEST_CASE("statements that deny") {
   const auto keep = statement("Deny", anybody, "'s3:Delete*'", "'B/keep/*'");
   const auto all = statement("Deny", anybody, "'s3:*'", "'B','B/*'");
