@@ -1,6 +1,7 @@
 """The console's file browser in Chromium, with real nodes."""
 
 import hashlib
+import json
 import os
 import pathlib
 import sys
@@ -171,6 +172,8 @@ class Files(InChromium):
     def walk_a_large_folder(self):
         for number in range(230):
             self.put(f"many/{number:03}")
+        written = time.time()
+        wait_until(lambda: time.time() > written + 1, "the next second")
         self.user("opens", self.page + "#files?bucket=photos&prefix=many/")
         self.user("countsNames", 200)
         self.user("presses", "Show more")
@@ -259,6 +262,17 @@ class Files(InChromium):
         wait_until(lambda: time.time() > listed + 1, "the next second")
         arrives_late(b"data")
         self.assertEqual(self.cluster.request(*late_copy).status, 412)
+
+        self.s3.put_bucket_policy(Bucket="photos", Policy=json.dumps({"Statement": {
+            "Effect": "Deny", "Principal": "*", "Action": "s3:GetObject",
+            "Resource": "arn:aws:s3:::photos/*"}}))
+        self.user("chooses", "Upload files", self.local("a", b""))
+        self.user("sees", "#jobs", "a file with this name exists")
+        self.user("delays", "PUT")
+        self.user("confirms", "Replace…", "Replace 1 file", "Replace")
+        self.user("sees", "#folder tr", "a0 B")
+        self.s3.delete_bucket_policy(Bucket="photos")
+        arrives_late(b"newest")
 
     def test_with_accounts_and_tls(self):
         self.start(peers=1, accounts=True, tls=True)

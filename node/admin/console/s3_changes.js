@@ -48,13 +48,19 @@ const IF_ABSENT = {"If-None-Match": "*"};
 
 /**
  * Returns the header that lets a write replace only the present file. So a write that is repeated,
- * or arrives late, cannot undo a newer one. A user who may not read the file gets no header.
+ * or arrives late, cannot undo a newer one. A user who may not read the file needs the listing.
  */
 const ifUnchanged = (job, target) => s3({...target, ...patience(job), method: "HEAD"}).then(
   ({request}) => ({"If-Match": request.getResponseHeader("ETag")}),
-  error => {
-    if (error.status !== 404 && error.status !== 403) throw error;
-    return error.status === 404 ? IF_ABSENT : {};
+  async error => {
+    if (error.status === 404) return IF_ABSENT;
+    if (error.status !== 403) throw error;
+    const place = {bucket: target.bucket, prefix: target.name, delimiter: "/"};
+    const {entries: [file]} = await listFiles(place, {"max-keys": 1}, patience(job)).catch(why => {
+      if (why.status !== 403) throw why;
+      throw new S3Refusal(403, "", "you may not see this file, so it cannot be replaced safely");
+    });
+    return file?.name === target.name ? {"If-Match": file.etag} : IF_ABSENT;
   });
 
 /** Unless `job.replaces` is set, this fails with the code PreconditionFailed if the name exists. */
@@ -71,8 +77,8 @@ export async function upload(job, target, file) {
     return request.getResponseHeader("ETag");
   };
   if (file.size <= PART_BYTES) return put({headers}, 0, file.size);
-  // The node checks the condition only after the last part.
-  if (!job.replaces && "If-Match" in await ifUnchanged(job, target)) {
+  // The node checks the condition only after the last part, so ask before if that is allowed.
+  if (!job.replaces && "If-Match" in await ifUnchanged(job, target).catch(() => IF_ABSENT)) {
     throw new S3Refusal(412, "PreconditionFailed", "");
   }
   return writeInParts(job, target, {size: file.size, leastPartBytes: PART_BYTES, headers,
@@ -147,17 +153,18 @@ async function deleteListed(job, bucket, files) {
 
 /**
  * Deletes the files whose names begin with the prefix. `first` is the page that was listed when the
- * user was asked. Files that were written after that stay.
+ * user was asked. Later files stay. Times are whole seconds, so files of the same second stay too.
  */
 export async function deleteFolder(job, {bucket, prefix}, first) {
   let deleted = 0;
   for (let page = first; page;) {
-    const files = page.entries.filter(file => page === first || file.timeMs <= first.nowMs);
+    const files = page.entries.filter(file => page === first || file.timeMs < first.nowMs);
     job.advance(deleted += files.length - await deleteListed(job, bucket, files));
     page = page.next && await listFiles({bucket, prefix}, page.next, patience(job));
   }
   const left = await listFiles({bucket, prefix}, {}, patience(job));
   if (left.entries.length === 0) return;
-  const message = "the folder still has files, because they were written after you asked.";
+  const message = "the folder still has files, because they were written after you asked, or in "
+    + "the same second.";
   throw Object.assign(new S3Refusal(412, "", message), {isFinal: true});
 }
