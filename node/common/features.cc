@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/upgrade_hold.h"
 #include "ring/bucket_kinds.h"
 #include "ring/feeds.h"
 #include "ring/sites.h"
@@ -102,7 +103,7 @@ bool all_members_know(std::span<const Member> members, const RingView& view,
                       std::uint64_t feature) {
   return std::ranges::all_of(members, [&](const Member& member) {
     const PeerView* peer = view.peer(member.id);
-    return peer != nullptr && (peer->meta.features & feature) != 0;
+    return peer != nullptr && (wire::usable_features(peer->meta.features) & feature) != 0;
   });
 }
 
@@ -110,18 +111,26 @@ Result<void> check_members_know(std::span<const Member> members, const RingView&
                                 std::uint64_t feature) {
   std::string old;
   std::string silent;
+  std::string holding;
   for (const Member& member : members) {
     if (all_members_know({&member, 1}, view, feature)) continue;
     const PeerView* peer = view.peer(member.id);
     const bool is_old = peer != nullptr && !peer->meta.build.empty();
-    std::string& names = is_old ? old : silent;
+    const bool holds = peer != nullptr && (peer->meta.features & feature) != 0;
+    std::string& names = holds ? holding : is_old ? old : silent;
     names += (names.empty() ? "" : ", ") + to_hex(member.id) + " at " + member.address;
     if (is_old) names += " (" + peer->meta.build + ")";
   }
-  if (old.empty() && silent.empty()) return {};
+  if (old.empty() && silent.empty() && holding.empty()) return {};
   std::string why = "the cluster can have " + std::string(feature_row(feature).name) +
                     " only when all members know them";
   if (!old.empty()) why += "; install a newer version on these nodes first: " + old;
+  if (!holding.empty()) {
+    why +=
+        "; these nodes hold the upgrade back, so remove cluster.hold_upgrade there and restart "
+        "them: " +
+        holding;
+  }
   if (!silent.empty()) {
     why +=
         "; the version of these nodes is unknown, because they do not answer; start them, or "
@@ -136,13 +145,18 @@ Result<void> check_may_use(const RingView& view, std::uint64_t feature) {
   return check_members_know(view.epoch->members(), view, feature);
 }
 
-Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
-                                  const std::string& address) {
+std::string used_beyond(const EpochContents& epoch, std::uint64_t known) {
   std::string lacking;
   for (const FeatureRow& row : feature_rows) {
-    if ((known & row.bit) != 0 || !epoch_uses(epoch.contents(), row.bit)) continue;
+    if ((known & row.bit) != 0 || !epoch_uses(epoch, row.bit)) continue;
     lacking.append(lacking.empty() ? "" : " and ").append(row.name);
   }
+  return lacking;
+}
+
+Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
+                                  const std::string& address) {
+  const std::string lacking = used_beyond(epoch.contents(), known);
   if (lacking.empty()) return {};
   return fail(ErrorCode::refused,
               "this cluster has " + lacking + ", but the node at " + address +

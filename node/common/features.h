@@ -24,6 +24,7 @@ namespace coterie {
 bool allow_known_features(EpochContents& epoch, const RingView& view);
 
 /// For a member that is down, the last version in `view` counts. An unknown member knows nothing.
+/// A member that holds the upgrade back knows only the features of the earlier release.
 [[nodiscard]] bool all_members_know(std::span<const Member> members, const RingView& view,
                                     std::uint64_t feature);
 /// The same as a check. The error `refused` names the nodes to upgrade or to start.
@@ -32,6 +33,8 @@ bool allow_known_features(EpochContents& epoch, const RingView& view);
 /// Checks that the epoch of `view` already uses the feature, or that all its members know it.
 [[nodiscard]] Result<void> check_may_use(const RingView& view, std::uint64_t feature);
 
+/// Names the features that the epoch uses and the bits `known` lack. Returns "" if there are none.
+[[nodiscard]] std::string used_beyond(const EpochContents& epoch, std::uint64_t known);
 /// Refuses a node whose bits `known` lack a feature that the epoch uses.
 [[nodiscard]] Result<void> check_newcomer_knows(const Epoch& epoch, std::uint64_t known,
                                                 const std::string& address);

@@ -93,6 +93,7 @@ struct Config {
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
     bool others_wait = false;
     std::vector<Address> seeds = {};  // members through which an empty node finds its cluster
+    std::string hold_upgrade = {};    // a version of wire::held_releases, or empty
   } cluster;
   /// The settings of the section [tls]. Each string is the path of a PEM file.
   struct Tls {

@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/text/text.h"
+#include "base/wire/upgrade_hold.h"
 #include "ring/epoch_check.h"
 #include "ring/node_names.h"
 
@@ -154,6 +155,17 @@ Result<std::string> gossip_key(const SettingValue& value) {
     return should_be("32 hexadecimal digits (0-9, a-f), the same on every node, or empty");
   }
   return *text;
+}
+
+Result<std::string> held_version(const SettingValue& value) {
+  const auto* text = std::get_if<std::string>(&value);
+  if (text != nullptr && text->empty()) return *text;
+  std::string known;
+  for (const wire::Release& release : wire::held_releases) {
+    if (text != nullptr && *text == release.version) return *text;
+    known.append("\"").append(release.version).append("\", ");
+  }
+  return should_be(known + "or empty");
 }
 
 Result<std::string> level(const SettingValue& value) {

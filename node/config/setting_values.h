@@ -39,6 +39,7 @@ namespace coterie::values {
 
 [[nodiscard]] Result<std::uint32_t> partitions(const SettingValue& value);
 [[nodiscard]] Result<std::string> gossip_key(const SettingValue& value);
+[[nodiscard]] Result<std::string> held_version(const SettingValue& value);
 [[nodiscard]] Result<std::string> level(const SettingValue& value);
 
 }  // namespace coterie::values

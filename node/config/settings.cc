@@ -377,6 +377,14 @@ void add_cluster(std::vector<Setting>& out) {
                  set_with(
                      addresses, [](Config & c) -> auto& { return c.cluster.seeds; }),
                  [](const Config& c) { return list_of(c.cluster.seeds); }});
+  out.push_back(
+      {"cluster", "hold_upgrade", "version",
+       "The release to which you may still go back: `\"0.3.0\"` or `\"0.2.0\"`. While any "
+       "member has this setting, the cluster begins to use no feature that this release "
+       "cannot read.",
+       set_with(
+           held_version, [](Config & c) -> auto& { return c.cluster.hold_upgrade; }),
+       [](const Config& c) { return quoted(c.cluster.hold_upgrade); }});
 }
 
 void add_anti_entropy(std::vector<Setting>& out) {

@@ -9,6 +9,7 @@
 #include "base/host.h"
 #include "base/siphash.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/upgrade_hold.h"
 #include "node/config/cluster_settings.h"
 #include "ring/flush/steps.h"
 #include "ring/transition/entries.h"
@@ -58,7 +59,7 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
                         .weight = config.node.weight,
                         .build = options.build,
                         .redis = own.redis,
-                        .features = wire::own_features,
+                        .features = wire::announced_features(config.cluster.hold_upgrade),
                         .settings_hash = hash64(encode_settings(shared_settings_of(config))),
                         .http = own.http};
   gossip::Gossip::Options out;
@@ -93,7 +94,7 @@ NodeFacts facts_of(const Control::Options& options) {
   out.weight = config.node.weight;
   out.shards = options.identity.shards;
   out.build = options.build;
-  out.features = wire::own_features;
+  out.features = wire::announced_features(config.cluster.hold_upgrade);
   out.settings = encode_settings(shared_settings_of(config));
   return out;
 }
@@ -454,7 +455,7 @@ wire::Hello Control::hello() const {
           .node = options_.identity.node,
           .run = options_.run,
           .shards = options_.identity.shards,
-          .features = wire::own_features,
+          .features = wire::announced_features(options_.config.cluster.hold_upgrade),
           .build = options_.build};
 }
 

@@ -2,9 +2,11 @@
 
 #include <set>
 
+#include "base/wire/upgrade_hold.h"
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/health/facts.h"
+#include "node/common/features.h"
 
 namespace coterie::admin {
 namespace {
@@ -54,6 +56,22 @@ void judge_ring_changes(const Epoch& epoch, std::vector<Problem>& out) {
   }
 }
 
+void judge_held_upgrade(const Facts& facts, std::vector<Problem>& out) {
+  if (facts.view == nullptr) return;
+  for (const Member& member : facts.epoch->members()) {
+    const PeerView* peer = facts.view->peer(member.id);
+    const wire::Release* held = peer == nullptr ? nullptr : wire::held_release(peer->meta.features);
+    if (held == nullptr) continue;
+    const std::string used = used_beyond(facts.epoch->contents(), held->features());
+    std::string text = "node " + short_name(member.id) + " holds the upgrade at ";
+    text.append(held->version);
+    text += used.empty() ? ", so that you can go back"
+                         : ", but that release cannot run here, because the cluster has " + used;
+    text += "; to finish the upgrade, remove cluster.hold_upgrade there and restart it";
+    out.push_back({used.empty() ? Level::ok : Level::degraded, "upgrade_held", text, member.id});
+  }
+}
+
 }  // namespace
 
 Unfinished unfinished_of(const NodeStatus& status) {
@@ -67,6 +85,7 @@ Unfinished unfinished_of(const NodeStatus& status) {
 void judge_unfinished(const Facts& facts, std::vector<Problem>& out) {
   judge_restore(*facts.epoch, out);
   judge_ring_changes(*facts.epoch, out);
+  judge_held_upgrade(facts, out);
   const Unfinished& work = facts.unfinished;
   const std::string who = "node " + short_name(facts.self);
   if (work.is_rotating_keys) {

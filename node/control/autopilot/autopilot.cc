@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/wire/upgrade_hold.h"
 #include "node/control/autopilot/lost_members.h"
 #include "node/control/epochs/change_driver.h"
 #include "node/control/members/membership_status.h"
@@ -250,12 +251,13 @@ autopilot::Observation Autopilot::observe(const FactsByAddress& answers) const {
       .facts = seams_.orders.planner().facts_in(answers),
       .former = seams_.epochs.former()};
   for (const PeerView& peer : view->peers) {
-    if (!peer.meta.build.empty()) out.versions[peer.node] = {peer.meta.build, peer.meta.features};
+    if (peer.meta.build.empty()) continue;
+    out.versions[peer.node] = {peer.meta.build, wire::known_features(peer.meta.features)};
   }
   for (const auto& [address, facts] : answers) {
     const PeerView* peer = facts ? view->peer(facts->node) : nullptr;
     if (peer == nullptr || peer->gossip.text() != address) continue;
-    out.versions[facts->node] = {facts->build, facts->features};
+    out.versions[facts->node] = {facts->build, wire::known_features(facts->features)};
     if (epoch.member(facts->node) != nullptr) {
       out.members.push_back(report_of(*facts));
     } else if (auto candidate = candidate_of(*facts, *peer, answers)) {

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/upgrade_hold.h"
 #include "node/common/features.h"
 #include "node/common/shared_settings.h"
 #include "node/control/orders/settings_survey.h"
@@ -76,7 +77,7 @@ wire::BirthInfoReply Birth::info(bool is_empty) const {
           .site = options_.config.node.site,
           .is_witness = options_.config.node.is_witness,
           .settings = own_settings_,
-          .features = wire::own_features};
+          .features = wire::announced_features(options_.config.cluster.hold_upgrade)};
 }
 
 void Birth::resume(std::shared_ptr<const Epoch> proposal) {
@@ -175,7 +176,7 @@ Result<Epoch> Birth::with_settings(const Epoch& bare) const {
     first.has_transactions = true;
   }
   const auto is_new = [](const auto& member) {
-    return (member.second & wire::large_changes_feature) != 0;
+    return (wire::usable_features(member.second) & wire::large_changes_feature) != 0;
   };
   first.has_large_changes |= lacks_large_changes(first) && std::ranges::all_of(features_, is_new);
   return Epoch::make(std::move(first));

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/wire/feature_bits.h"
+#include "base/wire/upgrade_hold.h"
 #include "ring/feeds.h"
 #include "ring/file_store.h"
 #include "tests/unit/node/samples.h"
@@ -47,6 +48,29 @@ TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
   next = epoch_of_two_sites()->contents();
   used = 0;
   also_needs(wire::sites_feature);
+}
+
+TEST_CASE("one member that holds the upgrade keeps later features from the cluster") {
+  RingView view{.epoch = sample_epoch()};
+  for (const Member& member : view.epoch->members()) {
+    view.peers.push_back({.node = member.id, .meta = {.features = wire::announced_features("")}});
+  }
+  const auto may_use = [&](std::uint64_t bit) { return check_may_use(view, bit).has_value(); };
+  CHECK(may_use(wire::merging_feature));
+  view.peers.back().meta.features = wire::announced_features("0.3.0");
+  CHECK(may_use(wire::file_versions_feature));
+  view.peers.back().meta.features = wire::announced_features("0.2.0");
+  CHECK(may_use(wire::sites_feature));
+  CHECK(!may_use(wire::file_versions_feature));
+  const auto refused = check_may_use(view, wire::merging_feature);
+  REQUIRE(!refused);
+  CHECK(refused.error().message.contains("remove cluster.hold_upgrade"));
+  EpochContents next = view.epoch->contents();
+  next.has_transactions = true;
+  next.buckets[0].redis_layout = RedisLayout::tags;
+  CHECK(!allow_known_features(next, view));
+  view.peers.back().meta.features = wire::own_features;
+  CHECK(allow_known_features(next, view));
 }
 
 }  // namespace coterie::features_test
