@@ -6,7 +6,7 @@ from cluster import wait_until
 from load import Load
 from piloted_cluster import PilotedCluster, RedisWriter, verdict, wait_for_verdict
 from redis_cluster import BUCKETS, answers_ping
-from releases import LAST, node_of, release_has
+from releases import LAST_OF_0_2, node_of
 
 
 class Growth(unittest.TestCase):
@@ -91,11 +91,9 @@ class Growth(unittest.TestCase):
             load.stop()
             load.verify(self)
 
-    def test_a_node_of_the_last_release_keeps_the_autopilot_off(self):
-        if release_has(LAST, "30643e41"):
-            self.skipTest("the last release has the autopilot")
+    def test_a_node_of_an_old_release_keeps_the_autopilot_off(self):
         with PilotedCluster() as cluster:
-            cluster.peers[2].program = node_of(LAST)
+            cluster.peers[2].program = node_of(LAST_OF_0_2)
             cluster.start()
             wait_until(lambda: cluster.states() == ["alive"] * 3, "all nodes are known")
             code, _, errors = cluster.try_admin("autopilot", "set", "--join", "on")

@@ -10,7 +10,7 @@ import urllib.request
 from cluster import ADMIN, PATIENCE, Cluster, run, wait_until
 from ports import free_ports
 from redis_cluster import SETTINGS, RedisCluster
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 
 QUIET_SECONDS = 2.5  # Nodes look for missing settings about once a second.
 DATABASES = {0: "redis", 1: "redis-atomic", 2: "redis-eventual"}
@@ -74,7 +74,7 @@ class Birth(unittest.TestCase):
     def test_founders_of_two_releases_store_their_databases_later(self):
         for old in (0, 1):
             with self.subTest(old=old), RedisCluster(partitions=16) as cluster:
-                cluster.peers[old].program = node_of(LAST)
+                cluster.peers[old].program = node_of(LAST_OF_0_2)
                 cluster.start()
                 wait_until(lambda: databases_in(cluster.peers[2].get("/v1/ring")) == DATABASES,
                            "the databases")

@@ -13,8 +13,10 @@ import sys
 from cluster import run
 
 # Commits and versions, as in docs/guides/upgrade.md. The last release comes last.
-RELEASES = {"54e9ad5": "0.1.0", "04face73": "0.2.0", "87b83cfa": "0.2.0"}
+RELEASES = {"54e9ad5": "0.1.0", "04face73": "0.2.0", "87b83cfa": "0.2.0", "e1142557": "0.3.0"}
 LAST = os.environ.get("COTERIE_RELEASE", list(RELEASES)[-1])
+# The last release without sorted runs, snapshots, merging buckets, the autopilot and S3 policies.
+LAST_OF_0_2 = "87b83cfa"
 HERE = pathlib.Path(__file__).resolve().parent
 NO_HISTORY = 77
 

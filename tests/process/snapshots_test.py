@@ -13,7 +13,7 @@ import unittest
 from backup_test import admin, admin_command, connect, fill, held
 from cluster import run, wait_until
 from redis_cluster import EVENTUAL, RedisCluster
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 
 ACCOUNTS = [f"account{number}" for number in range(50)]
 
@@ -138,7 +138,7 @@ class Snapshots(unittest.TestCase):
     def test_a_chain_of_backups_goes_on_through_an_upgrade(self):
         with RedisCluster(partitions=16) as cluster:
             old, directory = cluster.peers[2], cluster.path("backups")
-            new_program, old.program = old.program, node_of(LAST)
+            new_program, old.program = old.program, node_of(LAST_OF_0_2)
             cluster.start()
             fill(connect(cluster), "hash")
             code, out, errors = run(admin_command(cluster, "backup", directory))

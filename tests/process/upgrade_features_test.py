@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -15,7 +16,8 @@ import redis
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
 from ports import free_ports
 from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, PLAIN, SETTINGS
-from releases import HERE, LAST, RELEASES, node_of
+from releases import HERE, LAST, LAST_OF_0_2, RELEASES, node_of
+from safe_cluster import SafeCluster
 
 sys.path.append(str(HERE.parent / "s3"))
 from s3_cluster import MIB, S3Cluster, noise  # noqa: E402
@@ -173,6 +175,54 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(peer.terminate(), 0)
             for _, secret in keys:
                 self.assertEqual(cluster.files_with(peer, secret.encode()), [])
+
+    def test_one_node_holds_the_way_back_open(self):
+        cluster = self.enterContext(SafeCluster(partitions=16))
+        holder, other, _ = cluster.peers
+        for peer in cluster.peers:
+            peer.program = node_of(LAST_OF_0_2)
+            peer.ports["redis"] = free_ports(1)[0]
+            with open(peer.config, "a", encoding="utf-8") as file:
+                file.write(f'{BUCKETS}[redis]\nlisten = "{peer.address("redis")}"\n{SETTINGS}')
+        cluster.start()
+        wait_until(lambda: self.try_redis(cluster, "SET", "kept", 1), "the Redis database")
+
+        def restart(peer, program, *arguments, is_wiped=False):
+            self.assertEqual(peer.terminate(), 0)
+            if is_wiped:
+                shutil.rmtree(peer.data)
+            peer.program = program
+            peer.start(arguments=list(arguments))
+            cluster.wait_well()
+
+        def problems():
+            return [each["code"] for each in cluster.admin("status")["problems"]]
+
+        hold = ("--set", "cluster.hold_upgrade=0.2.0")
+        for peer in cluster.peers:
+            restart(peer, NODE, *(hold if peer is holder else ()))
+        self.assertEqual(problems(), ["upgrade_held"])
+        create = ("bucket", "create", "carts", "--resolver", "merge")
+        for words in (create, ("autopilot", "set", "--join", "on")):
+            self.assertIn("remove cluster.hold_upgrade", cluster.try_admin(*words, at=1)[2])
+        time.sleep(3)  # without the hold, the Redis database would now get large changes
+        node = re.search(r"node ([0-9a-f]{32}),", other.log_text())[1]
+        restart(other, node_of(LAST_OF_0_2), "--recover-as", node, is_wiped=True)
+        self.assertEqual(self.try_redis(cluster, "INCR", "kept"), 2)
+
+        restart(other, NODE)
+        restart(holder, NODE)
+        wait_until(lambda: cluster.try_admin(*create)[0] == 0, "the merging bucket")
+        self.assertEqual(problems(), [])
+        self.assertEqual(holder.terminate(), 0)
+        holder.start(arguments=list(hold))
+        wait_until(lambda: "that release cannot run here" in cluster.try_admin("status")[1],
+                   "a warning that the hold comes too late")
+
+    def try_redis(self, cluster, *words):
+        with redis.Redis("127.0.0.1", cluster.peers[1].ports["redis"]) as client:
+            reply, = client.pipeline(False).execute_command(*words).execute(False)
+        return None if isinstance(reply, Exception) else reply
 
     def prepare_redis(self):
         def has_transactions(at):

@@ -11,11 +11,12 @@ import unittest
 
 from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
 from load import Load
-from releases import LAST, RELEASES, node_of, release_has
+from releases import LAST, LAST_OF_0_2, RELEASES, node_of, release_has
 from safe_cluster import SafeCluster
 
 FIRST_TO_DELETE_BUCKETS = "1b6c9efb"
 FIRST_WITH_NEW_NAMES = "1945c119"
+FIRST_WITH_RUNS = "c454821c"
 GOSSIP_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
 
 
@@ -81,23 +82,35 @@ class Upgrade(unittest.TestCase):
             cluster.start()
             cluster.wait_well()
             self.assertEqual(cluster.records(), before)
-            peer = cluster.peers[0]
-            old_files = list(pathlib.Path(peer.data).glob("shard-*/lmdb/data.mdb"))
-            self.assertEqual(len(old_files), 2)
-            wait_until(lambda: sum(file.stat().st_size for file in old_files) < 50_000,
-                       "the tables are converted")
-            self.assertEqual(cluster.records(), before)
-            self.assertEqual(peer.terminate(), 0)
-            peer.program = node_of(self.release)
-            peer.start()
-            self.assertEqual(peer.process.wait(PATIENCE), 1)
-            self.assertIn("format 2", peer.log_text())
-            node = re.search(r"node ([0-9a-f]{32}),", peer.log_text())[1]
-            shutil.rmtree(peer.data)
-            peer.start(arguments=["--recover-as", node])
-            cluster.wait_ready()
+            if release_has(self.release, FIRST_WITH_RUNS):
+                self.go_back_all_at_once(cluster)
+            else:
+                self.go_back_by_refill(cluster, before)
             cluster.wait_well()
             self.assertEqual(cluster.records(), before)
+
+    def go_back_all_at_once(self, cluster):
+        for peer in cluster.peers:
+            self.assertEqual(peer.terminate(), 0)
+            peer.program = node_of(self.release)
+        cluster.start()
+
+    def go_back_by_refill(self, cluster, before):
+        peer = cluster.peers[0]
+        old_files = list(pathlib.Path(peer.data).glob("shard-*/lmdb/data.mdb"))
+        self.assertEqual(len(old_files), 2)
+        wait_until(lambda: sum(file.stat().st_size for file in old_files) < 50_000,
+                   "the tables are converted")
+        self.assertEqual(cluster.records(), before)
+        self.assertEqual(peer.terminate(), 0)
+        peer.program = node_of(self.release)
+        peer.start()
+        self.assertEqual(peer.process.wait(PATIENCE), 1)
+        self.assertIn("format 2", peer.log_text())
+        node = re.search(r"node ([0-9a-f]{32}),", peer.log_text())[1]
+        shutil.rmtree(peer.data)
+        peer.start(arguments=["--recover-as", node])
+        cluster.wait_ready()
 
     def test_old_names_of_settings_are_no_change(self):
         """Neither the upgrade nor writing the present names makes the audit log report anything."""
@@ -194,6 +207,9 @@ def load_tests(loader, tests, _pattern):
         for release in list(RELEASES)[:-1]:
             case = type(f"UpgradeFrom{release}", (Upgrade,), {"release": release})
             tests.addTests(loader.loadTestsFromTestCase(case))
+    else:
+        case = type("ConversionOfTables", (Upgrade,), {"release": LAST_OF_0_2})
+        tests.addTest(case("test_tables_and_logs_of_the_release_are_opened"))
     return tests
 
 

@@ -5,7 +5,7 @@ import unittest
 
 from http_cluster import HttpCluster
 from cluster import NODE, wait_until
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 from safe_cluster import SafeCluster
 
 ADD = {"op": "add", "amount": 1}
@@ -100,7 +100,7 @@ class Merging(unittest.TestCase):
     def test_the_bucket_waits_for_the_last_node_of_an_upgrade(self):
         with SafeCluster(partitions=16) as cluster:
             old = cluster.peers[2]
-            old.program = node_of(LAST)
+            old.program = node_of(LAST_OF_0_2)
             cluster.start()
             create = ("bucket", "create", "counts", "--resolver", "merge")
             code, out, errors = cluster.try_admin(*create)

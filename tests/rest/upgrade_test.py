@@ -5,18 +5,18 @@ import unittest
 
 from http_cluster import HttpCluster
 from cluster import wait_until
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 from safe_cluster import SafeCluster
 
 KEYS = [f"k{i}" for i in range(40)]
 
 
 class HalfUpgraded(HttpCluster):
-    """The last peer runs the last release, and has no HTTP port."""
+    """The last peer runs a release that has no HTTP port."""
 
     def configure(self, peer, zone, cluster):
         if peer is self.peers[-1]:
-            peer.program = node_of(LAST)
+            peer.program = node_of(LAST_OF_0_2)
             SafeCluster.configure(self, peer, zone, cluster)
         else:
             super().configure(peer, zone, cluster)

@@ -7,7 +7,7 @@ import unittest
 from s3_cluster import MIB, S3Cluster, WithBucket, noise
 
 from cluster import ADMIN, run, wait_until
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 
 BLOCK = ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets")
 
@@ -181,7 +181,7 @@ class Upgrade(unittest.TestCase):
     def test_beside_an_old_node_nothing_opens_and_nothing_is_ignored(self):
         with S3Cluster() as cluster:
             for peer in cluster.peers[1:]:
-                new_program, peer.program = peer.program, node_of(LAST)
+                new_program, peer.program = peer.program, node_of(LAST_OF_0_2)
             cluster.start()
             # A node answers unsigned requests with 404 until it has learned of the file store.
             cluster.wait_for_outcome(cluster.key, 200)

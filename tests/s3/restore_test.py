@@ -14,7 +14,7 @@ from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 import namespaces
 from cluster import ADMIN, COTERIE, PATIENCE, wait_until
-from releases import LAST, node_of
+from releases import LAST_OF_0_2, node_of
 from small_disks import OwnDisks, fill_disk
 
 
@@ -97,7 +97,7 @@ class Restores(WithClusters):
         has_snapshots = not has_old_node and not options
         old, new = S3Cluster(), S3Cluster(peers=1, shards=2)
         if has_old_node:
-            old.peers[2].program = node_of(LAST)
+            old.peers[2].program = node_of(LAST_OF_0_2)
         client, restored = self.start(old, new)
         files, directory, expected = Files(client), old.path("backups"), []
         upload = {"Bucket": "files", "Key": "parts"}
