@@ -13,6 +13,9 @@ namespace coterie {
 namespace {
 
 constexpr std::uint8_t meta_format = 1;
+/// Marks the field MemberMeta::disks, so that other bytes at the end never make a disk look bad.
+constexpr std::uint8_t disks_tag = 1;
+static_assert(limits::shards_most <= 64, "DiskTrouble has a bit for each shard");
 
 void write_address(ByteWriter& writer, const Address& address) {
   writer.sized(address.host);
@@ -24,6 +27,16 @@ Address read_address(ByteReader& reader) {
   out.host = reader.sized();
   out.port = reader.u16();
   return out;
+}
+
+void write_disks(ByteWriter& writer, const DiskTrouble& disks) {
+  writer.u8(disks_tag);
+  for (const std::uint64_t shards : {disks.failed, disks.hung, disks.full}) writer.varint(shards);
+}
+
+DiskTrouble read_disks(ByteReader& reader) {
+  if (reader.u8() != disks_tag) return {};
+  return {.failed = reader.varint(), .hung = reader.varint(), .full = reader.varint()};
 }
 
 /// An Entry consists of a node and a flag.
@@ -74,7 +87,9 @@ Bytes encode_meta(const MemberMeta& meta) {
   }
   if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
   // Each of the last fields is left out if it and all later ones are empty.
-  const bool writes_slow = !meta.slow.empty() || meta.http.port != 0;
+  const bool writes_disks = meta.disks != DiskTrouble{};
+  const bool writes_http = meta.http.port != 0 || writes_disks;
+  const bool writes_slow = !meta.slow.empty() || writes_http;
   const bool writes_gaps = meta.risk_gaps != RiskGaps{} || writes_slow;
   if (meta.unconfirmed_since || writes_gaps) {
     const WallTime since = meta.unconfirmed_since.value_or(WallTime());
@@ -85,11 +100,12 @@ Bytes encode_meta(const MemberMeta& meta) {
                                         (meta.risk_gaps.has_lost_data ? 2 : 0)));
   }
   if (writes_slow) writer.sized(encode_flagged(meta.slow));
-  if (meta.http.port != 0) {
+  if (writes_http) {
     // An empty host stands for that of the client port.
     const bool is_same = meta.http.host == meta.client.host;
     write_address(writer, {.host = is_same ? "" : meta.http.host, .port = meta.http.port});
   }
+  if (writes_disks) write_disks(writer, meta.disks);
   return out;
 }
 
@@ -131,6 +147,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
     if (reader.left() > 0) meta.http = read_address(reader);
     // The port 0 means none, so that a later version can append fields.
     if (meta.http.port != 0 && meta.http.host.empty()) meta.http.host = meta.client.host;
+    if (reader.left() > 0) meta.disks = read_disks(reader);
   }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {

@@ -42,6 +42,15 @@ struct RiskGaps {
   bool operator==(const RiskGaps&) const = default;
 };
 
+/// The shards of a member whose disks are in trouble. Bit i stands for shard i.
+struct DiskTrouble {
+  std::uint64_t failed = 0;  ///< a write or sync has failed, so the shard has stopped
+  std::uint64_t hung = 0;    ///< no sync returns
+  std::uint64_t full = 0;
+
+  bool operator==(const DiskTrouble&) const = default;
+};
+
 /// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
 /// them `meta`.
 struct MemberMeta {
@@ -80,6 +89,8 @@ struct MemberMeta {
   std::vector<SlowNode> slow = {};
   /// Where HTTP clients connect. The port is 0 if the member does not serve them.
   Address http = {};
+  /// Older builds do not announce this. copy_health() says what it means for each copy.
+  DiskTrouble disks = {};
 
   bool operator==(const MemberMeta&) const = default;
 };

@@ -27,6 +27,13 @@ struct ShardEvidence {
   std::optional<Keeps> keeps;
 };
 
+/// A shard's report on its disk.
+struct DiskReport {
+  std::uint64_t syncs = 0;  ///< the number of syncs that have returned
+  bool has_failed = false;
+  bool is_full = false;
+};
+
 /// Identifies a shard's log and says how far it has been written and synced.
 struct OwnLog {
   /// A random number that was chosen when the log was created; 0 if the log is not open.

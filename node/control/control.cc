@@ -396,6 +396,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   const bool is_news = view() == nullptr || !differs_only_by_flushes(*epochs_.newest(), *epoch);
   if (auto kept = epochs_.add(epoch); !kept) {
     env_.log.error("epochs", kept.error().message);
+    if (kept.error().code == ErrorCode::io) end_if_removed_by(*epoch);
     return;
   }
   const auto& newest = *epochs_.newest();
@@ -426,6 +427,19 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   status_.report();
   if (members_.is_named()) gossip_.greet(newest);
   restore_.look();
+}
+
+/// A node whose disk has failed cannot adopt the epoch that removes it. It would take itself for a
+/// member for ever.
+void Control::end_if_removed_by(const Epoch& unstored) {
+  const NodeId self = options_.identity.node;
+  const bool stays = unstored.member(self) != nullptr && !transition::is_removed(unstored, self);
+  if (stays || !is_member() || !env_.on_restored) return;
+  const char* why =
+      "this node ends, because the cluster has removed it and its disk has failed; to use the "
+      "machine again, start it as a new node with an empty data directory on a sound disk";
+  env_.log.error("node", why);
+  env_.on_restored({.code = ErrorCode::unavailable, .message = why});
 }
 
 /// Adopts an epoch received from another node. The voters have already agreed on it, so no vote is

@@ -80,8 +80,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// Called once, when this node may begin to serve. See is_compared() for what it checks first.
     std::function<void()> on_compared = {};
     /// Called once if this node must stop serving immediately, because its data directory is an old
-    /// copy or is in use by another process. The call may come from inside a member function of
-    /// Control.
+    /// copy or is in use by another process, or because it cannot store the epoch that removes it.
+    /// The call may come from inside a member function of Control.
     std::function<void(const Error&)> on_restored = {};
     /// A background thread for file writes that need not be durable immediately. If this is
     /// nullptr, the control loop does these writes itself.
@@ -182,6 +182,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
   /// Announces the nodes that answer this node late.
   void note_slow(std::vector<SlowNode> nodes) { gossip_.note_slow(std::move(nodes)); }
+  void note_disks(const DiskTrouble& disks) { gossip_.note_disks(disks); }
   void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps) {
     gossip_.note_unconfirmed(since, gaps);
   }
@@ -268,6 +269,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   void on_gossip(const gossip::Event& event);
   void on_unheard(const Address& door, std::optional<Silence> why);
   void adopt(const std::shared_ptr<const Epoch>& epoch);
+  void end_if_removed_by(const Epoch& unstored);
   void learn(const std::shared_ptr<const Epoch>& epoch);
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
 

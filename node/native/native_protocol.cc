@@ -11,6 +11,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
+#include "node/common/copy_health.h"
 #include "ring/file_restore.h"
 #include "ring/file_store.h"
 
@@ -179,7 +180,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
     const auto* client = parts_.connections.find(connection);
     reply.epoch = epochs_.encoded_for(client == nullptr ? 0 : client->features);
   }
-  const auto slow = view_->slow_nodes();
+  const auto slow = avoided_nodes(*view_);
   std::vector<std::string> texts;
   // The reply holds views of the strings in `texts`, so the vector must never reallocate.
   texts.reserve(3 * view_->peers.size());

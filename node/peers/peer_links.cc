@@ -7,6 +7,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/stretched.h"
+#include "node/common/copy_health.h"
 #include "ring/sites.h"
 
 namespace coterie {
@@ -77,7 +78,7 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
     }
   }
   view_ = std::move(view);
-  slow_ = view_->slow_nodes();
+  slow_ = avoided_nodes(*view_);
   std::vector<Peer> peers;
   for (const PeerView& seen : view_->peers) {
     const auto liveness = seen.liveness;

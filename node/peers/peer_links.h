@@ -76,7 +76,7 @@ class PeerLinks {
   [[nodiscard]] bool has_never_opened(const Target& target, ConnectionId connection) const;
 
   [[nodiscard]] Paces& paces() { return paces_; }
-  /// Returns true if the node is among RingView::slow_nodes(). It may be this node.
+  /// Returns true if the node is among avoided_nodes(). It may be this node.
   [[nodiscard]] bool is_slow(NodeId node) const { return !slow_.empty() && has_node(slow_, node); }
   [[nodiscard]] const std::vector<SlowNode>& slow_nodes() const { return slow_; }
   [[nodiscard]] bool is_doubted(const Target& target) const;

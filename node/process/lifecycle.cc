@@ -182,9 +182,27 @@ void Lifecycle::look_at_logs() {
       });
     });
   });
+  check_disks();
   look_at_copies();
   look_at_links();
   look_at_unconfirmed();
+}
+
+void Lifecycle::check_disks() {
+  if (is_stopping_ || is_retired_) return;
+  for_each_shard([this](ShardIndex shard) {
+    disks_.tick(shard);
+    (void)parts_.shards.post(shard, [this, shard](ShardLifecycle& running) {
+      // A store that has stopped only in order to be opened again has no failed disk.
+      if (running.is_closing() || running.store().needs_restart()) return;
+      (void)parts_.mailbox.post([this, shard, report = running.check_disk()] {
+        if (is_stopping_) return;
+        disks_.note(shard, report);
+        control_.note_disks(disks_.trouble());
+      });
+    });
+  });
+  control_.note_disks(disks_.trouble());
 }
 
 /// A shard that has lost records must be opened again. Its copies, streams, hints and feeds look

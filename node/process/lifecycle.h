@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "node/control/control.h"
+#include "node/process/disk_watch.h"
 #include "node/process/shard_loops.h"
 #include "node/service/mesh.h"
 
@@ -125,6 +126,7 @@ class Lifecycle final : public Mesh {
   void look_at_logs();
   void restart();
   void on_comeback(Comeback::Order order);
+  void check_disks();
   void look_at_copies();
   void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
@@ -164,6 +166,7 @@ class Lifecycle final : public Mesh {
   std::map<ShardIndex, std::vector<Unreached>> unreached_;
   std::map<ShardIndex, std::vector<SlowNode>> slow_;
   std::map<ShardIndex, Unconfirmed> unconfirmed_;
+  DiskWatch disks_{parts_.log};
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stop_announced_ = false;
   bool wants_restart_ = false;

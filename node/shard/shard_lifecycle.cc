@@ -44,6 +44,8 @@ Result<void> ShardLifecycle::open_store() {
                                store);
   if (!opened) return std::unexpected(opened.error());
   store_ = *std::move(opened);
+  probe_ = std::make_unique<DiskProbe>(*store_, parts_.files, parts_.commit,
+                                       options_.run_note + ".probe");
   if (!store_->recovery_note().empty()) {
     parts_.log.warn("storage", "shard " + std::to_string(options_.shard.shard.value) + ": " +
                                    store_->recovery_note());

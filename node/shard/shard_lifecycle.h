@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "node/common/shard_evidence.h"
 #include "node/service/mesh.h"
+#include "node/shard/disk_probe.h"
 #include "node/shard/shard.h"
 #include "storage/engine/log_store.h"
 
@@ -80,6 +81,8 @@ class ShardLifecycle {
   [[nodiscard]] bool is_closing() const { return is_closing_; }
   /// Returns how far this shard's log has advanced.
   [[nodiscard]] OwnLog own_log() const;
+  /// See DiskProbe::report().
+  [[nodiscard]] DiskReport check_disk() { return probe_->report(); }
 
  private:
   ShardLifecycle(Parts parts, Options options, Random random)
@@ -91,6 +94,7 @@ class ShardLifecycle {
   Options options_;
   Random random_;
   std::unique_ptr<LogStore> store_;
+  std::unique_ptr<DiskProbe> probe_;
   std::unique_ptr<Shard> shard_;
   bool is_closing_ = false;
 };

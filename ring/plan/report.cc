@@ -97,6 +97,7 @@ class Reporter {
     estimate_time();
     compare_tolerance();
     list_problems();
+    count_full_disks();
     return std::move(out_);
   }
 
@@ -214,8 +215,10 @@ class Reporter {
       return tolerance_of(plan_.next, plan_.members, plan_.owners, lost, {}, {},
                           plan_.next.new_sites());
     };
-    out_.may_fail_before = tolerance_of(base_, members_, owners_, lost_, facts_.unsure,
-                                        facts_.without_votes, base_.sites());
+    const MarkedCopies& weak =
+        facts_.without_writes.empty() ? facts_.unsure : facts_.without_writes;
+    out_.may_fail_before =
+        tolerance_of(base_, members_, owners_, lost_, weak, facts_.without_votes, base_.sites());
     out_.may_fail_after = after(lost_);
     const Tolerance before_whole =
         tolerance_of(base_, members_, owners_, {}, {}, {}, base_.sites());
@@ -277,6 +280,25 @@ class Reporter {
                               " new copies have too few live owners to copy from; writes that only "
                               "the dead nodes acknowledged would be lost");
     }
+  }
+
+  /// New nodes are the cure for full disks. So a plan may begin while full disks refuse writes, but
+  /// it must not make that worse.
+  void count_full_disks() {
+    if (facts_.without_writes.empty() || facts_.without_writes == facts_.unsure) return;
+    const auto steps = quorum_steps(plan_, lost_, facts_.without_writes, facts_.without_votes);
+    std::uint32_t most = 0;
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      StepQuorums& step = out_.steps[i];
+      step.may_fail = steps[i].may_fail;
+      step.sites_that_may_fail = steps[i].sites_that_may_fail;
+      if (steps[i].without_writes > step.without_writes)
+        most = std::max(most, steps[i].without_writes);
+    }
+    if (most <= steps.front().without_writes) return;
+    out_.problems.push_back(std::to_string(most - steps.front().without_writes) +
+                            " more partitions would refuse writes, because too many of their "
+                            "owners have full disks; free disk space, or join nodes first");
   }
 
   [[nodiscard]] std::uint64_t bytes_of(PartitionId partition) const {

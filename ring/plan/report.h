@@ -30,10 +30,13 @@ struct PlanFacts {
   /// The maximum streaming rate that the settings allow; 0 if unknown.
   std::uint64_t bytes_a_second_most = 0;
   std::vector<NodeId> unreachable;  ///< members that do not answer when the report is made
-  /// Copies that may lack acknowledged writes, and therefore do not count towards quorums.
+  /// Copies that are no source and count towards no quorum. They may lack acknowledged writes, or
+  /// their disk has failed.
   MarkedCopies unsure;
   /// Copies that do not vote in linearizable buckets until their partition's next configuration.
   MarkedCopies without_votes = {};
+  /// If a disk is full: its copies, and those of `unsure`. Otherwise this may be empty.
+  MarkedCopies without_writes = {};
 };
 
 /// The copies that one node sends to another.

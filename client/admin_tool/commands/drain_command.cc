@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/removal.h"
 #include "client/admin_tool/views/name_views.h"
 
 namespace coterie::admin_tool {
@@ -71,6 +72,13 @@ int run_drain(const Options& options, const DrainOptions& own) {
   }
   if (!is_member_in(members->status, *id)) {
     std::printf("node %s has stopped cleanly. It is not a member of the cluster\n", name.c_str());
+    return exit_well;
+  }
+  if (has_bad_disk_in(members->status, *id)) {
+    std::printf(
+        "node %s has stopped. It is still a member: repair its disk, and start it again.\n"
+        "Or start an empty node, and run: cluster-admin replace %s ITS_GOSSIP_ADDRESS --yes\n",
+        name.c_str(), name.c_str());
     return exit_well;
   }
   std::printf(

@@ -39,11 +39,13 @@ Losses losses_of(const Json& ring, const std::set<std::string>& alive, const std
     if (std::ranges::find(owners, Json(node)) == owners.end()) continue;
     // Nodes with an older build do not report which owners are refilling their copy.
     const auto refilling = partition.value("refilling", Json::array());
+    const auto on_bad_disks = partition.value("on_bad_disks", Json::array());
     ++out.owned;
     const auto away = std::ranges::count_if(owners, [&](const Json& owner) {
       const auto id = owner.get<std::string>();
       return id == node || !alive.contains(id) ||
-             std::ranges::find(refilling, owner) != refilling.end();
+             std::ranges::find(refilling, owner) != refilling.end() ||
+             std::ranges::find(on_bad_disks, owner) != on_bad_disks.end();
     });
     if (static_cast<std::uint64_t>(away) >= smallest_w) ++out.endangered;
   }
@@ -93,6 +95,15 @@ std::string state_in(const std::string& status, const std::string& node) {
 }
 
 }  // namespace
+
+bool has_bad_disk_in(const std::string& status, const std::string& node) {
+  const Json document = Json::parse(status, nullptr, false);
+  if (!document.is_object() || !document.contains("nodes")) return false;
+  return std::ranges::any_of(document.at("nodes"), [&node](const Json& each) {
+    const std::string disk = each.value("disk", "");
+    return each.value("id", "") == node && (disk == "failed" || disk == "hung");
+  });
+}
 
 Result<std::string> removal_text(const std::string& status, const std::string& ring,
                                  const std::string& node) {
@@ -147,7 +158,7 @@ int confirm_removal(const Options& options, const std::string& node, bool is_sur
   if (!status) return status.error();
   const auto state = state_in(status->body, node);
   const std::string name = names_in(status->body).label(node);
-  if (state == "alive" || state == "suspect") {
+  if ((state == "alive" || state == "suspect") && !has_bad_disk_in(status->body, node)) {
     return complain(
         options, exit_degraded,
         "node " + name + " is " + state + ", and only dead nodes can be removed. " +

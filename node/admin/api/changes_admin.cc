@@ -17,6 +17,7 @@
 #include "node/admin/api/orders.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/facts.h"
+#include "node/common/copy_health.h"
 #include "ring/sites.h"
 
 namespace coterie::admin {
@@ -94,10 +95,11 @@ std::string named(NodeId node) {
 }
 
 /// Returns an error if the node may still be alive. If a live node were removed as dead, writes
-/// that only this node holds would be lost, and clients might still get old data from it.
+/// that only this node holds would be lost, and clients might still get old data from it. A node
+/// with a bad disk counts as dead, because it cannot hand over its data.
 Result<void> check_dead(const NodeStatus& status, NodeId node) {
   const auto* peer = status.view->peer(node);
-  if (peer == nullptr) return {};
+  if (peer == nullptr || has_bad_disk(peer->meta)) return {};
   const Sight sight = node == status.node ? Sight::alive : sight_of(*peer);
   if (sight == Sight::alive) {
     return fail(ErrorCode::refused, named(node) +
@@ -119,6 +121,8 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   std::string removed;
   std::string refilling;
   std::string mute;
+  std::string bad_disks;
+  std::string full_disks;
   const auto alive = alive_in(status);
   const auto unsure = status.view->unsure_copies();
   const auto add = [](std::string& names, NodeId one) {
@@ -128,8 +132,12 @@ std::string what_first(const NodeStatus& status, NodeId node) {
     if (member.id == node) continue;
     const auto* peer = status.view->peer(member.id);
     if (alive.contains(member.id) && is_cut_off(status, member.id)) add(cut_off, member.id);
-    if (!alive.contains(member.id)) {
+    if (peer != nullptr && !peer->is_removed && has_bad_disk(peer->meta)) {
+      add(bad_disks, member.id);
+    } else if (!alive.contains(member.id)) {
       add(peer != nullptr && peer->is_removed ? removed : away, member.id);
+    } else if (peer != nullptr && worst_disk(peer->meta) == CopyTrouble::full) {
+      add(full_disks, member.id);
     } else if (unsure.contains(member.id)) {
       add(refilling, member.id);
     } else if (peer != nullptr && !peer->meta.without_votes.empty()) {
@@ -141,6 +149,8 @@ std::string what_first(const NodeStatus& status, NodeId node) {
     if (!names.empty()) out += (out.empty() ? "" : " and ") + (before + names) + after;
   };
   say("start ", away, " first");
+  say("repair the bad disk of ", bad_disks, " (or `replace` that node)");
+  say("free disk space at ", full_disks, "");
   say("repair the link to ", cut_off, "");
   say("wait until ", removed, " has been removed");
   say("wait until ", refilling, " has been refilled");
@@ -156,6 +166,27 @@ Result<void> check_needed(const NodeStatus& status, const Order& order, NodeId n
   return fail(ErrorCode::refused,
               why + ": " + what_first(status, node) +
                   "; --force does it anyway, and requests for these partitions are then refused");
+}
+
+/// The change would wait for the node for ever.
+Result<void> check_can_leave(const NodeStatus& status, NodeId node) {
+  if (!has_bad_disk(*status.view, node)) return {};
+  return fail(ErrorCode::refused, named(node) +
+                                      " cannot hand over its data, because its disk has failed or "
+                                      "hangs; run `cluster-admin remove " +
+                                      short_name(node) + "`, or " + replace_advice(node));
+}
+
+/// A clean stop syncs the log, so it would never end.
+Result<void> check_can_stop(const NodeStatus& status, const Order& order) {
+  const PeerView* self = status.view->peer(status.node);
+  if (self == nullptr || self->meta.disks.hung == 0 || flag_in(order, "force").value_or(false)) {
+    return {};
+  }
+  return fail(ErrorCode::refused, named(status.node) +
+                                      " cannot stop cleanly, because its disk hangs; kill its "
+                                      "process, or " +
+                                      replace_advice(status.node));
 }
 
 Result<Address> address_in(const Order& order) {
@@ -244,6 +275,9 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
   if (what == "remove") {
     if (const auto fine = check_dead(status, *node); !fine) return std::unexpected(fine.error());
   }
+  if (const auto fine = what == "leave" ? check_can_leave(status, *node) : Result<void>(); !fine) {
+    return std::unexpected(fine.error());
+  }
   if (const auto fine = check_needed(status, order, *node); !fine) {
     return std::unexpected(fine.error());
   }
@@ -299,8 +333,7 @@ Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
 std::string why_needed(const NodeStatus& status, NodeId node) {
   std::vector<PartitionId> rest;
   for (const auto& side : sides_with(status, node)) {
-    auto resting = resting_on(*status.view->epoch, side, status.view->unsure_copies(), node,
-                              status.view->copies_without_votes());
+    auto resting = resting_on(*status.view->epoch, side, status.view.get(), node);
     if (resting.size() > rest.size()) rest = std::move(resting);
   }
   if (rest.empty()) return {};
@@ -343,6 +376,7 @@ Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
   if (const auto fine = check_needed(status, *order, status.node); !fine) {
     return std::unexpected(fine.error());
   }
+  if (const auto fine = check_can_stop(status, *order); !fine) return std::unexpected(fine.error());
   source.stop();
   const Json out = {{"format", 1}, {"action", "drain"}, {"node", to_hex(status.node)}};
   return out.dump(2) + "\n";

@@ -11,6 +11,7 @@
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
+#include "node/common/copy_health.h"
 #include "node/config/settings.h"
 #include "node/service/activity/report.h"
 #include "ring/sites.h"
@@ -320,6 +321,11 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"clock_ahead_ms", is_self ? Json(0) : Json()},
               {"clock_error_ms", is_self ? Json(0) : Json()}};
   if (member != nullptr) add_site(out, *member);
+  if (const CopyTrouble disk = worst_disk(peer.meta); disk != CopyTrouble::none) {
+    out["disk"] = disk == CopyTrouble::failed ? "failed"
+                  : disk == CopyTrouble::hung ? "hung"
+                                              : "full";
+  }
   const auto& clocks = status.clock.peers;
   if (const auto read = std::ranges::find(clocks, peer.node, &ClockStatus::Peer::node);
       read != clocks.end()) {
@@ -520,10 +526,14 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     Json owners = Json::array();
     const auto configuration = epoch.at(PartitionId{p});
     Json refilling = Json::array();
+    Json on_bad_disks = Json::array();
     for (const auto owner : configuration.old_owners) {
       owners.push_back(to_hex(owner));
       const bool is_unsure = is_marked(unsure, owner, PartitionId{p}, epoch.partitions());
       if (is_unsure) refilling.push_back(to_hex(owner));
+      if (copy_health(*status.view, owner, PartitionId{p}).has_bad_disk()) {
+        on_bad_disks.push_back(to_hex(owner));
+      }
     }
     Json new_owners = Json::array();
     for (const auto owner : configuration.new_owners) new_owners.push_back(to_hex(owner));
@@ -535,6 +545,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
                           {"refilling", std::move(refilling)},
                           {"stage", name(configuration.stage)},
                           {"new_owners", std::move(new_owners)}});
+    if (!on_bad_disks.empty()) partitions.back()["on_bad_disks"] = std::move(on_bad_disks);
   }
   out["partitions"] = std::move(partitions);
   return text_of(out);

@@ -46,48 +46,34 @@ Greatest greatest_of(const Epoch& epoch) {
   return out;
 }
 
-/// The nodes that hold or are receiving a copy of one partition, and which of them are reachable.
+/// The nodes that hold or are receiving a copy of one partition, and what their copies can do.
 class Holders {
  public:
+  /// A copy that can be read and has at most the trouble `excused` counts in all quorums.
   Holders(const Epoch& epoch, PartitionId partition, const Greatest& greatest,
-          const std::set<NodeId>& reachable, const MarkedCopies& unsure,
-          const MarkedCopies& without_votes)
+          const std::set<NodeId>& reachable, const RingView* view,
+          CopyTrouble excused = CopyTrouble::none)
       : epoch_(epoch) {
     const auto configuration = epoch.at(partition);
-    const auto groups = transition::groups_of(configuration);
-    needs_ = {{groups.old_owners, greatest.w.of_old},
-              {groups.new_owners, greatest.w.of_new},
-              {groups.readers(), greatest.r.of_readers(groups.stage)}};
-    for (const auto* sites : {&groups.old_sites, &groups.new_sites}) {
-      for (const Places site :
-           sites->asked_by(greatest.counts_sites ? SiteQuorum::each : SiteQuorum::none)) {
-        needs_.push_back({site, transition::majority_among(site)});
-      }
-    }
-    std::erase_if(needs_, [](const Need& need) { return need.owners == 0; });
     nodes_ = transition::Quorum::of_write(configuration, 1).targets();
     for (std::size_t place = 0; place < nodes_.size(); ++place) {
-      if (!reachable.contains(nodes_[place])) continue;
-      const bool is_unsure = is_marked(unsure, nodes_[place], partition, epoch.partitions());
-      (is_unsure ? refilling_ : up_) |= Places{1} << place;
-      if (!is_unsure && is_marked(without_votes, nodes_[place], partition, epoch.partitions())) {
-        mute_ |= Places{1} << place;
-      }
+      const CopyHealth copy = health_among(epoch, reachable, view, nodes_[place], partition);
+      const bool is_excused = copy.trouble <= excused;
+      if (copy.can_read) up_ |= Places{1} << place;
+      if (copy.can_write || is_excused) writing_ |= Places{1} << place;
+      if (copy.can_vote || is_excused) voting_ |= Places{1} << place;
+      is_refilling_ = is_refilling_ || copy.trouble == CopyTrouble::refilling;
     }
-    if (mute_ == 0) return;
-    // Linearizable buckets need the votes of a majority of the old owners, and of the new ones.
-    for (const Places owners : {groups.old_owners, groups.new_owners}) {
-      const auto majority = static_cast<std::uint32_t>(std::popcount(owners)) / 2 + 1;
-      if (owners != 0) needs_.push_back({static_cast<Places>(owners & ~mute_), majority});
-    }
+    list_needs(transition::groups_of(configuration), greatest);
   }
 
   [[nodiscard]] const std::vector<NodeId>& nodes() const { return nodes_; }
   [[nodiscard]] bool is_up(std::size_t place) const { return (up_ >> place & 1) != 0; }
-  [[nodiscard]] bool is_refilling() const { return refilling_ != 0; }
-  [[nodiscard]] bool lacks_votes() const { return mute_ != 0; }
-  [[nodiscard]] bool counts(std::size_t place) const { return ((up_ & ~mute_) >> place & 1) != 0; }
-  [[nodiscard]] bool is_full() const { return (up_ & ~mute_) == (Places{1} << nodes_.size()) - 1; }
+  [[nodiscard]] bool is_refilling() const { return is_refilling_; }
+  [[nodiscard]] bool lacks_votes() const { return voting_ != writing_; }
+  [[nodiscard]] bool lacks_room() const { return writing_ != up_; }
+  [[nodiscard]] bool counts(std::size_t place) const { return (voting_ >> place & 1) != 0; }
+  [[nodiscard]] bool is_full() const { return voting_ == (Places{1} << nodes_.size()) - 1; }
 
   /// Returns how many more nodes the partition can lose in the worst case and still reach its
   /// quorums. Returns nullopt if a quorum is already unreachable.
@@ -127,13 +113,33 @@ class Holders {
   }
 
  private:
+  void list_needs(const transition::Groups& groups, const Greatest& greatest) {
+    const auto add = [this](Places owners, Places able, std::uint32_t needed) {
+      if (owners != 0) needs_.push_back({static_cast<Places>(owners & able), needed});
+    };
+    add(groups.readers(), up_, greatest.r.of_readers(groups.stage));
+    add(groups.old_owners, writing_, greatest.w.of_old);
+    add(groups.new_owners, writing_, greatest.w.of_new);
+    for (const auto* sites : {&groups.old_sites, &groups.new_sites}) {
+      for (const Places site :
+           sites->asked_by(greatest.counts_sites ? SiteQuorum::each : SiteQuorum::none)) {
+        add(site, writing_, transition::majority_among(site));
+      }
+    }
+    if (!lacks_votes()) return;
+    // Linearizable buckets need the votes of a majority of the old owners, and of the new ones.
+    for (const Places owners : {groups.old_owners, groups.new_owners}) {
+      add(owners, voting_, static_cast<std::uint32_t>(std::popcount(owners)) / 2 + 1);
+    }
+  }
+
   const Epoch& epoch_;
   std::vector<Need> needs_;
   std::vector<NodeId> nodes_;
-  Places up_ = 0;
-  // The reachable nodes whose copies are unsure, and so count towards no quorum.
-  Places refilling_ = 0;
-  Places mute_ = 0;  // the nodes in `up_` whose copies do not vote in linearizable buckets
+  Places up_ = 0;       // the copies that can be read
+  Places writing_ = 0;  // those of `up_` that take writes
+  Places voting_ = 0;   // those of `writing_` that vote in linearizable buckets
+  bool is_refilling_ = false;
 };
 
 /// Finds the partitions that can tolerate the fewest additional node failures. Partitions must be
@@ -180,8 +186,16 @@ class Thinnest {
 
 }  // namespace
 
+CopyHealth health_among(const Epoch& epoch, const std::set<NodeId>& reachable, const RingView* view,
+                        NodeId node, PartitionId partition) {
+  static const MemberMeta sound;
+  const PeerView* peer = view == nullptr ? nullptr : view->peer(node);
+  return copy_health(peer == nullptr ? sound : peer->meta, reachable.contains(node), partition,
+                     epoch.partitions());
+}
+
 Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
-                             const MarkedCopies& unsure, const MarkedCopies& without_votes) {
+                             const RingView* view) {
   const Greatest greatest = greatest_of(epoch);
   Availability out{.partitions = epoch.partitions(),
                    .quorum = std::max(greatest.r.of_old, greatest.w.of_old)};
@@ -189,7 +203,7 @@ Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachab
   auto zones = static_cast<std::uint32_t>(limits::zones);
   Thinnest thinnest;
   for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
-    const Holders holders(epoch, PartitionId{p}, greatest, reachable, unsure, without_votes);
+    const Holders holders(epoch, PartitionId{p}, greatest, reachable, view);
     if (epoch.stage(PartitionId{p}) != Stage::stable) ++out.changing;
     if (holders.is_refilling()) ++out.refilling;
     if (holders.lacks_votes()) ++out.without_votes;
@@ -197,6 +211,10 @@ Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachab
     const auto spare = holders.spare();
     if (!spare) {
       ++out.without_quorum;
+      if (holders.lacks_room() &&
+          Holders(epoch, PartitionId{p}, greatest, reachable, view, CopyTrouble::full).spare()) {
+        ++out.read_only;
+      }
       continue;
     }
     ++(holders.is_full() ? out.full : out.short_of_copies);
@@ -212,22 +230,23 @@ Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachab
 }
 
 std::vector<PartitionId> resting_on(const Epoch& epoch, const std::set<NodeId>& reachable,
-                                    const MarkedCopies& unsure, NodeId node,
-                                    const MarkedCopies& without_votes) {
+                                    const RingView* view, NodeId node) {
   auto others = reachable;
   others.erase(node);
   const Greatest greatest = greatest_of(epoch);
   std::vector<PartitionId> out;
   for (const auto partition : epoch.partitions_held_by(node)) {
-    const auto rests = [&](const MarkedCopies& mute) {
-      const Holders with(epoch, partition, greatest, reachable, unsure, mute);
-      const Holders without(epoch, partition, greatest, others, unsure, mute);
+    const auto rests = [&](CopyTrouble excused) {
+      const Holders with(epoch, partition, greatest, reachable, view, excused);
+      const Holders without(epoch, partition, greatest, others, view, excused);
       // While one site is away, the other sites still need their own majorities.
       return without.quorums_lost() > with.quorums_lost() &&
              (with.quorums_lost() == 0 || greatest.counts_sites);
     };
-    // If linearizable buckets have lost their quorum already, the others may still need the node.
-    if (rests(without_votes) || rests({})) out.push_back(partition);
+    // If votes or writes have lost their quorum already, other requests may still need the node.
+    if (rests(CopyTrouble::none) || rests(CopyTrouble::without_votes) || rests(CopyTrouble::full)) {
+      out.push_back(partition);
+    }
   }
   return out;
 }

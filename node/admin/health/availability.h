@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "node/common/copy_health.h"
 #include "ring/epoch.h"
-#include "ring/partition_marks.h"
 
 namespace coterie::admin {
 
@@ -28,7 +28,7 @@ struct ThinPartitions {
     std::uint32_t partitions = 0;
   };
   /// The unavailable owners of the partitions that are closest to losing their quorum, ordered by
-  /// id. An owner is unavailable if it is unreachable, or its copy is unsure or does not vote.
+  /// id. An owner is unavailable if it is unreachable, or its copy has any CopyTrouble.
   std::vector<Lacking> lacking;
   /// The owners that still serve the partitions that are closest to losing their quorum, ordered by
   /// id.
@@ -40,9 +40,10 @@ struct ThinPartitions {
 struct Availability {
   std::uint32_t partitions = 0;
   std::uint32_t full = 0;  // partitions whose copies can all be reached, and all count
-  // Partitions that have a quorum, but also a copy that is unreachable, unsure or does not vote.
+  // Partitions that have a quorum, but also a copy with a CopyTrouble.
   std::uint32_t short_of_copies = 0;
   std::uint32_t without_quorum = 0;
+  std::uint32_t read_only = 0;  // those of `without_quorum` that lack it only because of full disks
   std::uint32_t changing = 0;   // partitions whose owners are changing
   std::uint32_t refilling = 0;  // partitions with a copy that can be reached but may lack data
   /// Partitions with a copy that can be reached, but does not vote in linearizable buckets.
@@ -56,18 +57,20 @@ struct Availability {
   ThinPartitions thin;
 };
 
-/// Computes the availability if only the members in `reachable` answer. Copies in `unsure` do not
-/// count, and those in `without_votes` do not count in linearizable buckets. The result is exact,
-/// because every partition is checked.
+/// Computes the availability if only the members in `reachable` answer. Each copy counts for what
+/// copy_health() says that it can do. Without a `view`, all copies of those members are sound. The
+/// result is exact, because every partition is checked.
 [[nodiscard]] Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
-                                           const MarkedCopies& unsure = {},
-                                           const MarkedCopies& without_votes = {});
+                                           const RingView* view = nullptr);
 
 /// Returns, in ascending order, the partitions that would lose a quorum if `node` also became
 /// unreachable. Checks only the partitions that `node` holds or is receiving.
 [[nodiscard]] std::vector<PartitionId> resting_on(const Epoch& epoch,
                                                   const std::set<NodeId>& reachable,
-                                                  const MarkedCopies& unsure, NodeId node,
-                                                  const MarkedCopies& without_votes = {});
+                                                  const RingView* view, NodeId node);
+
+/// Returns the health of a copy under the same assumptions.
+[[nodiscard]] CopyHealth health_among(const Epoch& epoch, const std::set<NodeId>& reachable,
+                                      const RingView* view, NodeId node, PartitionId partition);
 
 }  // namespace coterie::admin

@@ -94,6 +94,7 @@ Facts facts_of(const NodeStatus& status) {
       facts.epoch = peer->epoch;
       facts.is_epoch_late = peer->is_epoch_late;
       facts.unconfirmed_since = peer->meta.unconfirmed_since;
+      facts.disk = worst_disk(peer->meta);
       facts.is_cut_off = is_cut_off(status, member.id);
       facts.door = peer->gossip.text();
       const auto silence = status.silences.find(peer->gossip);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/partition_marks.h"
+#include "node/common/copy_health.h"
 
 namespace coterie::admin {
 namespace {
@@ -12,11 +12,31 @@ bool is_away(const RingView& view, NodeId node) {
   return peer == nullptr || peer->liveness != wire::Liveness::alive;
 }
 
-bool counts_and_votes(const RingView& view, NodeId owner, PartitionId partition) {
-  if (is_away(view, owner)) return false;
-  const MemberMeta& announced = view.peer(owner)->meta;
-  return !is_marked(announced.unsure, partition, view.epoch->partitions()) &&
-         !is_marked(announced.without_votes, partition, view.epoch->partitions());
+/// Returns true if at least half of the partition's owners can do everything.
+bool has_sound_owners(const RingView& view, PartitionId partition) {
+  const auto owners = view.epoch->readers(partition);
+  const auto sound = std::ranges::count_if(
+      owners, [&](NodeId owner) { return copy_health(view, owner, partition).can_vote; });
+  return sound > 0 && 2 * sound >= std::ssize(owners);
+}
+
+std::optional<std::string_view> trouble_with_disks(const NodeStatus& status) {
+  const RingView& view = *status.view;
+  const PeerView* self = view.peer(status.node);
+  const CopyTrouble disk = self == nullptr ? CopyTrouble::none : worst_disk(self->meta);
+  if (disk == CopyTrouble::none) return std::nullopt;
+  if (disk == CopyTrouble::failed)
+    return "a disk of this node has failed; see: cluster-admin status";
+  if (disk == CopyTrouble::hung)
+    return "a disk of this node hangs: no sync returns; see: cluster-admin status";
+  // If most disks are full, their nodes stay ready. Otherwise no client could read or delete.
+  for (const PartitionId at : view.epoch->partitions_of(status.node)) {
+    if (copy_health(view, status.node, at).trouble == CopyTrouble::full &&
+        has_sound_owners(view, at)) {
+      return "a disk of this node is full; see: cluster-admin status";
+    }
+  }
+  return std::nullopt;
 }
 
 /// A few copies that lack the owners to catch up from are excused. Otherwise one damaged partition
@@ -29,10 +49,9 @@ bool must_catch_up(const NodeStatus& status) {
     const auto owners = view.epoch->readers(at);
     if (std::ranges::count(owners, status.node) == 0) continue;
     ++owned;
-    if (counts_and_votes(view, status.node, at)) continue;
-    const auto sound = std::ranges::count_if(
-        owners, [&](NodeId owner) { return counts_and_votes(view, owner, at); });
-    if (sound > 0 && 2 * sound >= std::ssize(owners)) return true;
+    const CopyHealth own = copy_health(view, status.node, at);
+    if (own.can_vote || own.trouble == CopyTrouble::full) continue;
+    if (has_sound_owners(view, at)) return true;
     ++stuck;
   }
   const bool is_all_there = std::ranges::none_of(
@@ -50,6 +69,7 @@ bool must_catch_up(const NodeStatus& status) {
 
 std::optional<std::string_view> why_unready(const NodeStatus& status) {
   if (!status.obstacle.empty()) return status.obstacle;
+  if (const auto why = trouble_with_disks(status)) return why;
   for (const ShardStatus& shard : status.shards) {
     if (shard.standing != service::Standing::serving) return text_of(shard.standing);
   }

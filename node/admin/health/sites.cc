@@ -104,11 +104,10 @@ CountingCopies copies_outside(const Facts& facts, const std::set<NodeId>& reacha
   CountingCopies out;
   for (std::size_t place = 0; place < holders.size(); ++place) {
     const NodeId node = holders[place];
-    if (!reachable.contains(node) || epoch.member(node)->site == site) continue;
-    if (is_marked(facts.unsure, node, partition, epoch.partitions())) continue;
-    out.up |= Places{1} << place;
-    if (is_marked(facts.without_votes, node, partition, epoch.partitions())) continue;
-    out.voting |= Places{1} << place;
+    if (epoch.member(node)->site == site) continue;
+    const CopyHealth copy = health_among(epoch, reachable, facts.view.get(), node, partition);
+    if (copy.can_write) out.up |= Places{1} << place;
+    if (copy.can_vote) out.voting |= Places{1} << place;
   }
   return out;
 }

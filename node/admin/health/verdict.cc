@@ -32,6 +32,10 @@ std::string time_text(std::int64_t ms) {
 }
 
 std::string start_again(const MemberFacts& member) {
+  if (member.has_bad_disk()) {
+    return "its disk was bad when it was last heard, so repair the disk and start the node, or " +
+           replace_advice(member.node);
+  }
   const auto address = Address::parse(member.door);
   return "start coterie-node " + (address ? "on " + address->host : std::string("there")) +
          " again";
@@ -45,7 +49,8 @@ std::string title(const MemberFacts& member) {
 std::string consequence(const Availability& now) {
   if (now.without_quorum > 0) {
     return "no quorum for " + number(now.without_quorum, "partition") + " of " +
-           std::to_string(now.partitions) + ": their reads and writes are refused";
+           std::to_string(now.partitions) + ": their " +
+           (now.read_only == now.without_quorum ? "writes" : "reads and writes") + " are refused";
   }
   const std::string kept =
       "all " + std::to_string(now.partitions) + " partitions keep their quorum";
@@ -106,11 +111,29 @@ std::string healing_text(const Facts& facts) {
   const autopilot::Policy& policy = facts.epoch->autopilot().policy;
   if (policy.replace_after.count() == 0 || policy.is_dry_run) return "";
   const auto away = std::ranges::count_if(facts.members, [](const MemberFacts& member) {
-    return member.sight != Sight::alive && !member.is_removed;
+    return (member.sight != Sight::alive || member.has_bad_disk()) && !member.is_removed;
   });
   if (away > 1) return "; the autopilot removes nobody while several nodes are away";
   return "; otherwise the autopilot gives it up after " +
          autopilot::time_text(policy.replace_after) + ", if that is safe";
+}
+
+void judge_disk(const MemberFacts& member, const Impact& impact, const std::string& healing,
+                std::vector<Problem>& out) {
+  const auto add = [&](const char* code, const char* what, const std::string& advice) {
+    out.push_back({impact.level,
+                   code,
+                   "the disk of " + title(member) + what + "; " + impact.text + "; " + advice,
+                   {}});
+  };
+  const std::string replace = ", or " + replace_advice(member.node) + healing;
+  if (member.disk == CopyTrouble::failed) {
+    add("disk_failed", " has failed", "repair the disk and restart the node" + replace);
+  } else if (member.disk == CopyTrouble::hung) {
+    add("disk_hangs", " hangs: no sync returns", "wait until the disk answers again" + replace);
+  } else if (member.disk == CopyTrouble::full) {
+    add("disk_full", " is full", "free disk space, or add nodes");
+  }
 }
 
 void judge_member(const MemberFacts& member, const Impact& impact, const std::string& healing,
@@ -128,6 +151,7 @@ void judge_member(const MemberFacts& member, const Impact& impact, const std::st
   }
   switch (member.sight) {
     case Sight::alive:
+      judge_disk(member, impact, healing, out);
       if (!member.is_cut_off) return;
       out.push_back({level,
                      "node_cut_off",
@@ -257,7 +281,8 @@ void judge_shard(const Facts& facts, const ShardFacts& shard, std::vector<Proble
     out.push_back(
         {Level::critical, "store_stopped",
          which + "the disk failed (" + shard.reason +
-             "), and its partitions are not served; check the disk, then restart the node",
+             "), and its partitions are not served; repair the disk and restart the node, or " +
+             replace_advice(facts.self),
          facts.self});
   } else if (shard.store == ShardFacts::Store::read_only) {
     out.push_back({Level::degraded, "store_read_only",
@@ -461,8 +486,7 @@ Verdict judge(const Facts& facts) {
     out.level = Level::degraded;
     return out;
   }
-  out.availability =
-      availability_of(*facts.epoch, facts.reachable(), facts.unsure, facts.without_votes);
+  out.availability = availability_of(*facts.epoch, facts.reachable(), facts.view.get());
   out.sites = health_of_sites(facts);
   const Impact impact = impact_of(facts, out);
   judge_silences(facts, impact, out.problems);

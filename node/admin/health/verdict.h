@@ -42,7 +42,9 @@ struct MemberFacts {
   /// True if the member is in another site, and this node cannot reach its peer port. Gossip may
   /// still see it alive, through a witness or a third site.
   bool is_cut_off = false;
+  CopyTrouble disk = CopyTrouble::none;  ///< see worst_disk()
 
+  [[nodiscard]] bool has_bad_disk() const { return CopyHealth{.trouble = disk}.has_bad_disk(); }
   [[nodiscard]] bool is_reachable() const { return sight == Sight::alive && !is_cut_off; }
 };
 
@@ -100,7 +102,7 @@ struct Facts {
   std::string descriptor_shortage;
   TlsStatus tls = {};
   WallTime now = {};
-  std::shared_ptr<const RingView> view = {};  // has the settings of the members; may be null
+  std::shared_ptr<const RingView> view = {};  // has what the members announce; may be null
   bool are_owners_new = false;                // as in ShardStatus
   std::set<BucketId> full_buckets = {};       // the buckets that refuse data at their size limit
 

@@ -211,6 +211,23 @@ void GossipDriver::note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps
   seams_.on_step(true);
 }
 
+void GossipDriver::note_disks(const DiskTrouble& disks) {
+  auto meta = decode_meta(gossip_.self().meta);
+  check(meta.has_value(), "this node has made its own meta");
+  if (std::exchange(meta->disks, disks) == disks) return;
+  const auto fits = [&meta] { return encode_meta(*meta).size() <= limits::gossip_meta_bytes; };
+  if (!fits()) meta->slow.clear();
+  if (!fits()) meta->unreached.clear();
+  for (Bytes* marks : {&meta->without_votes, &meta->unsure}) {
+    if (!fits() && !marks->empty()) *marks = all_partitions;
+  }
+  if (!fits()) meta->name.clear();
+  if (!fits()) return;
+  gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
+  perform();
+  seams_.on_step(true);
+}
+
 void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");

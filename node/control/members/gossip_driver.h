@@ -69,6 +69,8 @@ class GossipDriver {
   void note_unreached(std::vector<Unreached> unreached);
   /// Announces the nodes that answer this node late, as far as there is room.
   void note_slow(std::vector<SlowNode> slow);
+  /// Announces MemberMeta::disks. Other fields make room for it.
+  void note_disks(const DiskTrouble& disks);
   /// Announces MemberMeta::unconfirmed_since and MemberMeta::risk_gaps.
   void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps);
 

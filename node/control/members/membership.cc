@@ -1,5 +1,6 @@
 #include "node/control/members/membership.h"
 
+#include "node/common/copy_health.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -43,6 +44,11 @@ bool Membership::is_heard(NodeId node) const {
 bool Membership::is_away(NodeId node) const {
   const auto* peer = gossip_.find(node);
   return peer != nullptr && !is_here(peer->state);
+}
+
+bool Membership::has_bad_disk(NodeId node) const {
+  const auto meta = decode_meta(meta_of(node));
+  return meta && coterie::has_bad_disk(*meta);
 }
 
 std::vector<NodeId> Membership::alive() const {

@@ -42,6 +42,8 @@ class Membership {
   [[nodiscard]] bool is_heard(NodeId node) const;
   /// Returns true if gossip knows that the node is dead or has left.
   [[nodiscard]] bool is_away(NodeId node) const;
+  /// Returns true if the node has last announced that a disk has failed or hangs.
+  [[nodiscard]] bool has_bad_disk(NodeId node) const;
   /// Returns the nodes that gossip reports as alive. A node that is being removed as dead is left
   /// out, even if it responds. Call this only once this node has an epoch.
   [[nodiscard]] std::vector<NodeId> alive() const;

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/wire/feature_bits.h"
+#include "node/common/copy_health.h"
 #include "node/common/features.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
@@ -139,8 +140,11 @@ plan::PlanFacts Planner::facts_in(const FactsByAddress& answers) const {
     if (rate != 0 && is_slower) facts.bytes_a_second = rate;
   }
   const auto view = seams_.view();
-  facts.unsure = view->unsure_copies();
-  facts.without_votes = view->copies_without_votes();
+  facts.unsure = copies_where(*view, [](const CopyHealth& copy) { return !copy.is_source; });
+  facts.without_writes =
+      copies_where(*view, [](const CopyHealth& copy) { return !copy.can_write; });
+  facts.without_votes =
+      copies_where(*view, [](const CopyHealth& copy) { return copy.can_write && !copy.can_vote; });
   return facts;
 }
 
@@ -157,6 +161,12 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
     }
   }
   auto report = plan::report_of(base, plan, facts);
+  for (const plan::NodeReport& node : report.nodes) {
+    if (node.gained == 0 || !seams_.members.has_bad_disk(node.node)) continue;
+    troubles.push_back("node " + to_hex(node.node) +
+                       " should receive data, but its disk has failed or hangs; also stage "
+                       "`remove` or `replace` for it");
+  }
   report.problems.insert(report.problems.end(), troubles.begin(), troubles.end());
   return report;
 }
@@ -184,7 +194,8 @@ Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answer
   }
   for (const StagedChange& change : plan.staged) {
     for (const auto& [address, answer] : answers) {
-      if (answer && takes_for_dead(change, answer->node)) {
+      if (answer && takes_for_dead(change, answer->node) &&
+          !seams_.members.has_bad_disk(answer->node)) {
         return fail(ErrorCode::refused, still_answers(answer->node));
       }
     }

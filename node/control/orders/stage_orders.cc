@@ -53,7 +53,10 @@ void StageOrders::replace(const topology::ReplaceBy& order, Done done) {
     // treat the old node as dead.
     if (old && *old == order.by) change.is_dead = true;
     const auto known = old ? facts.find(old->text()) : facts.end();
-    if (change.is_dead && known != facts.end() && known->second &&
+    // A node with a bad disk cannot hand over its data, and the change would wait for it for ever.
+    const bool has_bad_disk = seams_.members.has_bad_disk(order.node);
+    if (has_bad_disk) change.is_dead = true;
+    if (change.is_dead && !has_bad_disk && known != facts.end() && known->second &&
         known->second->node == order.node) {
       return (*ended)(fail(ErrorCode::refused, still_answers(order.node)));
     }
@@ -82,7 +85,7 @@ void StageOrders::remove(const plan::Remove& order, Done done) {
   auto ended = std::make_shared<Done>(std::move(done));
   seams_.survey.ask(whom, false, [this, order, ended](const FactsByAddress& facts) {
     for (const auto& [at, answer] : facts) {
-      if (answer && answer->node == order.node) {
+      if (answer && answer->node == order.node && !seams_.members.has_bad_disk(order.node)) {
         return (*ended)(fail(ErrorCode::refused, still_answers(order.node)));
       }
     }

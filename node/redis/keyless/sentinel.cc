@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "node/common/copy_health.h"
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/keyless/facts.h"
 
@@ -137,9 +138,11 @@ std::map<NodeId, Address> Sentinel::neighbours() const {
 std::optional<Address> Sentinel::master(bool may_name_others) const {
   const Standing standing = context_.standing();
   if (standing == Standing::serving) return announced(context_.config).redis;
-  if (standing != Standing::stopping || !may_name_others) return std::nullopt;
+  const bool hands_over = standing == Standing::stopping || standing == Standing::bad_disk;
+  if (!hands_over || !may_name_others) return std::nullopt;
   for (const auto& [node, address] : neighbours()) {
-    if (context_.view().peer(node)->meta.unsure != all_partitions) return address;
+    const MemberMeta& meta = context_.view().peer(node)->meta;
+    if (meta.unsure != all_partitions && !has_bad_disk(meta)) return address;
   }
   return std::nullopt;
 }

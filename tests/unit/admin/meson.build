@@ -25,7 +25,7 @@ test('unit admin', executable('unit_admin',
   'verdict_test.cc',
   'views_test.cc',
   'activity_test.cc',
-  'doctor_test.cc',
+  'disks_test.cc', 'doctor_test.cc',
   cpp_args: [
     '-DCOTERIE_METRICS_DOCUMENT="' + meson.project_source_root() / 'docs/reference/metrics.md' + '"',
     '-DCOTERIE_CONFIGURATION_DOCUMENT="' + meson.project_source_root() / 'docs/reference/configuration.md' + '"',

@@ -249,8 +249,7 @@ TEST_CASE("every node counts the copies that do not vote") {
   CHECK(verdict.availability.without_quorum == 64);
   // Buckets that are not linearizable count such a copy, even if they need all owners.
   const std::set all = {node_id(1), node_id(2), node_id(3)};
-  const MarkedCopies mute = status.view->copies_without_votes();
-  CHECK(availability_of(*epoch_of(3, {"a"}, 1, 3), all, {}, mute).without_quorum == 0);
+  CHECK(availability_of(*epoch_of(3, {"a"}, 1, 3), all, status.view.get()).without_quorum == 0);
 }
 
 TEST_CASE("copies that are being refilled count to no quorum") {

@@ -195,6 +195,17 @@ TEST_CASE("a copy without votes counts in no majority until its partition change
   CHECK(removal.without_source == 0);
 }
 
+TEST_CASE("nodes may join while disks are full, but no plan takes further writes away") {
+  const Epoch base = cluster(members(4));
+  PlanFacts facts;
+  facts.without_writes = {{node(1), Bytes(all_partitions)}, {node(2), Bytes(all_partitions)}};
+  const PlanReport join = report_of(base, planned(base, {Join{member(5)}}), facts);
+  CHECK(join.problems.empty());
+  CHECK(join.may_fail_before == Tolerance{});
+  CHECK(at(join, QuorumStep::open).may_fail == 0);
+  CHECK(is_named(report_of(base, planned(base, {Leave{node(3)}}), facts), "full disks"));
+}
+
 TEST_CASE("who does not answer now counts against quorums") {
   const Epoch base = cluster(members(3));
   PlanFacts facts;

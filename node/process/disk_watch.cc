@@ -1,0 +1,42 @@
+#include "node/process/disk_watch.h"
+
+#include <string>
+#include <utility>
+
+namespace coterie {
+
+void DiskWatch::tick(ShardIndex shard) {
+  Disk& disk = disks_[shard];
+  if (disk.last.has_failed || ++disk.quiet_ticks < hung_after_ticks) return;
+  if (std::exchange(disk.is_hung, true)) return;
+  log_.error("storage", "shard " + std::to_string(shard.value) +
+                            ": the disk hangs, because no sync has returned for " +
+                            std::to_string(hung_after_ticks) +
+                            " s; the copies of this shard count as away until it answers");
+}
+
+void DiskWatch::note(ShardIndex shard, const DiskReport& report) {
+  Disk& disk = disks_[shard];
+  if (std::exchange(disk.last, report).syncs == report.syncs || report.has_failed) return;
+  const bool is_quick = std::exchange(disk.quiet_ticks, 0) <= recovered_within_ticks;
+  if (is_quick && std::exchange(disk.is_hung, false)) {
+    log_.info("storage", "shard " + std::to_string(shard.value) + ": the disk answers again");
+  }
+}
+
+DiskTrouble DiskWatch::trouble() const {
+  DiskTrouble out;
+  for (const auto& [shard, disk] : disks_) {
+    const std::uint64_t bit = std::uint64_t{1} << shard.value;
+    if (disk.last.has_failed) {
+      out.failed |= bit;
+    } else if (disk.is_hung) {
+      out.hung |= bit;
+    } else if (disk.last.is_full) {
+      out.full |= bit;
+    }
+  }
+  return out;
+}
+
+}  // namespace coterie

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "base/ids.h"
+#include "base/log.h"
+#include "node/common/ring_view.h"
+#include "node/common/shard_evidence.h"
+
+namespace coterie {
+
+/// Finds the shards whose disks have failed, hang or are full. It runs on the control loop, because
+/// a disk that hangs can also block the loop of its shard.
+///
+/// It counts ticks instead of time. So a process that was frozen does not blame its disks.
+class DiskWatch {
+ public:
+  /// A disk hangs if no sync has returned for this many ticks. An idle shard begins a sync after
+  /// two, so a sync may always take five seconds.
+  static constexpr unsigned hung_after_ticks = 8;
+  /// The hang is over once two syncs have returned within this many ticks. A disk that is always
+  /// near the first limit does not come and go.
+  static constexpr unsigned recovered_within_ticks = 5;
+
+  explicit DiskWatch(Log& log) : log_(log) {}
+
+  /// Call this once a second for each shard, and then ask the shard for a report.
+  void tick(ShardIndex shard);
+  void note(ShardIndex shard, const DiskReport& report);
+  [[nodiscard]] DiskTrouble trouble() const;
+
+ private:
+  struct Disk {
+    DiskReport last;
+    unsigned quiet_ticks = 0;  // since a sync has returned
+    bool is_hung = false;
+  };
+
+  Log& log_;
+  std::map<ShardIndex, Disk> disks_;
+};
+
+}  // namespace coterie
