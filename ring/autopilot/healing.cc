@@ -20,7 +20,7 @@ constexpr auto blocked_writes_patience = std::chrono::seconds(20);
 /// Each spare that is tried costs a plan.
 constexpr std::size_t spares_tried_most = 4;
 
-/// Sums up the other members' reports about a member that has not answered.
+/// Sums up the other members' reports about a member that is away.
 struct Missed {
   std::optional<NodeId> heard_by;  // a member that still gets its gossip
   bool is_stopped = false;
@@ -32,6 +32,7 @@ Missed missed(const Situation& situation, NodeId node) {
   std::vector<Duration> times;
   std::pair<std::uint64_t, bool> latest;  // at one incarnation, a goodbye wins
   for (const MemberReport& report : situation.seen.members) {
+    if (report.node == node) continue;
     const auto found = std::ranges::find_if(report.absences, [node](const Absence& absence) {
       return absence.node == node && !absence.back_for;
     });
@@ -75,8 +76,13 @@ bool is_only_one_away(Situation& situation) {
                    "nobody is removed while " + place + " is away; start its nodes");
     return false;
   }
-  situation.hold("several_away", "nobody is removed while " + nodes_text(established) +
-                                     " are away together; start them, or remove them by hand");
+  const bool has_bad_disks =
+      std::ranges::any_of(established, [&](NodeId node) { return situation.has_bad_disk(node); });
+  situation.hold("several_away",
+                 "nobody is removed while " + nodes_text(established) +
+                     (has_bad_disks ? " are away or have bad disks together; bring them back"
+                                    : " are away together; start them") +
+                     ", or remove them by hand");
   return false;
 }
 
@@ -85,9 +91,13 @@ bool is_due(Situation& situation, NodeId node) {
   const Missed missing = missed(situation, node);
   const std::string who = "node " + short_name(node);
   const Duration limit = situation.policy.replace_after;
+  const bool has_bad_disk = situation.has_bad_disk(node);
   if (missing.is_stopped && !is_planted("autopilot replaces drained nodes")) {
     situation.hold("drained", who + " was stopped cleanly, so it is left alone; start it again, " +
                                   "or remove it by hand");
+  } else if (missing.heard_by && has_bad_disk) {
+    situation.wait("still_heard", who + " has a bad disk, but node " +
+                                      short_name(*missing.heard_by) + " has not heard of that");
   } else if (missing.heard_by) {
     situation.wait("still_heard", who + " does not answer, but node " +
                                       short_name(*missing.heard_by) + " still hears it");
@@ -95,8 +105,9 @@ bool is_due(Situation& situation, NodeId node) {
     situation.hold("staged", who + " is left alone, because an operator has staged a change for " +
                                  "it; `commit` or `clear` that");
   } else if (missing.lasted < limit) {
-    situation.wait("not_yet", who + " has been dead for " + time_text(missing.lasted) +
-                                  ", and is given up after " + time_text(limit));
+    situation.wait("not_yet",
+                   who + (has_bad_disk ? " has had a bad disk for " : " has been dead for ") +
+                       time_text(missing.lasted) + ", and is given up after " + time_text(limit));
   } else {
     return true;
   }
@@ -183,8 +194,10 @@ std::optional<Step> give_up(Situation& situation, const Member& dead, const Cand
     return situation.hold("zone_away", what + " would put the copies into fewer zones; start an " +
                                            "empty node in zone " + dead.whole_zone());
   }
-  const std::string why = who + " was dead for " + time_text(missed(situation, dead.id).lasted) +
-                          (spare == nullptr ? ", so it is removed" : ", so " + by + " replaces it");
+  const std::string why =
+      who + (situation.has_bad_disk(dead.id) ? " had a bad disk for " : " was dead for ") +
+      time_text(missed(situation, dead.id).lasted) +
+      (spare == nullptr ? ", so it is removed" : ", so " + by + " replaces it");
   const ActionKind kind = spare == nullptr ? ActionKind::remove : ActionKind::replace;
   return situation.step_for(plan, {.kind = kind, .why = why}, what);
 }

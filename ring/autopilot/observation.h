@@ -65,6 +65,8 @@ struct Observation {
   std::vector<Requests> requests = {};  ///< for each partition; empty if none were measured
   plan::PlanFacts facts = {};           ///< the sizes of partitions, disks, and unsure copies
   std::vector<NodeId> former = {};      ///< the nodes that were members once
+  /// The members whose disks have failed or hang. They count as away, even if they answer.
+  std::vector<NodeId> bad_disks = {};
 };
 
 }  // namespace coterie::autopilot

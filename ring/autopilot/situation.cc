@@ -54,7 +54,8 @@ std::string time_text(Duration time) {
 Situation::Situation(const Epoch& newest, const Observation& observed)
     : epoch(newest), seen(observed), policy(newest.autopilot().policy) {
   for (const Member& member : epoch.members()) {
-    if (std::ranges::count(seen.members, member.id, &MemberReport::node) == 0) {
+    if (std::ranges::count(seen.members, member.id, &MemberReport::node) == 0 ||
+        has_bad_disk(member.id)) {
       away.push_back(member.id);
     }
   }
@@ -73,6 +74,10 @@ std::nullopt_t Situation::wait(std::string code, std::string text) {
 bool Situation::is_established(NodeId member) const {
   const auto& owners = epoch.contents().owners;
   return epoch.member(member)->is_witness || std::ranges::find(owners, member) != owners.end();
+}
+
+bool Situation::has_bad_disk(NodeId member) const {
+  return std::ranges::count(seen.bad_disks, member) != 0;
 }
 
 bool Situation::is_staged(NodeId node) const {
@@ -129,6 +134,12 @@ bool Situation::is_calm(const std::string& what) {
   if (!away.empty() && policy.replace_after.count() != 0) {
     // Healing has a hold of its own if these members need an operator.
     wait("member_away", what + " waits for " + nodes_text(away) + ", because all must answer");
+    return false;
+  }
+  const auto bad = std::ranges::find_if(away, [this](NodeId node) { return has_bad_disk(node); });
+  if (bad != away.end()) {
+    hold("member_away", what + " waits, because the disk of node " + short_name(*bad) +
+                            " has failed or hangs; `replace` or `remove` that node");
     return false;
   }
   if (!away.empty()) {

@@ -17,7 +17,7 @@ class Situation {
   const Epoch& epoch;
   const Observation& seen;
   const Policy& policy;
-  std::vector<NodeId> away;  ///< the members that have not answered, sorted
+  std::vector<NodeId> away;  ///< the members that have not answered or have a bad disk, sorted
   std::vector<Hold> holds;
 
   /// Both add a hold and return nullopt. A wait ends by itself.
@@ -27,6 +27,7 @@ class Situation {
   /// Returns true if the member owns a partition or is a witness. After an aborted join, a member
   /// is neither.
   [[nodiscard]] bool is_established(NodeId member) const;
+  [[nodiscard]] bool has_bad_disk(NodeId member) const;
   /// Returns true if a change that an operator has staged names the node.
   [[nodiscard]] bool is_staged(NodeId node) const;
   /// Returns why a candidate cannot become a member, or an empty string.

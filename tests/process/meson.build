@@ -4,6 +4,7 @@ power_loss = shared_library('power_loss', 'power_loss.cc', dependencies: depende
 wrong_clock = shared_library('wrong_clock', 'wrong_clock.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
 bad_sector = shared_library('bad_sector', 'bad_sector.cc', override_options: ['b_sanitize=none'])
+bad_syncs = shared_library('bad_syncs', 'bad_syncs.cc', override_options: ['b_sanitize=none'])
 load = executable('load', 'load.cc', implicit_include_directories: false,
   dependencies: [client, command_line, cli11])
 
@@ -19,6 +20,7 @@ foreach name, options : {
   'autopilot_healing': {},
   'autopilot_recovery': {},
   'backup': {'needs': load},
+  'bad_disks': {'needs': bad_syncs},
   'bench': {'needs': coterie_bench, 'suites': 'alone'},
   'birth': {},
   'certificate_faults': {},

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/planted.h"
 #include "base/sealed_file.h"
+#include "node/common/copy_health.h"
 #include "node/common/identity.h"
 
 namespace coterie {
@@ -18,6 +19,12 @@ constexpr auto surely_alive_after = std::chrono::minutes(2);
 
 std::uint32_t whole_seconds(Duration time) {
   return static_cast<std::uint32_t>(time / std::chrono::seconds(1));
+}
+
+std::optional<RunId> run_with_bad_disk(const gossip::Member* known) {
+  if (known == nullptr) return std::nullopt;
+  const auto meta = decode_meta(known->meta);
+  return meta && has_bad_disk(*meta) ? std::optional(meta->run) : std::nullopt;
 }
 
 }  // namespace
@@ -61,14 +68,24 @@ bool Absences::look_at(NodeId node, Instant now) {
   }
   const auto last = absences_.find(node);
   const bool was_away = last != absences_.end() && !last->second.until;
-  if (state == gossip::MemberState::alive || state == gossip::MemberState::suspect) {
+  const auto bad_disk_in = run_with_bad_disk(known);
+  if (was_away && bad_disk_in && bad_disk_in == last->second.bad_disk_in) {
+    // Each announcement of a running member raises its incarnation.
+    last->second.incarnation = known->incarnation;
+    return false;
+  }
+  const bool is_heard =
+      state == gossip::MemberState::alive || state == gossip::MemberState::suspect;
+  if (is_heard && !bad_disk_in) {
     if (was_away) last->second.until = now;
     return was_away;
   }
   // A higher incarnation shows that the member has run meanwhile, although this node missed that.
   if (was_away && (known == nullptr || known->incarnation == last->second.incarnation))
     return false;
-  absences_[node] = {.since = now, .incarnation = known == nullptr ? 0 : known->incarnation};
+  absences_[node] = {.since = now,
+                     .incarnation = known == nullptr ? 0 : known->incarnation,
+                     .bad_disk_in = bad_disk_in};
   return true;
 }
 

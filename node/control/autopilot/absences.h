@@ -14,7 +14,8 @@
 
 namespace coterie {
 
-/// Measures for how long this node has missed each member, by its monotonic clock.
+/// Measures for how long this node has missed each member, by its monotonic clock. A member
+/// whose disk has failed or hangs counts as missed, too.
 ///
 /// Gossip forgets that a member said goodbye after a day, and at a restart. The autopilot would
 /// then take a drained node for a dead one. So this class keeps the goodbyes in the file "stopped".
@@ -41,6 +42,7 @@ class Absences {
     Instant since;
     std::optional<Instant> until = {};
     std::uint64_t incarnation = 0;
+    std::optional<RunId> bad_disk_in = {};  // the run of the member that has announced a bad disk
   };
   using Goodbyes = std::map<NodeId, std::uint64_t>;  // the incarnation of each goodbye
 

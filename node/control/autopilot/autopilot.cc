@@ -8,6 +8,7 @@
 
 #include "base/planted.h"
 #include "base/wire/upgrade_hold.h"
+#include "node/common/copy_health.h"
 #include "node/control/autopilot/lost_members.h"
 #include "node/control/epochs/change_driver.h"
 #include "node/control/members/membership_status.h"
@@ -138,9 +139,13 @@ void Autopilot::sample_requests(Instant now) {
 bool Autopilot::is_look_due(Instant now) {
   const Epoch& epoch = *seams_.epochs.newest();
   const autopilot::Policy& policy = epoch.autopilot().policy;
-  const std::size_t rank = policy.is_on()
-                               ? driving_rank(epoch, seams_.members.self(), seams_.members.alive())
-                               : lookers_most;
+  std::size_t rank = lookers_most;
+  // A member with a bad disk may be unable to store its own step.
+  if (policy.is_on() && !seams_.members.has_bad_disk(seams_.members.self())) {
+    std::vector<NodeId> able = seams_.members.alive();
+    std::erase_if(able, [this](NodeId node) { return seams_.members.has_bad_disk(node); });
+    rank = driving_rank(epoch, seams_.members.self(), able);
+  }
   if (rank >= lookers_most) {
     holds_.clear();
     return false;
@@ -251,6 +256,7 @@ autopilot::Observation Autopilot::observe(const FactsByAddress& answers) const {
       .facts = seams_.orders.planner().facts_in(answers),
       .former = seams_.epochs.former()};
   for (const PeerView& peer : view->peers) {
+    if (has_bad_disk(peer.meta)) out.bad_disks.push_back(peer.node);
     if (peer.meta.build.empty()) continue;
     out.versions[peer.node] = {peer.meta.build, wire::known_features(peer.meta.features)};
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/common/copy_health.h"
 #include "node/control/members/membership_status.h"
 #include "ring/sites.h"
 
@@ -99,7 +100,7 @@ std::string obstacle_to_recovery(const NodeFacts& empty, const Member& lost, con
 }
 
 bool has_weak_copies(const MemberMeta& meta) {
-  return !meta.unsure.empty() || !meta.without_votes.empty();
+  return !meta.unsure.empty() || !meta.without_votes.empty() || has_bad_disk(meta);
 }
 
 bool was_stopped_cleanly(NodeId lost, const FactsByAddress& answers) {

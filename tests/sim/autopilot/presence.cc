@@ -34,7 +34,7 @@ Presence::Record Presence::of(const SimNode& node) const {
 }
 
 bool Presence::runs(const SimNode& node) const {
-  return node.is_ready() && !cluster_.world().is_paused(node.index());
+  return node.is_ready() && !node.is_broken() && !cluster_.world().is_paused(node.index());
 }
 
 Presence::State Presence::state_of(const SimNode& node, const Epoch& epoch) const {

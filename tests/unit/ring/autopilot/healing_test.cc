@@ -136,6 +136,35 @@ TEST_CASE("a member is dead only if nobody hears it, and a majority has missed i
   CHECK(outcome(decide(world.epoch, seen)) == "still_heard");
 }
 
+TEST_CASE("a member with a bad disk is given up like a dead one, although it answers") {
+  World world("aabbcc", heals);
+  const auto with_bad_disk = [&world](Duration lasted) {
+    Observation seen = world.observe();
+    seen.bad_disks = {node(1)};
+    for (MemberReport& report : seen.members) {
+      if (report.node != node(1)) report.absences.push_back({.node = node(1), .lasted = lasted});
+    }
+    return seen;
+  };
+  CHECK(outcome(decide(world.epoch, with_bad_disk(29min))) == "not_yet");
+  const auto step = decide(world.epoch, with_bad_disk(30min)).step;
+  REQUIRE(step);
+  CHECK(step->action.why.ends_with(" had a bad disk for 30m, so it is removed"));
+  Observation seen = with_bad_disk(30min);
+  seen.members[3].absences.clear();
+  CHECK(outcome(decide(world.epoch, seen)) == "still_heard");
+  world.kill(3);
+  CHECK(outcome(decide(world.epoch, with_bad_disk(30min))) == "several_away");
+}
+
+TEST_CASE("no member is removed while another one has a bad disk") {
+  World world("aabbcc", heals);
+  world.kill(1);
+  Observation seen = world.observe();
+  seen.bad_disks = {node(3)};
+  CHECK(outcome(decide(world.epoch, seen)) == "several_away");
+}
+
 TEST_CASE("nobody is removed during an upgrade") {
   World world("aabbcc", heals);
   world.kill(1);

@@ -1,0 +1,89 @@
+"""A node whose disk has failed or hangs counts as away, and is replaced like a dead one."""
+
+import os
+import pathlib
+import time
+import unittest
+
+from cluster import BUILD, COTERIE, PATIENCE, SLOWNESS, Peer, run, wait_until
+from piloted_cluster import PilotedCluster, verdict, wait_for_verdict
+
+
+class SickCluster(PilotedCluster):
+    """The disk of the third peer can get faults. No load runs."""
+
+    def begin(self) -> Peer:
+        sick = self.peers[2]
+        sick.before = ["env", f"COTERIE_DISK_FAULTS={self.directory}",
+                       "ASAN_OPTIONS=verify_asan_link_order=0"]
+        for peer in self.peers[:2]:
+            peer.start()
+        sick.start(os.path.abspath(os.path.join(BUILD, "tests/process/libbad_syncs.so")))
+        self.wait_ready()
+        self.wait_well()
+        self.coterie("put", "key", "value", "--w", "3")
+        return sick
+
+    def fault(self, name: str) -> pathlib.Path:
+        return pathlib.Path(self.directory, name)
+
+    def coterie(self, *words: str) -> str:
+        code, out, errors = run([COTERIE, *words, "--seed", self.peers[0].address("client")])
+        if code != 0:
+            raise AssertionError(f"coterie {words} ended with {code}: {errors}")
+        return out
+
+
+class BadDisks(unittest.TestCase):
+    def assert_refused(self, cluster: SickCluster, advice: str, *words: str) -> None:
+        code, out, errors = cluster.try_admin(*words)
+        self.assertNotEqual(code, 0, out)
+        self.assertIn(advice, out + errors)
+
+    def test_a_hang_is_named_on_an_idle_node_and_ends_with_it(self) -> None:
+        with SickCluster() as cluster:
+            sick, first = cluster.begin(), cluster.peers[0]
+            # The control loop has stored all that a start gives it to store.
+            time.sleep(2 * SLOWNESS)
+            cluster.fault("hangs").touch()
+            wait_until(lambda: "the disk hangs" in sick.log_text(), "the log", 10 * SLOWNESS)
+            wait_for_verdict(first, "no sync returns")
+            self.assertIsNone(sick.get("/readyz"))
+            self.assertEqual(first.get("/v1/status")["may_fail"]["nodes"], 0)
+            self.assert_refused(cluster, "bad disk", "drain", "peer1")
+            self.assert_refused(cluster, "cannot stop cleanly", "drain", "peer2")
+            cluster.coterie("put", "other", "value")
+            cluster.fault("hangs").unlink()
+            wait_until(lambda: sick.get("/readyz"), "the node is ready again")
+            cluster.wait_well()
+
+    def test_one_command_replaces_a_node_with_a_failed_disk(self) -> None:
+        with SickCluster(shards=2) as cluster:
+            sick, first = cluster.begin(), cluster.peers[0]
+            cluster.fault("fails").touch()
+            wait_for_verdict(first, "has failed")
+            self.assertIn("`cluster-admin replace ", verdict(first))
+            self.assert_refused(cluster, "bad disk", "drain", "peer1")
+            self.assert_refused(cluster, "cluster-admin replace", "leave", "peer2")
+            new = cluster.arrive()
+            wait_for_verdict(new, "waits until it is joined to the cluster")
+            cluster.admin("replace", "peer2", new.address("gossip"), "--yes")
+            cluster.wait_for_members([*cluster.peers[:2], new])
+            self.assertNotEqual(sick.process.wait(timeout=PATIENCE), 0)
+            self.assertIn("the cluster has removed it", sick.log_text())
+            self.assertEqual(cluster.coterie("get", "key", "--r", "3"), "value")
+
+    def test_the_autopilot_replaces_a_node_with_a_failed_disk(self) -> None:
+        with SickCluster() as cluster:
+            cluster.begin()
+            cluster.set_policy("--replace-after", "1s")
+            cluster.fault("fails").touch()
+            cluster.wait_for_hold("no_spare")
+            spare = cluster.arrive(spare=True)
+            cluster.wait_for_members([*cluster.peers[:2], spare])
+            self.assertEqual(cluster.actions(), ["replace"])
+            self.assertEqual(cluster.coterie("get", "key", "--r", "3"), "value")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
