@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/common/copy_health.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::service {
@@ -12,6 +13,7 @@ bool QuorumMap::is_lost(NodeId node) const {
 
 /// A lost owner that still runs may answer another owner, which then coordinates the request.
 bool QuorumMap::may_answer(NodeId owner, PartitionId partition) const {
+  if (copy_health(view_, owner, partition).has_bad_disk()) return false;
   if (!is_lost(owner)) return true;
   if (view_.peer(owner)->liveness != wire::Liveness::alive) return false;
   return std::ranges::any_of(view_.epoch->readers(partition), [&](NodeId other) {
@@ -60,8 +62,21 @@ bool QuorumMap::has_quorum(const Bucket& bucket, PartitionId partition, Use use)
   return answering >= bucket.*needed || answering >= transition::among_new(epoch, bucket).*needed;
 }
 
+bool QuorumMap::may_be_removed() const {
+  const Epoch& epoch = *view_.epoch;
+  const auto may_run_apart = [this](NodeId node) {
+    return is_lost(node) && view_.peer(node)->liveness != wire::Liveness::left;
+  };
+  const auto holders = std::ranges::count_if(epoch.members(), [&](const Member& member) {
+    return !member.is_witness && may_run_apart(member.id);
+  });
+  return holders >= std::ptrdiff_t{epoch.replicas()} &&
+         2 * std::ranges::count_if(epoch.voters(), may_run_apart) > std::ssize(epoch.voters());
+}
+
 bool QuorumMap::serves(const Bucket& bucket) const {
-  if (lost_.empty()) return true;
+  const auto is_bad = [](const PeerView& peer) { return has_bad_disk(peer.meta); };
+  if (lost_.empty() && std::ranges::none_of(view_.peers, is_bad)) return true;
   const Epoch& epoch = *view_.epoch;
   int surplus = 0;  // of reached members over lost ones
   for (const Member& member : epoch.members()) {

@@ -23,6 +23,9 @@ class QuorumMap {
   /// write half of the partitions. Fewer are enough if it reaches half of the members, because no
   /// other node can then do much better.
   [[nodiscard]] bool serves(const Bucket& bucket) const;
+  /// Returns true if the lost members could have removed this node, and could keep all copies
+  /// without it. It would not have heard of that.
+  [[nodiscard]] bool may_be_removed() const;
 
  private:
   [[nodiscard]] bool is_lost(NodeId node) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/common/copy_health.h"
 #include "node/service/local_client_limits.h"
 
 namespace coterie::service {
@@ -11,6 +12,7 @@ void QuorumWatch::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
   fresh_until_ = Instant::min();
   served_.clear();
+  has_bad_disk_ = has_bad_disk(*view_, self_);
   if (has_met_quorum_) return;
   std::vector<NodeId> absent;
   for (const PeerView& peer : view_->peers) {
@@ -29,12 +31,24 @@ const std::vector<NodeId>& QuorumWatch::lost(Instant now) const {
 }
 
 Standing QuorumWatch::standing(Audience audience) const {
+  if (has_bad_disk_) return Standing::bad_disk;
   const auto& nodes = lost(clock_.now());
   const auto [served, is_new] = served_.try_emplace(audience);
   if (is_new) served->second = serves(audience, nodes);
   if (!served->second) return Standing::cut_off;
   if (!has_met_quorum_) return Standing::starting;
   return is_stopping_ ? Standing::stopping : Standing::serving;
+}
+
+Result<void> QuorumWatch::check_read(const Bucket& bucket) const {
+  const std::uint32_t copies = view_->epoch->replicas();
+  if (2 * bucket.r > copies || bucket.r + bucket.w <= copies) return {};
+  if (bucket.sloppy || bucket.is_linearizable() || bucket.has_site_quorums()) return {};
+  if (lost(clock_.now()).empty() || !map().may_be_removed()) return {};
+  return fail(ErrorCode::unavailable,
+              std::string(no_quorum_words) +
+                  " other nodes to know that it is still a member, so its copy may be old; use "
+                  "another node, or state R in the request to read that copy anyway");
 }
 
 /// Majorities are always enough, because a bucket that needs more fails at other nodes too.

@@ -26,6 +26,9 @@ class QuorumWatch {
   /// Call lost() first. The result is valid until the current event has been handled.
   [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
   [[nodiscard]] Standing standing(Audience audience) const;
+  /// Checks a read with the bucket's own R. If that is a minority, but promises to find each
+  /// acknowledged write, a removed node could break the promise by itself. Errors: unavailable.
+  [[nodiscard]] Result<void> check_read(const Bucket& bucket) const;
 
  private:
   [[nodiscard]] bool serves(Audience audience, const std::vector<NodeId>& lost) const;
@@ -35,6 +38,7 @@ class QuorumWatch {
   PeerLinks& links_;
   std::shared_ptr<const RingView> view_;
   bool is_stopping_ = false;
+  bool has_bad_disk_ = false;
   bool has_met_quorum_ = false;
   mutable Instant fresh_until_ = Instant::min();
   mutable std::vector<NodeId> lost_;

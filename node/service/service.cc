@@ -464,6 +464,9 @@ Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, 
             ? "the bucket is linearizable: change and read it with `apply`"
             : "the bucket is eventual; conditions, counters and locks need a linearizable one");
   }
+  if (counted.of_bucket == Counted().of_bucket && counted.asked == wire::Quorum()) {
+    if (auto fine = quorums_.check_read(*bucket); !fine) return std::unexpected(fine.error());
+  }
   const Token token = epoch.token(*bucket, key.partition_key);
   const std::uint8_t asked = counted.asked.count;
   const bool counts_sites = asked == wire::Quorum::local || asked == wire::Quorum::each;
