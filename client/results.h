@@ -112,9 +112,8 @@ struct ChangeOutcome {
 };
 
 struct PutResult {
-  /// The context for the next put of this key. Normally it covers the new value and all values that
-  /// this put replaced. But if the key has siblings that the writer had not seen, it is only the
-  /// context that the writer passed in. Read the key again in that case.
+  /// The context for the next put of this key. It covers the new value and all values that this put
+  /// replaced. Siblings that the writer has not read stay beside its later puts.
   Context context{};
   /// How many values the key has after this write. If there are several, a reader should merge
   /// them.

@@ -1,6 +1,9 @@
 #include "node/replica/merge.h"
 
+#include <algorithm>
+
 #include "node/replica/register_votes.h"
+#include "storage/records/aliases.h"
 #include "storage/records/record.h"
 #include "storage/records/versions.h"
 
@@ -12,12 +15,10 @@ namespace {
 /// actor that `local` has not seen. This should never happen, because a copy stores each dot that
 /// it mints before sending it to other nodes.
 bool shows_forgotten_dot(const PartitionCopy& copy, const Record& incoming, const Record& local) {
-  for (const auto& [actor, sequence] : incoming.context.entries()) {
-    if (actor == copy.actor()) {
-      return !local.context.covers(Dot{.actor = actor, .sequence = sequence});
-    }
-  }
-  return false;
+  return std::ranges::any_of(incoming.context.entries(), [&](const VersionVector::Entry& entry) {
+    return is_alias_of(copy.actor(), entry.first) &&
+           !local.context.covers(Dot{.actor = entry.first, .sequence = entry.second});
+  });
 }
 
 Merged taken(BytesView key, BytesView incoming) {

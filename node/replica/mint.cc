@@ -11,6 +11,7 @@
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/replica/merging_mint.h"
+#include "storage/records/aliases.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -21,19 +22,19 @@ std::uint16_t count_of(const Record& record) {
   return static_cast<std::uint16_t>(std::min<std::size_t>(record.siblings.size(), UINT16_MAX));
 }
 
-Minted known(BytesView key, const Record& record, const ClientContext& seen,
-             const Sibling& sibling) {
+Minted known(BytesView key, const Record& record, const ClientContext& seen, const Sibling& sibling,
+             Resolver resolver) {
   const std::uint64_t version = digest(record);
   const std::uint64_t leaf = leaf_hash(key, version);
-  return {
-      .context = encode_context(key, context_after(record, seen, sibling.dot, sibling.timestamp)),
-      .dot = sibling.dot,
-      .timestamp = sibling.timestamp,
-      .digest = version,
-      .old_leaf_hash = leaf,
-      .new_leaf_hash = leaf,
-      .siblings = count_of(record),
-      .is_known = true};
+  return {.context = encode_context(
+              key, context_after_retry(record, seen, sibling.dot, sibling.timestamp, resolver)),
+          .dot = sibling.dot,
+          .timestamp = sibling.timestamp,
+          .digest = version,
+          .old_leaf_hash = leaf,
+          .new_leaf_hash = leaf,
+          .siblings = count_of(record),
+          .is_known = true};
 }
 
 Result<Record> apply(const Record& before, const ClientContext& context, const MintRequest& request,
@@ -52,6 +53,37 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
   const Result<void> admitted = admits_put(before, context.seen, write, request.resolver);
   if (!admitted && !is_planted("lww loser")) return std::unexpected(admitted.error());
   return put(before, context.seen, write, request.resolver);
+}
+
+/// Returns the alias for a put that leaves siblings. Other writes need none.
+std::optional<ActorId> alias_for(const PartitionCopy& copy, const Record& before,
+                                 const VersionVector& seen, const MintRequest& request) {
+  const auto is_seen = [&seen](const Sibling& sibling) { return seen.covers(sibling.dot); };
+  if (request.resolver != Resolver::siblings || request.is_delete ||
+      std::ranges::all_of(before.siblings, is_seen)) {
+    return std::nullopt;
+  }
+  return free_alias(before, seen, copy.actor());
+}
+
+/// The part of mint() for buckets that do not merge. It leaves the hashes to its caller.
+Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& before,
+                          const ClientContext& context, const MintRequest& request,
+                          Timestamp timestamp) {
+  const std::optional<ActorId> alias = alias_for(copy, before, context.seen, request);
+  const Dot dot{.actor = alias.value_or(copy.actor()), .sequence = copy.next_dot().sequence};
+  if (highest_of_aliases(context.seen, copy.actor()) >= dot.sequence) {
+    return std::unexpected(invented_context());
+  }
+  const Result<Record> after = apply(before, context, request, dot, timestamp);
+  if (!after) return std::unexpected(after.error());
+  ClientContext next = context_after(*after, context, dot, timestamp);
+  if (alias) next.seen.add(dot);
+  return Minted{.record = encode_record(key, *after),
+                .context = encode_context(key, next),
+                .dot = dot,
+                .timestamp = timestamp,
+                .siblings = count_of(*after)};
 }
 
 /// Returns the versions that the put replaces: those that its client has seen, and its own earlier
@@ -147,12 +179,13 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     before = std::move(*decoded);
     if (!request.id.is_zero() && !request.is_change) {
       const auto same = std::ranges::find(before.siblings, request.id, &Sibling::request);
-      if (same != before.siblings.end()) return known(key, before, *context, *same);
+      if (same != before.siblings.end())
+        return known(key, before, *context, *same, request.resolver);
     }
   }
 
   if (!is_planted("kept actor")) {
-    const std::uint64_t own = before.context.sequence(copy.actor());
+    const std::uint64_t own = highest_of_aliases(before.context, copy.actor());
     check(own >= request.minted_before, "an actor mints over a record that reflects its own dots");
     check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");
   }
@@ -175,15 +208,7 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
   if (request.resolver == Resolver::merge) {
     return with_hashes(mint_change(copy, key, before, request, timestamp), key, local);
   }
-  const Dot dot = copy.next_dot();
-  const Result<Record> after = apply(before, *context, request, dot, timestamp);
-  if (!after) return std::unexpected(after.error());
-  Minted minted{.record = encode_record(key, *after),
-                .context = encode_context(key, context_after(*after, *context, dot, timestamp)),
-                .dot = dot,
-                .timestamp = timestamp,
-                .siblings = count_of(*after)};
-  return with_hashes(std::move(minted), key, local);
+  return with_hashes(mint_value(copy, key, before, *context, request, timestamp), key, local);
 }
 
 }  // namespace coterie::replica

@@ -41,9 +41,8 @@ struct Minted {
   /// The record to store, and to send to the other owners unchanged. Empty for a retry of a write
   /// that already has a dot (`is_known`), because the local record then stays as it is.
   Bytes record;
-  /// The context for the client's next put of this key. Normally it covers the new value. But if
-  /// the key has other siblings, the client just gets back the context that it sent.
-  /// context_after() in storage/records/versions.h explains why.
+  /// The context for the client's next put of this key. It covers the new value, and no sibling
+  /// that the client has not seen (storage/records/aliases.h).
   Bytes context;
   Dot dot;
   Timestamp timestamp;

@@ -85,11 +85,7 @@ bool keeps(const Record& merged, const Record& mine, const Record& other, Resolv
 }
 
 Result<void> admits_context(const Record& record, const VersionVector& seen, const Dot& dot) {
-  if (record.context.covers(dot) || seen.covers(dot)) {
-    return fail(
-        ErrorCode::invalid_argument,
-        "the context contains a write that was never made; read the key again and use its context");
-  }
+  if (record.context.covers(dot) || seen.covers(dot)) return std::unexpected(invented_context());
   const auto most = limits::context_actors_put;
   if (record.context.size() + seen.size() < most) return {};
   VersionVector joined = record.context;
@@ -104,6 +100,13 @@ Result<void> admits_context(const Record& record, const VersionVector& seen, con
 }
 
 }  // namespace
+
+Error invented_context() {
+  return {.code = ErrorCode::invalid_argument,
+          .message =
+              "the context contains a write that was never made; read the key again and use its "
+              "context"};
+}
 
 Dot dot_of_attempt(RequestId attempt) {
   // Clients may use small ids, and a restore uses small actors. The constant keeps them apart.

@@ -39,6 +39,9 @@ namespace coterie {
 [[nodiscard]] Result<void> admits_put(const Record& record, const VersionVector& seen,
                                       const Sibling& write, Resolver resolver);
 
+/// The error for a client's context that covers a dot which its actor has not minted yet.
+[[nodiscard]] Error invented_context();
+
 /// Returns the record that results from a delete in a bucket that keeps siblings. The siblings that
 /// `seen` covers are removed, but their context is kept. If `seen` is empty, all siblings stay.
 ///
@@ -89,9 +92,8 @@ struct ClientContext {
 /// context.
 ///
 /// Otherwise the client gets back the context that it sent, so that its next put cannot silently
-/// drop siblings that it never saw. The client's own write cannot be added to that context: a
-/// vector that covers an actor's third write also covers its second, which the client may not have
-/// seen. So the client's next put adds one more sibling, unless the client reads first.
+/// drop siblings that it never saw. The caller may add `dot` to that context only if its actor was
+/// a free alias (aliases.h): a vector that covers an actor's third write also covers its second.
 [[nodiscard]] ClientContext context_after(const Record& after, const ClientContext& before,
                                           const Dot& dot, Timestamp timestamp,
                                           Resolver resolver = Resolver::siblings);

@@ -164,10 +164,12 @@ void World::mint(std::size_t at, bool is_delete, bool has_seen) {
   ops_.push_back(op);
   owner.record = records_->id_of(minted->record);
   owner.known = static_cast<Ops>(owner.known | (1U << number));
-  const auto given = decode_context(key(), minted->context);
   const auto after = decode_record(key(), minted->record);
-  check(given && after, "what was encoded decodes");
-  context_known_ = given->seen == after->context ? owner.known : op.seen;
+  check(after.has_value(), "what was encoded decodes");
+  // The client's next put must replace this one, whatever siblings the key has.
+  const auto own = static_cast<Ops>(is_delete ? 0U : 1U << number);
+  const bool is_alone = after->siblings.size() == (is_delete ? 0U : 1U);
+  context_known_ = is_alone ? owner.known : static_cast<Ops>(op.seen | own);
   context_ = records_->id_of(minted->context);
   count_holder(number, at);
   for (std::size_t other = 0; other < owners; ++other) {

@@ -11,6 +11,7 @@
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
 #include "node/coordinator/writes/put_errors.h"
+#include "storage/records/aliases.h"
 #include "storage/records/versions.h"
 
 namespace coterie::coordinator {
@@ -27,8 +28,8 @@ Bytes context_again(const Puts::Start& start, const Record& record, const Dot& d
                     Timestamp timestamp) {
   const Result<ClientContext> before = decode_context(start.key, start.put.context);
   if (!before || start.put.is_change) return {};
-  return encode_context(start.key,
-                        context_after(record, *before, dot, timestamp, start.bucket.resolver));
+  return encode_context(
+      start.key, context_after_retry(record, *before, dot, timestamp, start.bucket.resolver));
 }
 
 Durability durability_of(const wire::Put& put, const Bucket& bucket) {

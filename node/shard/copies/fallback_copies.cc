@@ -10,6 +10,7 @@
 #include "node/replica/read.h"
 #include "node/shard/copies/key_bucket.h"
 #include "node/shard/copies/purge_states.h"
+#include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 
@@ -28,7 +29,7 @@ constexpr EpochNumber epoch_of_birth{.lineage = 1, .number = 1};
 /// yet. This happens if a client made up a context and another fallback accepted it.
 bool names_later_dot(const replica::PartitionCopy& copy, BytesView key, BytesView record) {
   const auto decoded = decode_record(key, record);
-  return decoded && decoded->context.sequence(copy.actor()) > copy.last_sequence();
+  return decoded && highest_of_aliases(decoded->context, copy.actor()) > copy.last_sequence();
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
       return std::unexpected(appended.error());
     }
     position = *appended;
-    minted_keys_.note(put.key, minted->dot);
+    minted_keys_.note(put.key, {.actor = copy.actor(), .sequence = minted->dot.sequence});
     ++counters_.minted;
     if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
     if (is_planted("lone dot")) {

@@ -228,6 +228,7 @@ TEST_CASE("a put's own context lets the next put replace it, and nothing the cli
   CHECK(blind.siblings == 2);
   cluster.put_now(0, key, "after blind", {.context = blind.context});
   const std::vector<Bytes> values = cluster.get_now(1, key).values;
+  CHECK(values.size() == 2);
   CHECK(std::ranges::count(values, "2") == 1);
   CHECK(cluster.put_now(0, key, "3", {.context = second.context}).siblings == values.size());
 }

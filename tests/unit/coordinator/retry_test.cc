@@ -93,6 +93,14 @@ TEST_CASE("a write that was replaced since is still recognised") {
   CHECK(minting.count == 2);
 }
 
+TEST_CASE("a retry beside a sibling gets the context that covers its put") {
+  Cluster cluster(3, 2, 2);
+  cluster.put_now(0, key, "foreign");
+  cluster.put_now(0, key, "own 1", {.id = id});
+  const ClientAnswer again = cluster.put_now(0, key, "own 1", {.id = id});
+  CHECK(cluster.put_now(0, key, "own 2", {.context = again.context}).siblings == 2);
+}
+
 TEST_CASE("deletes are recognised too") {
   Cluster cluster(3, 2, 2);
   const Minting minting(cluster);

@@ -2,8 +2,15 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
 #include "base/limits.h"
 #include "base/wire/exact_context.h"
+#include "node/replica/merge.h"
+#include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 #include "tests/unit/last_words.h"
@@ -32,6 +39,18 @@ struct Copy {
     return minted;
   }
   [[nodiscard]] Record record() const { return decode_record(key, *bytes).value(); }
+  /// Returns the values in ascending order.
+  [[nodiscard]] std::vector<Bytes> values() const {
+    std::vector<Bytes> out;
+    const Record stored = record();
+    for (const Sibling& sibling : stored.siblings) out.emplace_back(sibling.value);
+    std::ranges::sort(out);
+    return out;
+  }
+  void take(const Copy& other) {
+    bytes = bytes ? encode_record(key, sync(record(), other.record(), Resolver::siblings))
+                  : other.bytes;
+  }
 
   PartitionCopy copy;
   HybridClock clock;
@@ -101,6 +120,96 @@ TEST_CASE("the context given back replaces what was seen and nothing else") {
   CHECK(blind.siblings == 2);
   CHECK_FALSE(decode_context(key, blind.context)->seen.covers(second.dot));
   CHECK(copy.put({.context = second.context, .value = "3", .now = now})->siblings == 2);
+}
+
+TEST_CASE("writers that go on with the contexts of their puts keep one value each") {
+  std::array copies = {Copy(1), Copy(2), Copy(3)};
+  REQUIRE(copies[0].put({.value = "foreign", .now = now}));
+  std::array<Bytes, 2> contexts;
+  for (std::size_t i = 0; i < 300; ++i) {
+    Copy& at = copies[i / 7 % 3];
+    if (i == 150) at.copy.redraw(ActorId{4});
+    at.take(copies[0]);
+    const Bytes value = (i % 2 == 0 ? "ann " : "bob ") + std::to_string(i / 2);
+    contexts[i % 2] = at.put({.context = contexts[i % 2], .value = value, .now = now})->context;
+    copies[0].take(at);
+    REQUIRE(at.values().size() <= 3);
+  }
+  CHECK(copies[0].values() == std::vector<Bytes>{"ann 149", "bob 149", "foreign"});
+  CHECK(copies[0].record().context.size() <= 9);
+  CHECK(decode_context(key, contexts[0])->seen.size() <= 4);
+}
+
+TEST_CASE("a put replaces its writer's last one at an owner that has missed all earlier writes") {
+  Copy first(1);
+  Copy behind(2);
+  REQUIRE(first.put({.value = "foreign", .now = now}));
+  const Bytes context = first.put({.value = "own 1", .now = now})->context;
+  REQUIRE(behind.put({.context = context, .value = "own 2", .now = now}));
+  behind.take(first);
+  CHECK(behind.values() == std::vector<Bytes>{"foreign", "own 2"});
+}
+
+TEST_CASE("two puts with one context do not replace each other later") {
+  Copy copy;
+  REQUIRE(copy.put({.value = "foreign", .now = now}));
+  const Bytes shared = copy.put({.value = "draft", .now = now})->context;
+  REQUIRE(copy.put({.context = shared, .value = "left", .now = now}));
+  const Bytes right = copy.put({.context = shared, .value = "right 1", .now = now})->context;
+  REQUIRE(copy.put({.context = right, .value = "right 2", .now = now}));
+  CHECK(copy.values() == std::vector<Bytes>{"foreign", "left", "right 2"});
+}
+
+TEST_CASE("a retry and a repetition of a put beside a sibling return a context that covers it") {
+  Copy first(1);
+  Copy second(2);
+  REQUIRE(first.put({.value = "foreign", .now = now}));
+  const MintRequest request{.id = {.high = 9, .low = 1}, .value = "own 1", .now = now};
+  const Bytes context = first.put(request)->context;
+  CHECK(first.put(request)->context == context);
+  REQUIRE(second.put({.value = "other", .now = now}));
+  const Bytes repeated =
+      second
+          .put({.id = {.high = 9, .low = 2}, .value = "own 1", .now = now, .repeats_after_ms = 1})
+          ->context;
+  REQUIRE(first.put({.context = repeated, .value = "own 2", .now = now}));
+  first.take(second);
+  CHECK(first.values() == std::vector<Bytes>{"foreign", "other", "own 2"});
+}
+
+TEST_CASE("blind puts fill a context only up to a limit, and writers still replace their puts") {
+  Copy copy;
+  REQUIRE(copy.put({.value = "foreign", .now = now}));
+  for (std::size_t i = 0; i < 2 * aliases_most; ++i) {
+    const Bytes blind = copy.put({.value = "brief", .now = now})->context;
+    REQUIRE(copy.put({.context = blind, .is_delete = true, .now = now})->siblings == 1);
+  }
+  CHECK(copy.record().context.size() == aliases_most);
+  std::array<Bytes, 2> contexts;
+  for (std::size_t i = 0; i < 12; ++i) {
+    if (i == 6) copy.copy.redraw(ActorId{8});
+    const Bytes value = std::to_string(i);
+    contexts[i % 2] = copy.put({.context = contexts[i % 2], .value = value, .now = now})->context;
+  }
+  CHECK(copy.values() == std::vector<Bytes>{"10", "11", "foreign"});
+  CHECK(copy.record().context.size() == aliases_most + 2);
+}
+
+TEST_CASE("an invented dot of an alias is refused, or makes the copy draw a new actor") {
+  Copy copy;
+  const Dot first = copy.put({.value = "1", .now = now})->dot;
+  const Dot second = copy.put({.value = "2", .now = now})->dot;
+  REQUIRE(first.actor != second.actor);
+  for (const ActorId actor : {first.actor, second.actor}) {
+    ClientContext forged;
+    forged.seen.add({.actor = actor, .sequence = 99});
+    const Bytes context = encode_context(key, forged);
+    CHECK(copy.put({.context = context, .value = "3", .now = now}).error().code ==
+          ErrorCode::invalid_argument);
+    Copy other(8);
+    REQUIRE(other.put({.context = context, .value = "3", .now = now}));
+    CHECK(merge(copy.copy, key, copy.bytes, *other.bytes, {})->forgot_own_dot);
+  }
 }
 
 TEST_CASE("a put needs the old values only if it keeps one, or is a retry") {
