@@ -71,9 +71,9 @@ class ValueChange {
   /// Appends any operation of the protocol, such as an expiry with conditions.
   ValueChange& append(const merging::Operation& operation);
 
-  /// Limits all removals to the texts and members that the read with this context has returned.
-  /// Without it, they remove all that the cluster has when the change arrives. An empty context
-  /// removes nothing. Any other context removes a counter whole.
+  /// Limits all removals to what the read with this context has returned. Without it, they remove
+  /// all that the cluster has when the change arrives. An empty context removes nothing. A counter
+  /// keeps its later additions; if they cannot be told from the earlier ones, it stays whole.
   ValueChange& only_seen(Context context);
 
   /// Returns the change as a write, for Client::write_many().

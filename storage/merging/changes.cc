@@ -46,7 +46,10 @@ bool has_value(const Cell& cell) {
 class Operations {
  public:
   Operations(Draft& draft, const ChangeSettings& settings, bool only_seen)
-      : draft_(draft), settings_(settings), only_seen_(only_seen) {}
+      : draft_(draft),
+        settings_(settings),
+        only_seen_(only_seen),
+        may_have_lost_expiry_(draft.was_deleted()) {}
 
   Outcome run(const Operation& operation) {
     const auto type = draft_.type();
@@ -61,7 +64,7 @@ class Operations {
       case Verb::remove_key:
       case Verb::remove_value:
         remove_all(only_seen_);
-        if (operation.verb == Verb::remove_key) draft_.drop_lone_expiry();
+        if (operation.verb == Verb::remove_key) drop_lone_expiry();
         return yes_or_no(type.has_value());
       case Verb::set_text:
         has_set_text_ = true;
@@ -91,27 +94,34 @@ class Operations {
   }
 
   void finish() {
-    draft_.drop_lone_expiry();
+    drop_lone_expiry();
     if (!draft_.type()) return;
     const bool lacks_expiry = settings_.replaces_expiry || draft_.size(Scope::expiry).elements == 0;
     if (settings_.time_to_live_ms != 0) {
       set_expiry(settings_.now_ms + settings_.time_to_live_ms);
     } else if (lacks_expiry && settings_.default_time_to_live_ms != 0) {
       set_expiry(settings_.now_ms + settings_.default_time_to_live_ms);
-    } else if (lacks_expiry && has_set_text_) {
-      set_expiry(0);  // otherwise the expiry of an older, concurrent text would end this one
+    } else if (lacks_expiry && (has_set_text_ || (has_written_ && may_have_lost_expiry_))) {
+      set_expiry(0);  // otherwise the older expiry of a concurrent write would end this value
     } else if (const std::uint64_t end_ms = draft_.expires_ms();
                end_ms != 0 && end_ms <= draft_.timestamp().wall_ms()) {
       set_expiry(end_ms);  // the timestamp is ahead, and must not let this write outlive the expiry
+    } else if (has_written_ && !is_planted("expiry keeps dot")) {
+      renew_expiry();
     }
   }
 
  private:
+  void drop_lone_expiry() { may_have_lost_expiry_ |= draft_.drop_lone_expiry(); }
+
   void clear(const Cell& cell, bool only_seen) {
-    if (only_seen && settings_.seen.is_empty()) return;
+    if (!only_seen) return clear(cell);
+    if (!settings_.seen.is_empty()) clear(seen_part(cell, settings_.seen));
+  }
+
+  void clear(const Cell& cell) {
     for (const Element& element : cell) {
-      if (is_of_counter(element.kind)) continue;
-      if (!only_seen || settings_.seen.covers(element.sibling->dot)) draft_.drop(element);
+      if (!is_of_counter(element.kind)) draft_.drop(element);
     }
     draft_.cancel(cell);
   }
@@ -126,7 +136,7 @@ class Operations {
     const Cell cell = draft_.cell(slot);
     clear(cell, only_seen_);
     const bool is_removed = has_value(cell) && !has_value(draft_.cell(slot));
-    draft_.drop_lone_expiry();
+    drop_lone_expiry();
     return yes_or_no(is_removed);
   }
 
@@ -134,7 +144,8 @@ class Operations {
   Outcome write(const Slot& slot, ElementKind kind, BytesView body) {
     const Cell cell = draft_.cell(slot);
     if (kind == ElementKind::member && has_value(cell) && is_planted("add keeps dot")) return {};
-    clear(cell, false);
+    clear(cell);
+    has_written_ = true;
     draft_.add(slot, kind, body);
     return yes_or_no(!has_value(cell));
   }
@@ -162,6 +173,7 @@ class Operations {
           element.kind == ElementKind::share && tally_of(element).chain == own.chain;
       if (is_own) draft_.drop(element);
     }
+    has_written_ = true;
     draft_.add(
         slot, ElementKind::share,
         encode_tally({.chain = own.chain, .step = own.step + 1, .total = own.total + amount}));
@@ -185,7 +197,7 @@ class Operations {
       set_expiry(static_cast<std::uint64_t>(end));
     } else {
       remove_all(false);
-      draft_.drop_lone_expiry();
+      drop_lone_expiry();
     }
     return true;
   }
@@ -198,10 +210,23 @@ class Operations {
     return former;
   }
 
+  /// Gives the expiry a new dot, so that a concurrent delete does not take it from this write. It
+  /// keeps its timestamp, and so still loses against an expiry that was set later.
+  void renew_expiry() {
+    const Cell expiries = draft_.cell(expiry_slot);
+    const Element* expiry = newest(expiries, ElementKind::expiry);
+    if (expiry == nullptr) return;
+    draft_.drop(expiries, ElementKind::expiry);
+    draft_.add(expiry_slot, ElementKind::expiry, {}, expiry->sibling->expires_ms,
+               expiry->sibling->timestamp);
+  }
+
   Draft& draft_;
   const ChangeSettings& settings_;
   bool only_seen_;
+  bool may_have_lost_expiry_;  // by a delete; a concurrent write may have kept that expiry
   bool has_set_text_ = false;
+  bool has_written_ = false;
   Bytes shown_;
 };
 

@@ -8,6 +8,17 @@
 #include "base/wire/merging.h"
 
 namespace coterie::merging {
+namespace {
+
+/// `seen` lacks the chain's share. Returns true if it also lacks every other addition since the
+/// chain's last cancel.
+bool is_wholly_unseen(const Chain& chain, const Element& share, const VersionVector& seen) {
+  // A fold's share has another actor than its chain. It does not say which additions it sums up.
+  if (share.sibling->dot.actor != chain.id.actor) return false;
+  return !seen.covers(chain.id) || chain.share.step == chain.cancel.step + 1;
+}
+
+}  // namespace
 
 Chains chains_in(const Cell& cell) {
   Chains chains;
@@ -51,6 +62,30 @@ std::optional<Total> count_of(const Cell& cell, const Chains& chains) {
   Total count = text == nullptr ? 0 : whole_number(text->body).value_or(0);
   for (const Chain& chain : chains) count += chain.value();
   return count;
+}
+
+Cell seen_part(const Cell& cell, const VersionVector& seen) {
+  const Chains chains = chains_in(cell);
+  std::vector<Dot> staying;
+  for (const Element& share : cell) {
+    if (share.kind != ElementKind::share || seen.covers(share.sibling->dot)) continue;
+    if (is_planted("unseen shares cancelled")) continue;
+    const Chain& chain = *std::ranges::lower_bound(chains, tally_of(share).chain, {}, &Chain::id);
+    // A removal also cancels what a concurrent fold makes of the sealed chains.
+    if (chain.is_sealed && !is_planted("sealed chains split")) return {};
+    if (!is_wholly_unseen(chain, share, seen)) return {};
+    staying.push_back(chain.id);
+  }
+  std::ranges::sort(staying);
+  Cell out;
+  for (const Element& element : cell) {
+    const bool is_tally = element.kind == ElementKind::share || element.kind == ElementKind::cancel;
+    const bool stays = is_tally
+                           ? std::ranges::binary_search(staying, tally_of(element).chain)
+                           : !is_of_counter(element.kind) && !seen.covers(element.sibling->dot);
+    if (!stays) out.push_back(element);
+  }
+  return out;
 }
 
 std::int64_t saturated(Total count) {

@@ -36,6 +36,10 @@ using Chains = SmallVector<Chain, 4>;
 /// the cell's text if that is a whole number.
 [[nodiscard]] std::optional<Total> count_of(const Cell& cell, const Chains& chains);
 
+/// Returns the elements that a removal with the context `seen` takes. They hold no addition that
+/// the context lacks. Returns none if such an addition cannot be split from the others.
+[[nodiscard]] Cell seen_part(const Cell& cell, const VersionVector& seen);
+
 /// Concurrent additions can take a counter beyond 64 bits. It then shows the nearest limit.
 [[nodiscard]] std::int64_t saturated(Total count);
 

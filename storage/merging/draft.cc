@@ -19,6 +19,8 @@ Draft::Draft(const Record& record, const Author& author)
   for (const Sibling& sibling : record.siblings) take(sibling);
   if (!is_planted("cancelled share stays")) drop_cancelled_shares();
   if (author.is_repetition && !is_planted("attempts not adopted")) adopt_earlier_attempts();
+  was_deleted_ = !record.context.is_empty() && !has_values(Scope::key) && !has_values(Scope::set) &&
+                 !has_values(Scope::map);
 }
 
 std::size_t Draft::place_of(Scope scope) {
@@ -61,7 +63,10 @@ void Draft::adopt_earlier_attempts() {
     if (request.high != author_.request.high || request.low >= author_.request.low) continue;
     if (request.is_zero() || entries_[i].is_dropped) continue;
     drop(element);
-    add(element.slot, element.kind, element.body, element.sibling->expires_ms);
+    // An attempt may only have renewed the expiry, which must not make it the newest.
+    const bool is_expiry = element.kind == ElementKind::expiry;
+    add(element.slot, element.kind, element.body, element.sibling->expires_ms,
+        is_expiry ? element.sibling->timestamp : author_.timestamp);
   }
 }
 

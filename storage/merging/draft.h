@@ -35,6 +35,8 @@ class Draft {
   /// then shows the first of map, set, counter and text.
   [[nodiscard]] std::optional<ValueType> type();
   [[nodiscard]] bool has_values(Scope scope) const { return size(scope).values != 0; }
+  /// Returns true if the key had no value when the draft began, but had been written before.
+  [[nodiscard]] bool was_deleted() const { return was_deleted_; }
   /// Returns the newest expiry, or 0 if the key does not expire.
   [[nodiscard]] std::uint64_t expires_ms();
   [[nodiscard]] Cell cell(const Slot& slot);
@@ -101,6 +103,7 @@ class Draft {
   std::size_t searches_ = 0;
   std::multimap<Slot, std::size_t> index_;
   std::size_t visits_ = 0;
+  bool was_deleted_ = false;
 };
 
 }  // namespace coterie::merging

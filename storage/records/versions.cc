@@ -219,8 +219,9 @@ ClientContext context_after(const Record& after, const ClientContext& before, co
                             Timestamp timestamp, Resolver resolver) {
   const bool hides_unseen = std::ranges::any_of(after.siblings, [&](const Sibling& sibling) {
     if (resolver != Resolver::merge) return sibling.dot != dot;
-    // Such a write makes several siblings, and no context decides about those of a counter.
-    return !sibling.is_delete && (sibling.dot.actor != dot.actor || sibling.timestamp != timestamp);
+    // Such a write makes several siblings. Cancels and seals have no timestamp, and show nothing.
+    if (sibling.is_delete && sibling.timestamp == Timestamp{}) return false;
+    return sibling.dot.actor != dot.actor || sibling.timestamp != timestamp;
   });
   return {.seen = hides_unseen ? before.seen : after.context,
           .greatest = std::max(before.greatest, timestamp)};

@@ -127,6 +127,28 @@ TEST_CASE("an add to a set wins over a concurrent remove") {
                .budget = {.operations = 4, .reads = 1, .sends = 1}});
 }
 
+TEST_CASE("a removal with a context takes no addition that its read has not seen") {
+  const std::vector operations = {Act::add, Act::remove_seen};
+  explore_all("a counter in a map", {.type = ValueType::map,
+                                     .operations = operations,
+                                     .budget = {.operations = 4, .reads = 1, .sends = 1}});
+  // The read sees the chain of owner 0, and not that of owner 2. A seal then closes both.
+  const Actions read = then(untidy(0), {{Act::read, 0}, {Act::add, 2}, {Act::spread}});
+  explore_all("a fold beside 1 operation", {.before = then(read, {{Act::whole_round}}),
+                                            .operations = operations,
+                                            .budget = {.operations = 1, .sends = 1, .rounds = 1}});
+}
+
+TEST_CASE("a write keeps its expiry beside a concurrent delete") {
+  explore_all("a counter", {.operations = {Act::add, Act::remove_key},
+                            .budget = {.operations = 3, .sends = 1},
+                            .always_expires = true});
+  explore_all("a set", {.type = ValueType::set,
+                        .before = {{Act::set, 0, 'x'}, {Act::expire, 0}, {Act::spread}},
+                        .operations = {Act::set, Act::remove, Act::expire, Act::persist},
+                        .budget = {.operations = 3, .waits = 1}});
+}
+
 TEST_CASE("a seal and a fold change no value") {
   explore_all("a seal and a fold beside 1 operation",
               {.before = untidy(0), .budget = {.operations = 1, .sends = 2, .rounds = 2}});
@@ -246,4 +268,6 @@ TEST_CASE("random walks with a map") {
   take_walks({.type = ValueType::map, .operations = {Act::add, Act::remove}});
   take_walks({.type = ValueType::map,
               .operations = {Act::add, Act::set, Act::remove, Act::remove_key, Act::expire}});
+  take_walks(
+      {.type = ValueType::map, .operations = {Act::add, Act::set, Act::remove, Act::remove_seen}});
 }

@@ -191,7 +191,9 @@ foreach bug, cases : {
   'expiry without cancels': 'an expiry ends*',
   'expiry ends later writes': 'an expiry ends*',
   'fold forgets time': 'an expiry ends*',
-  'attempts not adopted': 'a repeated write*',
+  'unseen shares cancelled': 'a removal with a context*',
+  'sealed chains split': 'a removal with a context*',
+  'expiry keeps dot': 'a write keeps its expiry*',
   'attempts stay': 'a repeated write*',
 }
   plants += [['unit explore merging', bug, explore_merging, ['--abort-after=1', '--test-case=' + cases]]]

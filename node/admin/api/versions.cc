@@ -5,6 +5,7 @@
 
 #include <fmt/chrono.h>
 
+#include "storage/merging/elements.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 
@@ -30,6 +31,12 @@ struct Lacking {
   bool has_delete = false;
 };
 
+/// A write to a merging bucket gives the key's expiry a new dot, but keeps its timestamp.
+bool is_renewed_expiry(const Record& copy, const Sibling& sibling) {
+  return merging::element_of(sibling).kind == merging::ElementKind::expiry &&
+         std::ranges::count(copy.siblings, sibling.timestamp, &Sibling::timestamp) != 0;
+}
+
 Lacking lacking(const Record& copy, std::span<const Record> others, bool is_merging) {
   Lacking out;
   for (const Record& other : others) {
@@ -37,7 +44,8 @@ Lacking lacking(const Record& copy, std::span<const Record> others, bool is_merg
     const auto writes_before = out.writes.size();
     for (const auto& sibling : other.siblings) {
       if (copy.context.covers(sibling.dot)) continue;
-      // All elements of one change in a merging bucket have its timestamp.
+      if (is_merging && is_renewed_expiry(copy, sibling)) continue;
+      // All other elements of one change in a merging bucket have its timestamp.
       out.writes.insert(is_merging ? Dot{sibling.dot.actor, sibling.timestamp.value} : sibling.dot);
       out.latest = std::max(out.latest, sibling.timestamp);
     }

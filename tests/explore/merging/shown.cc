@@ -43,7 +43,7 @@ const Shown::Value& Shown::value(Records::Id record, std::uint64_t now_ms) {
     Bytes room;
     const Record decoded = decode_record(key(), records.bytes(record)).value();
     for (const auto& value : merging::shown_value(decoded, now_ms, room)) {
-      at->second = {.text = in_words(value), .expires = value.expires_ms != 0};
+      at->second = {.text = in_words(value), .expires_ms = value.expires_ms};
     }
   }
   return at->second;

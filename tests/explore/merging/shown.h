@@ -15,7 +15,7 @@ class Shown {
  public:
   struct Value {
     std::string text;  ///< in the form of History::value()
-    bool expires = false;
+    std::uint64_t expires_ms = 0;
   };
 
   Records records;

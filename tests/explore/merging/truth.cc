@@ -41,10 +41,19 @@ Writes History::named(char name) const {
   return values() & those(writes_, [name](const Write& write) { return write.name == name; });
 }
 
+std::optional<Write> History::expiry(const Truth& truth) const {
+  const Writes expiries = truth.live() & of_kind(Write::Kind::expiry);
+  std::optional<Write> out;
+  for (std::size_t i = 0; i < writes_.size(); ++i) {
+    if ((expiries >> i & 1) != 0 && (!out || writes_[i].made_ms > out->made_ms)) out = writes_[i];
+  }
+  return out;
+}
+
 Truth History::expired(Truth truth, std::uint64_t now_ms) const {
   const Writes expiries = truth.live() & of_kind(Write::Kind::expiry);
   if (expiries == 0) return truth;
-  const std::uint64_t end_ms = writes_[newest_of(expiries)].expires_ms;
+  const std::uint64_t end_ms = expiry(truth)->expires_ms;
   const bool has_passed = end_ms != 0 && end_ms <= now_ms;
   if (has_passed) {
     Writes staying =

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,8 +19,8 @@ struct Write {
   enum class Kind : std::uint8_t { addition, text, member, expiry };
 
   Kind kind = Kind::addition;
-  char name = 0;  ///< of the member or field; 0 for the key itself
-  std::uint64_t made_ms = 0;
+  char name = 0;                 ///< of the member or field; 0 for the key itself
+  std::uint64_t made_ms = 0;     ///< a renewed expiry keeps the time at which it was set
   std::uint64_t expires_ms = 0;  ///< only for an expiry; 0 means never
 };
 
@@ -55,6 +56,8 @@ class History {
   /// Returns the additions, texts and members that have this name.
   [[nodiscard]] Writes named(char name) const;
   [[nodiscard]] Writes values() const;
+  /// Returns the expiry that counts, or nullopt if there is none.
+  [[nodiscard]] std::optional<Write> expiry(const Truth& truth) const;
   /// Removes what has expired by `now_ms`, and an expiry without a value.
   [[nodiscard]] Truth expired(Truth truth, std::uint64_t now_ms) const;
   /// Returns "", "5", "x y" or "x=5 y=2". A counter has a sign, unlike a text.

@@ -12,6 +12,8 @@
 #include "node/replica/merge.h"
 #include "node/replica/purge.h"
 
+#include "storage/merging/elements.h"
+#include "storage/merging/tidying.h"
 #include "storage/records/versions.h"
 #include "tests/explore/world_key.h"
 
@@ -59,6 +61,14 @@ ActorId actor_of(std::size_t node, std::uint8_t drawn) {
 
 void spend(std::uint8_t& left) {
   if (left > 0) --left;
+}
+
+bool has_seen_text(const Record& record, char name, const VersionVector& seen) {
+  return std::ranges::any_of(record.siblings, [&](const Sibling& sibling) {
+    const merging::Element element = merging::element_of(sibling);
+    return element.kind == merging::ElementKind::text && seen.covers(sibling.dot) &&
+           element.slot.name == BytesView(&name, name == 0 ? 0 : 1);
+  });
 }
 
 }  // namespace
@@ -249,8 +259,46 @@ merging::Change World::change_of(const Action& action, BytesView name, BytesView
   }
 }
 
+/// A removal with a context takes what the read has heard of, and no other addition. The record
+/// `result` may instead keep a counter whole, if that has a later addition or a later fold.
+Truth World::without_seen(Truth truth, Records::Id before, Records::Id result) const {
+  const Writes seen = truth.heard & read_.truth.heard & history_.values();
+  const bool has_later_fold = decoded(before).context.sequence(merging::folding_actor) >
+                              decoded(read_.record).context.sequence(merging::folding_actor);
+  Writes may_stay = 0;
+  Writes has_stayed = 0;
+  for (const char name : {'\0', 'x', 'y'}) {
+    const Writes additions = truth.live() & history_.named(name) & history_.of_kind(Kind::addition);
+    if ((additions & (has_later_fold ? additions : ~seen)) == 0) continue;
+    may_stay |= history_.named(name);
+    // The value does not show a text that has stayed behind a newer one.
+    if (has_seen_text(decoded(result), name, decoded(read_.record).context)) {
+      has_stayed |= history_.named(name);
+    }
+  }
+  const Writes x = may_stay & history_.named('x');
+  const auto except = [&](Writes staying) {
+    return Truth{.heard = truth.heard, .removed = truth.removed | (seen & ~staying & ~has_stayed)};
+  };
+  for (const Writes staying : {Writes{0}, x, may_stay & ~x}) {
+    const Truth kept = except(staying);
+    if (history_.value(kept, now_ms()) == shown_->value(result, now_ms()).text) return kept;
+  }
+  return except(may_stay);
+}
+
+/// A write keeps the expiry that it has heard of, even if a concurrent delete removes it.
+Truth World::with_renewed_expiry(Truth truth) {
+  const std::optional<Write> expiry = history_.expiry(truth);
+  if (!expiry) return truth;
+  truth.removed |= truth.heard & history_.of_kind(Kind::expiry);
+  truth.heard |= history_.add(*expiry);
+  return truth;
+}
+
 /// Says what an operation means, in the terms of truth.h.
-Truth World::after(const Action& action, Truth truth) {
+Truth World::after(const Action& action, const Stored& before, Records::Id result) {
+  Truth truth = history_.expired(before.truth, now_ms());
   const auto name = static_cast<char>(action.other);
   const auto write = [&](Kind kind, std::uint64_t expires_ms = 0) {
     const Writes added =
@@ -258,15 +306,21 @@ Truth World::after(const Action& action, Truth truth) {
     truth.heard |= added;
     return added;
   };
-  truth = history_.expired(truth, now_ms());
+  // A text without an expiry says so, which ends an older, concurrent expiry. So does the first
+  // value after a delete.
+  const auto keep_expiry = [&](bool states_none) {
+    if (states_none && !history_.expiry(truth)) return void(write(Kind::expiry));
+    truth = with_renewed_expiry(truth);
+  };
+  const bool was_deleted = before.record != 0 && (before.truth.live() & history_.values()) == 0;
   const Writes expiries = history_.of_kind(Kind::expiry);
   if (action.act == Act::add) {
     write(Kind::addition);
+    keep_expiry(was_deleted);
   } else if (action.act == Act::remove_key) {
     truth.removed |= truth.heard;
   } else if (action.act == Act::remove_seen) {
-    truth.removed |=
-        truth.heard & ((read_.truth.heard & ~expiries) | history_.of_kind(Kind::addition));
+    truth = without_seen(truth, before.record, result);
   } else if (action.act == Act::expire || action.act == Act::persist) {
     if ((truth.live() & history_.values()) == 0) return truth;
     truth.removed |= truth.heard & expiries;
@@ -276,8 +330,7 @@ Truth World::after(const Action& action, Truth truth) {
     if (action.act == Act::repeat) truth.removed |= attempts_.writes;
     if (action.act != Act::remove) {
       attempts_.writes |= write(scope_->type == wire::ValueType::set ? Kind::member : Kind::text);
-      // A text without an expiry says so, which ends an older, concurrent expiry.
-      if (name == 0 && (truth.live() & expiries) == 0) write(Kind::expiry);
+      keep_expiry(name == 0 || was_deleted);
     }
   }
   return history_.expired(truth, now_ms());
@@ -314,8 +367,9 @@ void World::operate(const Action& action) {
   check(copy.last_sequence() <= UINT8_MAX, "an actor mints few dots");
   Node& node = nodes_[action.node];
   node.last_sequence = static_cast<std::uint8_t>(copy.last_sequence());
-  node.stored.record = shown_->records.id_of(minted->record);
-  node.stored.truth = after(action, node.stored.truth);
+  const Records::Id result = shown_->records.id_of(minted->record);
+  node.stored.truth = after(action, node.stored, result);
+  node.stored.record = result;
 }
 
 bool World::admits(std::uint8_t node, const Stored& message) const {
@@ -529,8 +583,10 @@ std::string World::misread(Records::Id record, const Truth& truth) const {
   const Shown::Value& shown = shown_->value(record, now_ms());
   const std::string right = history_.value(truth, now_ms());
   if (shown.text != right) return "shows \"" + shown.text + "\" instead of \"" + right + "\"";
-  if (scope_->always_expires && !right.empty() && !shown.expires) return "has lost the expiry";
-  return {};
+  if (right.empty()) return {};
+  if (scope_->always_expires) return shown.expires_ms == 0 ? "has lost the expiry" : "";
+  const std::optional<Write> expiry = history_.expiry(history_.expired(truth, now_ms()));
+  return shown.expires_ms == (expiry ? expiry->expires_ms : 0) ? "" : "shows a wrong expiry";
 }
 
 std::string World::violation() const {

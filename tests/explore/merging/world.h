@@ -82,7 +82,7 @@ struct Scope {
   /// Only this many nodes, from the first on, restart and send late messages.
   std::uint8_t faulty = owners + 1;
   bool has_fallback = false;
-  /// The bucket has a default time to live. Use it only with `set` and `repeat`.
+  /// The bucket has a default time to live. Use it without `expire`, `persist` and waits.
   bool always_expires = false;
   /// Offers `spread` and `whole_round`, with which random walks get further.
   bool has_shortcuts = false;
@@ -149,7 +149,9 @@ class World {
   void operate(const Action& action);
   [[nodiscard]] merging::Change change_of(const Action& action, BytesView name,
                                           BytesView text) const;
-  [[nodiscard]] Truth after(const Action& action, Truth truth);
+  [[nodiscard]] Truth after(const Action& action, const Stored& before, Records::Id result);
+  [[nodiscard]] Truth without_seen(Truth truth, Records::Id before, Records::Id result) const;
+  [[nodiscard]] Truth with_renewed_expiry(Truth truth);
   [[nodiscard]] bool admits(std::uint8_t node, const Stored& message) const;
   [[nodiscard]] bool brings_news(std::uint8_t node, const Stored& message) const;
   void take(std::uint8_t node, Stored message);

@@ -161,14 +161,16 @@ class PortChanger final : public Changer {
         std::optional<wire::SiblingView> value;
         if (!reply->siblings.empty()) value = reply->siblings.front();
         on_answer(ledger, call, value, reply->stand_ins != 0);
+        ledger.keep_context(call, reply->context);
       });
     }
-    requests_.put({.key = key, .value = request.change, .is_change = true},
-                  [this, &ledger, call](const Result<wire::PutReply>& reply) {
-                    if (!reply) return on_error(ledger, call, reply.error());
-                    const auto outcomes = merging::decode_outcomes(reply->outcomes);
-                    on_answer(ledger, call, outcomes.value().front().value, reply->stand_ins != 0);
-                  });
+    requests_.put(
+        {.key = key, .context = request.context, .value = request.change, .is_change = true},
+        [this, &ledger, call](const Result<wire::PutReply>& reply) {
+          if (!reply) return on_error(ledger, call, reply.error());
+          const auto outcomes = merging::decode_outcomes(reply->outcomes);
+          on_answer(ledger, call, outcomes.value().front().value, reply->stand_ins != 0);
+        });
   }
 
   const BucketId& bucket_;
@@ -202,10 +204,14 @@ class SdkChanger final : public Changer {
       return core_.get(key_of_ledger(ledger), {}, [this, &ledger, call](const auto& reply) {
         if (!reply) return on_error(ledger, call, reply.error());
         on_answer(ledger, call, value_read_by(*reply), reply->stand_ins != 0);
+        ledger.keep_context(call, reply->context.bytes());
       });
     }
-    core_.write({.key = key_of_ledger(ledger), .value = request.change, .is_change = true}, {},
-                [this, &ledger, call](const Result<client::PutResult>& reply) {
+    core_.write({.key = key_of_ledger(ledger),
+                 .value = request.change,
+                 .context = client::Context::from_bytes(request.context),
+                 .is_change = true},
+                {}, [this, &ledger, call](const Result<client::PutResult>& reply) {
                   if (!reply) return on_error(ledger, call, reply.error());
                   const auto& value = reply->outcomes.front().value;
                   on_answer(ledger, call,

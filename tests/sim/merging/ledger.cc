@@ -60,6 +60,22 @@ Ledger::Request Ledger::begin(const Call& call, const merging::Operation& operat
           .change = merging::encode({.operations = {{.verb = Verb::read}, operation}})};
 }
 
+Ledger::Request Ledger::begin_removal(Call call, const merging::Operation& operation) {
+  if (context_.empty() || calls_.size() % 3 != 0) return begin(call, operation);
+  call.removes &= in_context_;
+  call.may_keep = type_ != wire::ValueType::set;
+  calls_.push_back(call);
+  return {.call = calls_.size() - 1,
+          .change =
+              merging::encode({.operations = {{.verb = Verb::read}, operation}, .only_seen = true}),
+          .context = context_};
+}
+
+void Ledger::keep_context(std::size_t read, BytesView context) {
+  context_ = context;
+  in_context_ = calls_[read].saw;
+}
+
 Ledger::Request Ledger::read(Instant now) {
   calls_.push_back({.begin = now});
   return {.call = calls_.size() - 1, .change = {}};
@@ -79,15 +95,17 @@ Ledger::Request Ledger::add(Instant now) {
 
 Ledger::Request Ledger::remove(std::optional<std::size_t> which, bool is_repeated, Instant now) {
   Call call{.removes = all_additions, .is_repeated = is_repeated, .begin = now};
-  if (!which || type_ == wire::ValueType::counter) return begin(call, {.verb = Verb::remove_key});
+  if (!which || type_ == wire::ValueType::counter) {
+    return begin_removal(call, {.verb = Verb::remove_key});
+  }
   const std::size_t addition = *which % std::max<std::size_t>(additions_, 1);
   if (type_ == wire::ValueType::set) {
     call.removes = 1U << addition;
-    return begin(
+    return begin_removal(
         call, {.verb = Verb::remove_member, .name = std::to_string(amount_of_addition(addition))});
   }
   call.removes = even_additions << addition % 2;
-  return begin(call, {.verb = Verb::remove_field, .name = field_of_addition(addition)});
+  return begin_removal(call, {.verb = Verb::remove_field, .name = field_of_addition(addition)});
 }
 
 Ledger::Request Ledger::expire(Duration time, Instant now) {
@@ -161,6 +179,7 @@ std::optional<Violation> Ledger::judge(std::size_t call, const Promises& promise
       const Instant until = promises.has_wrong_clocks ? Instant::max() : other.end;
       perhaps_removed |= other.removes & begun_before(until);
     }
+    if (other.may_keep) continue;
     if (is_last ? is_done : is_shown_to(other, read)) removed |= other.removes & other.saw;
   }
   if ((read.saw & removed) != 0) {

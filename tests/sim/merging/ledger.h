@@ -30,6 +30,8 @@ class Ledger {
     bool is_repeated = false;
     /// It may remove at any time after its answer, as an expiry does.
     bool lingers = false;
+    /// It has a context, and so may leave a counter whole.
+    bool may_keep = false;
     Instant begin;
     Instant end = Instant::max();
     Outcome outcome = Outcome::pending;
@@ -39,6 +41,7 @@ class Ledger {
   struct Request {
     std::size_t call = 0;
     Bytes change;  ///< empty for a plain read
+    Bytes context = {};
   };
 
   Ledger(std::string key, wire::ValueType type) : key_(std::move(key)), type_(type) {}
@@ -49,7 +52,8 @@ class Ledger {
 
   [[nodiscard]] Request read(Instant now);
   [[nodiscard]] Request add(Instant now);
-  /// Removes the key, or the member or the field of the addition `which`.
+  /// Removes the key, or the member or the field of the addition `which`. Some removals carry the
+  /// context of the last plain read, and must take no addition that this read has not seen.
   [[nodiscard]] Request remove(std::optional<std::size_t> which, bool is_repeated, Instant now);
   [[nodiscard]] Request expire(Duration time, Instant now);
 
@@ -57,6 +61,8 @@ class Ledger {
   [[nodiscard]] std::optional<Violation> answer(std::size_t call,
                                                 const std::optional<wire::SiblingView>& value,
                                                 bool has_stand_ins, Instant now);
+  /// Keeps the context of a plain read that has its answer.
+  void keep_context(std::size_t read, BytesView context);
   void fail(std::size_t call, const Error& error, Instant now);
 
   struct Promises {
@@ -73,6 +79,7 @@ class Ledger {
 
  private:
   [[nodiscard]] Request begin(const Call& call, const merging::Operation& operation);
+  [[nodiscard]] Request begin_removal(Call call, const merging::Operation& operation);
   [[nodiscard]] Additions acknowledged_before(const Call& call, bool is_last) const;
   [[nodiscard]] Additions begun_before(Instant time) const;
   [[nodiscard]] Violation violation(const std::string& rule, const Call& call,
@@ -82,6 +89,8 @@ class Ledger {
   wire::ValueType type_;
   std::vector<Call> calls_;
   std::size_t additions_ = 0;
+  Bytes context_;
+  Additions in_context_ = 0;
 };
 
 }  // namespace coterie::sim

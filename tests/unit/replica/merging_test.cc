@@ -235,6 +235,116 @@ TEST_CASE("a plain delete removes what its context covers, so nothing without on
   CHECK(owner.value() == "none");
 }
 
+TEST_CASE("a removal with a context keeps the additions that its read has not seen") {
+  Owner a(1);
+  Owner b(2);
+  REQUIRE(a.change({add_to("tea", 1), add_to("milk", 1), add_to("rice", 1), add_to("salt", 1)}));
+  REQUIRE(a.change({{Verb::set_field, "eggs", "6"}}));
+  const Bytes seen = a.context();
+  REQUIRE(a.change({add_to("jam", 2), add_to("milk", 2), add_to("eggs", 2)}));
+  b.take(a);
+  REQUIRE(b.change({add_to("rice", 2)}));
+  // The two additions to the milk are in one chain, which cannot be split.
+  const std::string left = "map eggs#2 jam#2 milk#3 rice#2";
+  SUBCASE("a delete, and another one with the context that it returns") {
+    const Bytes next = b.write({.context = seen, .is_delete = true})->context;
+    CHECK(b.value() == left);
+    REQUIRE(b.write({.context = next, .is_delete = true}));
+  }
+  SUBCASE("removals of fields") {
+    for (const BytesView name : {"eggs", "jam", "milk", "rice", "salt", "tea"}) {
+      CHECK(b.change({{Verb::remove_field, name}}, {.context = seen}) ==
+            (name == "salt" || name == "tea" ? 1 : 0));
+    }
+  }
+  a.take(b);
+  CHECK(a.value() == left);
+  REQUIRE(a.write({.context = a.context(), .is_delete = true}));
+  CHECK(a.value() == "none");
+}
+
+TEST_CASE("a counter that cannot be split stays whole, with its text and its other chains") {
+  Owner a(1);
+  Owner b(2);
+  REQUIRE(b.change({text("100"), add(10)}));
+  a.take(b);
+  REQUIRE(a.change({add(1)}));
+  const Bytes seen = a.context();
+  REQUIRE(a.change({add(-2)}));
+  REQUIRE(a.write({.context = seen, .is_delete = true}));
+  CHECK(a.value() == "counter 109");
+}
+
+TEST_CASE("a write keeps the expiry that a concurrent removal drops") {
+  const std::vector<std::array<Operation, 2>> pairs = {{add(1), remove_key},
+                                                       {text("t"), remove_key},
+                                                       {add_to("n", 1), {Verb::remove_field, "n"}},
+                                                       {{{Verb::set_field, "f", "x"}, remove_key}},
+                                                       {member("tea"), no_member("tea")},
+                                                       {member("tea"), expire_in(0)}};
+  for (const auto& [write, removal] : pairs) {
+    Owner a(1);
+    Owner b(2);
+    REQUIRE(a.change({write, expire_in(1000)}));
+    b.take(a);
+    REQUIRE(a.change({removal}));
+    b.now += 100ms;
+    REQUIRE(b.change({write}));
+    b.take(a);
+    CHECK(b.time_to_live_ms() == 900);
+    b.now += 900ms;
+    CHECK(b.value() == "none");
+  }
+}
+
+TEST_CASE("the expiry of a deleted key does not end the values that are written after the delete") {
+  for (const bool is_one_change : {false, true}) {
+    Owner a(1);
+    Owner b(2);
+    REQUIRE(a.change({member("old"), expire_in(1000)}));
+    b.take(a);
+    if (is_one_change) {
+      REQUIRE(a.change({remove_key, member("new")}));
+    } else {
+      REQUIRE(a.change({remove_key}));
+      REQUIRE(a.change({member("new")}));
+    }
+    b.now += 100ms;
+    REQUIRE(b.change({member("concurrent")}));
+    b.take(a);
+    b.now += 1h;
+    CHECK(b.value() == "set concurrent new");
+  }
+}
+
+TEST_CASE("a write does not undo a concurrent change of the expiry, even if it is repeated") {
+  Owner a(1);
+  Owner b(2);
+  REQUIRE(a.change({text("old"), expire_in(1000)}));
+  b.take(a);
+  a.now += 1ms;
+  REQUIRE(a.change({expire_in(5000)}));
+  b.now += 2ms;
+  REQUIRE(b.change({text("new")}, {.id = {9, 1}}));
+  REQUIRE(b.change({text("new")}, {.id = {9, 2}, .repeats_after_ms = 1}));
+  a.take(b);
+  CHECK(a.value() == "text new");
+  CHECK(a.time_to_live_ms() == 5000);
+}
+
+TEST_CASE("a repetition that writes nothing keeps what its first attempt has written") {
+  Owner a(1);
+  Owner b(2);
+  REQUIRE(a.change({{Verb::step}, text("v")}, {.id = {9, 1}}));
+  REQUIRE(b.change({member("tea")}));
+  b.take(a);
+  REQUIRE(b.change({{Verb::step}, text("v")}, {.id = {9, 2}, .repeats_after_ms = 1}));
+  // The record's context now overwrites the first attempt, so no element may still belong to it.
+  CHECK(std::ranges::count(b.record().siblings, RequestId{9, 1}, &Sibling::request) == 0);
+  REQUIRE(b.change({no_member("tea")}));
+  CHECK(b.value() == "text v");
+}
+
 TEST_CASE("a change keeps the expiry, a put replaces it, and an expired key begins anew") {
   Owner owner;
   CHECK(owner.change({expire_in(50)}) == 0);
