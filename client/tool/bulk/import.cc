@@ -13,12 +13,18 @@ client::Key key_of(const std::string& bucket, const FileRecord& record) {
 /// Makes the next attempt of the job's write report to the flow.
 void report_to_flow(RecordFlow& flow, RecordFlow::Job& job, const RecordCalls& calls) {
   job.write.goes_on = [&flow, &job, &calls](const client::GetResult& found) {
-    if (job.write.is_in_doubt && !calls.replaces_in_doubt() &&
-        std::ranges::count(found.siblings, job.value.value, &client::Sibling::value) > 0) {
+    const bool has_own =
+        std::ranges::count(found.siblings, job.value.value, &client::Sibling::value) > 0;
+    if (job.write.is_in_doubt && !calls.replaces_in_doubt() && has_own) {
       flow.good(job, found.siblings.size());  // older nodes would store the value twice
       return false;
     }
-    return !flow.end_if_expired(job);
+    if (flow.end_if_expired(job)) return false;
+    if (!job.write.has_changed_in_doubt || has_own) return true;
+    flow.failed(job, {.code = ErrorCode::refused,
+                      .message = "it has changed while the outcome of its import was unknown; the "
+                                 "change stays"});
+    return false;
   };
   job.write.done = [&flow, &job](Result<client::PutResult> result) {
     if (result) return flow.good(job, result->siblings);

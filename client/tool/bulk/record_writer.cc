@@ -88,18 +88,22 @@ void RecordWriter::assign(RecordWrite& write) {
 /// value ends with the first.
 void RecordWriter::send(RecordWrite& write, client::Context context,
                         std::span<const client::Sibling> values) {
-  using std::chrono::milliseconds;
   if (values.empty() && context.is_empty()) return std::exchange(write.done, {})({});
-  milliseconds time_to_live{0};
-  if (!values.empty() && values.back().expires_ms != 0) {
-    const auto left = WallTime(milliseconds(values.back().expires_ms)) - clock_.wall_now();
-    time_to_live = std::clamp<milliseconds>(left, milliseconds(1), limits::time_to_live_most);
-  }
+  client::Write sent = values.empty()
+                           ? client::Write::remove(write.key, std::move(context))
+                           : client::Write::put(write.key, values.back().value, std::move(context));
+  if (!values.empty()) sent.expires_ms = values.back().expires_ms;
+  const auto time_to_live = sent.expires_ms == 0
+                                ? std::chrono::milliseconds(0)
+                                : wire::time_to_live_until(sent.expires_ms, clock_.wall_now());
   const auto on_answer = [this, &write, count = values.size()](Result<client::PutResult> written) {
     const bool is_in_doubt = !written && client::in_doubt(written.error());
+    const bool has_changed = !written && written.error().code == ErrorCode::condition_failed;
     write.is_in_doubt |= is_in_doubt;
-    if (written || is_in_doubt || written.error().code == ErrorCode::condition_failed)
-      write.context.reset();
+    write.has_changed_in_doubt |= has_changed && write.is_in_doubt && write.overwrites;
+    const bool may_repeat =
+        write.overwrites && count == write.values.size() && calls_.replaces_in_doubt();
+    if (written || has_changed || (is_in_doubt && !may_repeat)) write.context.reset();
     if (!written || count <= 1) return std::exchange(write.done, {})(std::move(written));
     const bool is_linearizable = written->revision != 0;
     send(write, is_linearizable ? written->context : client::Context(),

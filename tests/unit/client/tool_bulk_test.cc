@@ -197,6 +197,31 @@ TEST_CASE("an overwrite that was refused is repeated without another read") {
   CHECK(fixture.store.blind_writes == 0);
 }
 
+TEST_CASE("an overwrite in doubt is repeated with its first context") {
+  Fixture fixture;
+  fixture.add(1);
+  fixture.store.fates = {{}, {ErrorCode::unknown_outcome}};
+  auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
+  SUBCASE("no further read lets it replace a later write") {
+    fixture.run(flow);
+    CHECK(fixture.store.gets == 1);
+    CHECK(flow.tally().good == 1);
+  }
+  SUBCASE("its own attempt has changed the key of a linearizable bucket") {
+    fixture.store.fates.back().is_done = true;
+    fixture.store.fates.push_back({ErrorCode::condition_failed});
+    fixture.run(flow);
+    CHECK(flow.tally().good == 1);
+  }
+  SUBCASE("another client has changed that key") {
+    fixture.store.fates.push_back({ErrorCode::condition_failed});
+    fixture.store.data["k0"] = {"later"};
+    fixture.run(flow);
+    CHECK(fixture.store.data["k0"] == std::vector<Bytes>{"later"});
+    CHECK(flow.tally().unknown == 1);
+  }
+}
+
 TEST_CASE("what passes is tried again for a time, what does not is not") {
   Fixture fixture;
   fixture.add(1);
