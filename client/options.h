@@ -103,7 +103,8 @@ struct GetOptions {
   Quorum r{};
   Sloppy sloppy = Sloppy::bucket_default;
   /// Merges the values if the key has several. The client writes the result back, and returns it as
-  /// if it had been read. It is never called for a merging bucket, whose keys have one value.
+  /// if it had been read. The result expires when the last of the values would have. The resolver
+  /// is never called for a merging bucket, whose keys have one value.
   Resolver resolver{};
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,6 +35,9 @@ struct Write {
   Context context{};
   bool is_delete = false;
   bool is_change = false;  ///< true for the result of ValueChange::of()
+  /// If not 0, the value expires at this time, in milliseconds since 1970, whatever
+  /// PutOptions::time_to_live says. Copy Sibling::expires_ms to keep the expiry that you have read.
+  std::uint64_t expires_ms = 0;
 };
 
 /// The records that a scan reads: either those of one partition key, ordered by sort key, or a

@@ -40,6 +40,8 @@ struct Step {
   BytesView expected;
   Action action = Action::read;
   BytesView value;
+  /// For `put`, a positive amount is the time at which the record expires, in milliseconds since
+  /// 1970. Older nodes use `time_to_live_ms` instead.
   std::int64_t amount = 0;
   /// The time until the record expires. For `put`, 0 means the bucket's default. For `expire`, 0
   /// means that the record never expires.

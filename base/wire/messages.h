@@ -154,6 +154,8 @@ struct Put {
   /// An earlier attempt of this change is in doubt. A node that does not know `id` must not run it.
   bool is_retry = false;
   Quorum r = {};  ///< for the read with which a write to a merging bucket begins
+  /// If not 0, the value expires at this time. Older nodes use `time_to_live_ms` instead.
+  std::uint64_t expires_ms = 0;
 };
 
 struct PutReply {

@@ -142,11 +142,7 @@ Callback<GetResult> ClientCore::resolving(const Key& key, const GetOptions& opti
           done = std::move(done)](Result<GetResult> read) mutable {
     if (!read || read->siblings.size() < 2) return done(std::move(read));
     ++counters_.resolved;
-    auto merged = resolver(read->siblings);
-    read->siblings.clear();
-    if (merged) read->siblings.push_back({.value = *merged});
-    Write back = merged ? Write::put(std::move(key), std::move(*merged), read->context)
-                        : Write::remove(std::move(key), read->context);
+    Write back = resolve_siblings(std::move(key), *read, resolver);
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(ends - env_.clock.now());
     const PutOptions put{.deadline = std::max(left, std::chrono::milliseconds(1))};
     write(std::move(back), put,
@@ -219,6 +215,7 @@ void ClientCore::start(Call::Request request, std::optional<std::chrono::millise
   call.bytes = bytes_of(request);
   call.request = std::move(request);
   call.began = now;
+  set_time_to_live(call, env_.clock);
   in_doubt_.on_start(call);
   call.deadline = call.began + time;
   bytes_ += call.bytes;

@@ -138,6 +138,7 @@ wire::Step wire_step(const WriteCall& call) {
                   .action = write.is_delete ? wire::Action::remove : wire::Action::put,
                   .value = write.value};
   if (!write.is_delete) {
+    step.amount = static_cast<std::int64_t>(std::min<std::uint64_t>(write.expires_ms, INT64_MAX));
     step.time_to_live_ms =
         static_cast<std::uint64_t>(std::max<std::int64_t>(call.options.time_to_live.count(), 0));
   }
@@ -436,7 +437,8 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                               .repeats_after_ms = attempt.repeats_after_ms,
                               .is_change = call.write.is_change,
                               .is_retry = call.write.is_change && attempt.is_retry,
-                              .r = call.options.r},
+                              .r = call.options.r,
+                              .expires_ms = call.write.expires_ms},
                     envelope);
               },
               [&](const ScanCall& scan) {
@@ -589,6 +591,18 @@ Result<ScanPlace> decode_place(const Cursor& cursor) {
     return fail(ErrorCode::invalid_argument,
                 "this is not the cursor of a scan; pass the cursor of a page unchanged");
   return place;
+}
+
+Write resolve_siblings(Key key, GetResult& read, const Resolver& resolver) {
+  const auto [first, last] = std::ranges::minmax_element(read.siblings, {}, &Sibling::expires_ms);
+  const std::uint64_t expires_ms = first->expires_ms == 0 ? 0 : last->expires_ms;
+  auto merged = resolver(read.siblings);
+  read.siblings.clear();
+  if (!merged) return Write::remove(std::move(key), read.context);
+  read.siblings.push_back({.value = *merged, .expires_ms = expires_ms});
+  Write back = Write::put(std::move(key), std::move(*merged), read.context);
+  back.expires_ms = expires_ms;
+  return back;
 }
 
 }  // namespace coterie::client

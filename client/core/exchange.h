@@ -71,6 +71,10 @@ void succeed(Call::Request request, Reply reply);
 /// Calls the request's callback with the error.
 void fail_with(Call::Request request, Error error);
 
+/// Replaces the siblings of `read` by what the resolver makes of them, and returns the write that
+/// stores this. The result expires when the last sibling would have.
+[[nodiscard]] Write resolve_siblings(Key key, GetResult& read, const Resolver& resolver);
+
 /// The position at which a scan continues. A client's Cursor encodes it as: u8 version, u32
 /// partition, the server's cursor.
 struct ScanPlace {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/limits.h"
+#include "base/wire/expiry.h"
 
 namespace coterie::client {
 namespace {
@@ -36,6 +37,12 @@ std::uint64_t open_window(Call& call, const Ring& ring, Duration latency) {
   }
   const auto since = std::chrono::floor<std::chrono::milliseconds>(call.sent - ring.received);
   return call.window.open(call.sent, ring.clock + since, put_window + way);
+}
+
+void set_time_to_live(Call& call, const Clock& clock) {
+  auto* write = std::get_if<WriteCall>(&call.request);
+  if (write == nullptr || write->write.expires_ms == 0) return;
+  write->options.time_to_live = wire::time_to_live_until(write->write.expires_ms, clock.wall_now());
 }
 
 void WritesInDoubt::on_start(Call& call) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <tuple>
 
+#include "base/env/clock.h"
 #include "base/wire/write_window.h"
 #include "client/core/call.h"
 #include "client/core/ring.h"
@@ -14,6 +15,9 @@ namespace coterie::client {
 /// Opens the window for the attempt of a write that is being sent, and returns its end. Returns 0
 /// if the nodes do not tell their time. `latency` is the usual answer time of the asked node.
 [[nodiscard]] std::uint64_t open_window(Call& call, const Ring& ring, Duration latency);
+
+/// Gives a write with Write::expires_ms the time to live that older nodes use instead.
+void set_time_to_live(Call& call, const Clock& clock);
 
 /// Remembers the writes with PutOptions::replaces_in_doubt whose outcome is unknown, until the next
 /// such write of the same key takes their place. It holds at most limits::client_calls writes.

@@ -76,6 +76,10 @@ paths:
         - $ref: "#/components/parameters/w"
         - $ref: "#/components/parameters/durability"
         - {name: ttl_ms, in: query, schema: {$ref: "#/components/schemas/TimeToLive"}}
+        - name: Coterie-Expires-Ms
+          in: header
+          description: The value expires at this time, in milliseconds since 1970. It counts instead of `ttl_ms`.
+          schema: {type: integer, minimum: 1}
       requestBody:
         content:
           application/octet-stream: {schema: {type: string, format: binary}}

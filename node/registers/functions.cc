@@ -61,6 +61,15 @@ std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());
 }
 
+std::uint64_t expiry_of_put(const Draft& draft, const wire::Step& step) {
+  if (step.amount > 0) {
+    const auto most = static_cast<std::uint64_t>(limits::time_to_live_most.count());
+    return std::min(static_cast<std::uint64_t>(step.amount), expiry(draft, most));
+  }
+  return expiry(draft,
+                step.time_to_live_ms == 0 ? draft.default_time_to_live_ms() : step.time_to_live_ms);
+}
+
 /// Returns the record that a step refers to. For an unconditional `clear`, returns nullopt without
 /// reading. A register can thus be cleared even if all owners have lost one of its pages.
 std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
@@ -76,12 +85,9 @@ Result<void> act(Draft& draft, const wire::Step& step) {
   switch (step.action) {
     case wire::Action::read:
       return {};
-    case wire::Action::put: {
-      const auto time_to_live =
-          step.time_to_live_ms == 0 ? draft.default_time_to_live_ms() : step.time_to_live_ms;
-      draft.put(step.sort_key, step.value, expiry(draft, time_to_live));
+    case wire::Action::put:
+      draft.put(step.sort_key, step.value, expiry_of_put(draft, step));
       return {};
-    }
     case wire::Action::remove:
       (void)draft.remove(step.sort_key);
       return {};

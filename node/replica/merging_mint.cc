@@ -16,6 +16,17 @@ Result<merging::Change> change_of(const MintRequest& request) {
                          .only_seen = request.is_delete};
 }
 
+std::uint64_t now_ms_of(const MintRequest& request) {
+  return static_cast<std::uint64_t>(request.now.time_since_epoch().count());
+}
+
+/// Returns 0 if the request asks for no expiry.
+std::uint64_t asked_expiry_of(const MintRequest& request) {
+  if (request.is_delete) return 0;
+  if (request.key_expires_ms != 0 || request.time_to_live_ms == 0) return request.key_expires_ms;
+  return now_ms_of(request) + request.time_to_live_ms;
+}
+
 }  // namespace
 
 Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& before,
@@ -37,13 +48,12 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
                         .request = is_repeatable ? request.id : RequestId{},
                         .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1});
   const bool is_plain_put = !request.is_change && !request.is_delete;
-  auto outcomes =
-      merging::run(draft, *change,
-                   {.now_ms = static_cast<std::uint64_t>(request.now.time_since_epoch().count()),
-                    .seen = context->seen,
-                    .time_to_live_ms = request.is_delete ? 0 : request.time_to_live_ms,
-                    .default_time_to_live_ms = request.default_time_to_live_ms,
-                    .replaces_expiry = is_plain_put});
+  auto outcomes = merging::run(draft, *change,
+                               {.now_ms = now_ms_of(request),
+                                .seen = context->seen,
+                                .expires_ms = asked_expiry_of(request),
+                                .default_time_to_live_ms = request.default_time_to_live_ms,
+                                .replaces_expiry = is_plain_put});
   if (!outcomes) return std::unexpected(outcomes.error());
   const Dot last = draft.last_dot();
   while (copy.last_sequence() < last.sequence) (void)copy.next_dot();
@@ -70,7 +80,7 @@ Result<Minted> restore_value(BytesView key, const Record& before, BytesView valu
   merging::Draft draft(none, {.first = {.actor = ActorId{origin.index + 1U}, .sequence = 1},
                               .timestamp = origin.timestamp});
   const auto done = merging::run(draft, {.operations = *std::move(operations)},
-                                 {.time_to_live_ms = origin.expires_ms, .has_limits = false});
+                                 {.expires_ms = origin.expires_ms, .has_limits = false});
   if (!done) return std::unexpected(done.error());
   return Minted{.record = encode_record(key, sync(before, draft.record(), Resolver::merge)),
                 .dot = draft.last_dot(),

@@ -35,6 +35,7 @@ struct MintRequest {
   bool is_change = false;
   std::uint64_t time_to_live_ms = 0;
   std::uint64_t default_time_to_live_ms = 0;
+  std::uint64_t key_expires_ms = 0;  ///< if not 0, it counts instead of `time_to_live_ms`
 };
 
 struct Minted {

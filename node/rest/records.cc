@@ -1,5 +1,6 @@
 #include "node/rest/records.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/codec.h"
@@ -49,6 +50,7 @@ wire::Step step_of(const RecordRequest& write) {
       .expected = {},
       .action = write.kind == RequestKind::put ? wire::Action::put : wire::Action::remove,
       .value = write.value,
+      .amount = static_cast<std::int64_t>(std::min<std::uint64_t>(write.expires_ms, INT64_MAX)),
       .time_to_live_ms = write.ttl_ms};
   if (const auto revision = revision_in(write.context.value_or(""))) {
     step.condition = wire::Condition::revision;
@@ -89,7 +91,8 @@ void send_put(const Records& records, const RecordRequest& write, Records::Then 
        .time_to_live_ms = write.ttl_ms,
        .sloppy = records.quorums.sloppy,
        .is_change = write.kind == RequestKind::change,
-       .r = records.bucket.is_merging() ? quorum_before_write(records) : wire::Quorum{}},
+       .r = records.bucket.is_merging() ? quorum_before_write(records) : wire::Quorum{},
+       .expires_ms = write.expires_ms},
       records.lifeline.guard(std::move(take)));
 }
 

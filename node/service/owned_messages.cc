@@ -24,7 +24,8 @@ void use_views(wire::Get& get, const auto& use) {
 
 void use_views(wire::Put& put, const auto& use) {
   auto& [id, key, context, value, is_delete, w, durability, time_to_live_ms, want_evidence,
-         forwarded, sloppy, not_after_ms, repeats_after_ms, is_change, is_retry, r] = put;
+         forwarded, sloppy, not_after_ms, repeats_after_ms, is_change, is_retry, r, expires_ms] =
+      put;
   use_views(key, use);
   use(context);
   use(value);

@@ -97,8 +97,8 @@ class Operations {
     drop_lone_expiry();
     if (!draft_.type()) return;
     const bool lacks_expiry = settings_.replaces_expiry || draft_.size(Scope::expiry).elements == 0;
-    if (settings_.time_to_live_ms != 0) {
-      set_expiry(settings_.now_ms + settings_.time_to_live_ms);
+    if (settings_.expires_ms != 0) {
+      set_expiry(settings_.expires_ms);
     } else if (lacks_expiry && settings_.default_time_to_live_ms != 0) {
       set_expiry(settings_.now_ms + settings_.default_time_to_live_ms);
     } else if (lacks_expiry && (has_set_text_ || (has_written_ && may_have_lost_expiry_))) {

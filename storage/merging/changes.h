@@ -10,7 +10,7 @@ struct ChangeSettings {
   std::uint64_t now_ms = 0;
   /// What the client has seen. Used if the change has `only_seen`.
   VersionVector seen = {};
-  std::uint64_t time_to_live_ms = 0;          ///< if not 0, the key gets it after the change
+  std::uint64_t expires_ms = 0;               ///< if not 0, the key gets it after the change
   std::uint64_t default_time_to_live_ms = 0;  ///< if not 0, a key without an expiry gets it
   bool replaces_expiry = false;               ///< true for a plain put
   bool has_limits = true;                     ///< false for a restore

@@ -103,7 +103,7 @@ class Blocking(unittest.TestCase):
         self.assertEqual(resolved.values[0].expires_ms,
                          max(value.expires_ms for value in record.values))
         merged, = self.plain.get(self.key).values
-        self.assertAlmostEqual(merged.expires_ms, record.values[0].expires_ms, delta=60_000)
+        self.assertEqual(merged.expires_ms, resolved.values[0].expires_ms)
 
         self.make_siblings("old", "new")
         newest = max(self.plain.get(self.key).values, key=lambda value: value.timestamp).data
@@ -114,13 +114,22 @@ class Blocking(unittest.TestCase):
         self.assertIsNone(self.plain.update(self.key, lambda _: coterie.DELETE))
         self.assertFalse(self.plain.get(self.key))
 
-    def test_a_slow_function_does_not_extend_the_expiry(self):
-        self.plain.put(self.key, "old", ttl=3600)
-        before, began = self.plain.get(self.key).values[0].expires_ms, time.monotonic()
-        self.plain.update(self.key, lambda _: time.sleep(0.5) or "new")
-        requests_ms = (time.monotonic() - began - 0.5) * 1000
-        self.assertAlmostEqual(self.plain.get(self.key).values[0].expires_ms, before,
-                               delta=requests_ms + 100)
+    def test_updates_do_not_move_the_expiry(self):
+        for bucket in (self.plain, self.locks, self.merging):
+            bucket.put(self.key, "old", ttl=3600)
+            before = bucket.get(self.key).values[0].expires_ms
+            for _ in range(5):
+                bucket.update(self.key, lambda old: time.sleep(0.02) or old + b"!")
+            self.assertEqual(bucket.get(self.key).values[0].expires_ms, before, bucket.name)
+            bucket.update(self.key, bytes.upper, ttl=7200)
+            self.assertGreater(bucket.get(self.key).values[0].expires_ms, before, bucket.name)
+
+    def test_puts_that_go_on_with_their_contexts_replace_each_other(self):
+        absent = context = self.plain.get(self.key).context
+        self.plain.put(self.key, "foreign", context=absent)
+        for number in range(5):
+            context = self.plain.put(self.key, f"own {number}", context=context).context
+        self.assertEqual(sorted(self.plain.get(self.key).siblings), [b"foreign", b"own 4"])
 
     def test_concurrent_updates_lose_nothing(self):
         def add_words(bucket, writer):

@@ -69,6 +69,19 @@ class Api(WithCluster):
         self.gives(204, self.http.delete("default", self.key, context=seen))
         self.assertEqual(self.http.get("default", self.key).body, b"jam")
 
+    def test_a_put_can_name_the_time_of_its_expiry(self):
+        def put(bucket, time_ms):
+            return self.http.put(bucket, self.key, "v", headers={"Coterie-Expires-Ms": time_ms})
+
+        for bucket in KINDS:
+            self.gives(204, put(bucket, "4000000000000"))
+            read = self.http.get(bucket, self.key)
+            self.assertEqual(read.headers["Coterie-Expires-Ms"], "4000000000000", bucket)
+            self.gives(204, put(bucket, "1"))
+            self.gives("not_found", self.http.get(bucket, self.key))
+        for bad in ("0", "-1", "soon"):
+            self.gives("invalid_argument", put("default", bad), "Coterie-Expires-Ms")
+
     def test_a_delete_that_has_seen_nothing_deletes_nothing(self):
         for bucket in ("default", "carts"):
             self.http.put(bucket, self.key, "stays")

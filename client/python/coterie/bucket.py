@@ -50,7 +50,7 @@ class AsyncBucket:
             return record
         merged, context = new_value(resolver(record.siblings)), record.context
         with contextlib.suppress(Error):  # the next read merges the siblings again
-            context = (await self._replace(record, merged, _time_until(ends))).context
+            context = (await self._replace(record, merged, ends)).context
         values = () if merged is None else (Value(merged, 0, _last_expiry(record)),)
         return dataclasses.replace(record, values=values, context=context)
 
@@ -61,10 +61,7 @@ class AsyncBucket:
         without a context those that the key has now.
 
         The conditions need a linearizable bucket, and raise ConditionFailed."""
-        query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl))
-        call = Call("PUT", self._key_path(key), _key_query(sort_key, query),
-                    _headers(context, if_absent, if_revision), to_bytes(value))
-        return written_in((await self._session.send(call, self._timeout)).headers)
+        return await self._put(key, sort_key, value, ttl, _headers(context, if_absent, if_revision))
 
     async def delete(self, key: Data, *, sort_key: Data = b"", context: str | None = None,
                      if_revision: int | None = None) -> Written:
@@ -89,7 +86,7 @@ class AsyncBucket:
             else:
                 value = new_value(function(new_value(resolver(record.siblings))))
             try:
-                await self._replace(record, value, _time_until(ends) if ttl is None else ttl)
+                await self._replace(record, value, ends, ttl)
                 return value
             except ConditionFailed as conflict:
                 pause = attempts.next_pause(conflict)
@@ -247,11 +244,23 @@ class AsyncBucket:
         ends_ms = _last_expiry(record)
         return record, None if ends_ms is None else now() + (ends_ms - answer.time_ms()) / 1000
 
-    async def _replace(self, record: Record, value: Data | None, ttl: Seconds | None) -> Written:
+    async def _put(self, key: Data, sort_key: Data, value: Data, ttl: Seconds | None,
+                   headers: dict[str, str]) -> Written:
+        query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl))
+        call = Call("PUT", self._key_path(key), _key_query(sort_key, query), headers,
+                    to_bytes(value))
+        return written_in((await self._session.send(call, self._timeout)).headers)
+
+    async def _replace(self, record: Record, value: Data | None, ends: float | None,
+                       ttl: Seconds | None = None) -> Written:
+        """Without `ttl`, the value keeps the record's expiry. `ends` is that of _read()."""
         if value is None:
             return await self.delete(record.key, sort_key=record.sort_key, context=record.context)
-        return await self.put(record.key, value, sort_key=record.sort_key, context=record.context,
-                              ttl=ttl)
+        headers = _headers(record.context)
+        if ttl is None and ends is not None:
+            headers["Coterie-Expires-Ms"] = str(_last_expiry(record))
+            ttl = max(ends - now(), 0.001)  # for older nodes, which ignore the header
+        return await self._put(record.key, record.sort_key, value, ttl, headers)
 
     async def _total(self, key: Data, sort_key: Data, operations: Iterable[Operation],
                      context: str | None = None) -> int:
@@ -280,10 +289,6 @@ class AsyncBucket:
 def _last_expiry(record: Record) -> int | None:
     ends = [value.expires_ms for value in record.values if value.expires_ms is not None]
     return max(ends) if ends and len(ends) == len(record.values) else None
-
-
-def _time_until(moment: float | None) -> float | None:
-    return None if moment is None else max(moment - now(), 0.001)
 
 
 def _key_query(sort_key: Data, options: dict[str, Any]) -> dict[str, Any]:

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/expiry.h"
 #include "base/wire/merging_limits.h"
 
 namespace coterie::tool {
@@ -109,10 +110,7 @@ void RecordWriter::send(RecordWrite& write, client::Context context,
     send(write, is_linearizable ? written->context : client::Context(),
          write.values.first(count - 1));
   };
-  calls_.write(values.empty()
-                   ? client::Write::remove(write.key, std::move(context))
-                   : client::Write::put(write.key, values.back().value, std::move(context)),
-               time_to_live, on_answer);
+  calls_.write(std::move(sent), time_to_live, on_answer);
 }
 
 }  // namespace coterie::tool

@@ -50,8 +50,10 @@ std::uint64_t expiry_of(const wire::Put& put, const Bucket& bucket, WallTime now
   const auto most = static_cast<std::uint64_t>(limits::time_to_live_most.count());
   const auto of_bucket = static_cast<std::uint64_t>(bucket.default_ttl.count());
   const std::uint64_t ttl_ms = put.time_to_live_ms != 0 ? put.time_to_live_ms : of_bucket;
-  if (ttl_ms == 0 || put.is_delete) return 0;
-  return static_cast<std::uint64_t>(now.time_since_epoch().count()) + std::min(ttl_ms, most);
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  if (put.is_delete) return 0;
+  if (put.expires_ms != 0) return std::min(put.expires_ms, now_ms + most);
+  return ttl_ms == 0 ? 0 : now_ms + std::min(ttl_ms, most);
 }
 
 }  // namespace

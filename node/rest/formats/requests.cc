@@ -186,6 +186,13 @@ Result<void> read_write_headers(const http::Request& request, RecordRequest& wri
   if (request.has_header("content-range"))
     return invalid(
         "a write cannot change a part of a value; send all of it, without Content-Range");
+  if (const std::string* text = http::find_value(request.headers, "coterie-expires-ms")) {
+    write.expires_ms = whole_number(*text).value_or(0);
+    if (write.expires_ms == 0 || write.kind != RecordRequest::Kind::put) {
+      return invalid(
+          "Coterie-Expires-Ms is for a PUT, and must be a time in milliseconds since 1970");
+    }
+  }
   int given = 0;
   if (const std::string* text = http::find_value(request.headers, "coterie-context")) {
     auto context = parse_context(*text);

@@ -24,10 +24,11 @@ struct RecordRequest {
   std::optional<Bytes> context = {};
   Bytes value = {};  ///< for a change: an encoded merging::Change
   std::uint64_t ttl_ms = 0;
+  std::uint64_t expires_ms = 0;  ///< as in wire::Put
   wire::Condition condition = wire::Condition::none;
   std::uint64_t revision = 0;  ///< of the condition
 };
-/// Sets the context and the condition of a write.
+/// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
 /// Returns an encoded merging::Change.
 [[nodiscard]] Result<Bytes> parse_change(BytesView body, bool has_context);

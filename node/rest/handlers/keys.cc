@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/wire/expiry.h"
 #include "node/rest/exchange.h"
 #include "node/rest/records.h"
 
@@ -70,6 +71,11 @@ void write_key(Exchange& exchange, RecordRequest::Kind kind) {
       !exchange.accepts(read_write_headers(exchange.request(), write)) ||
       !exchange.accepts(records.check(write))) {
     return;
+  }
+  if (write.expires_ms != 0) {
+    const WallTime now = exchange.context().loop.clock.wall_now();
+    write.ttl_ms =
+        static_cast<std::uint64_t>(wire::time_to_live_until(write.expires_ms, now).count());
   }
   const bool is_change = kind == RecordRequest::Kind::change;
   if (is_change) {

@@ -105,6 +105,27 @@ TEST_CASE("a resolver merges siblings and writes back with the context read") {
   }
 }
 
+TEST_CASE("a resolver's result expires when the last sibling would have") {
+  Bench bench;
+  std::uint64_t second_ms = 0;
+  SUBCASE("all siblings expire") {
+    second_ms = 9'000'000'000'000;
+  }
+  SUBCASE("one never does") {}
+  bench.cluster.answer = [&](const Request& request) {
+    if (request.header.kind != wire::Kind::get) return Answer::of(wire::PutReply{.context = "c"});
+    return Answer::of(wire::GetReply{
+        .context = "seen",
+        .siblings = {{.value = "a", .expires_ms = 5}, {.value = "b", .expires_ms = second_ms}}});
+  };
+  const auto read = bench.get("k", {.resolver = client::keep_newest});
+  REQUIRE(read);
+  CHECK(read->siblings.at(0).expires_ms == second_ms);
+  const wire::Put put = bench.cluster.requests.back().put();
+  CHECK(put.expires_ms == second_ms);
+  CHECK((put.time_to_live_ms != 0) == (second_ms != 0));  // for older nodes
+}
+
 TEST_CASE("a batch has a result for each key, in order, some of them failures") {
   Bench bench;
   bench.cluster.answer = [](const Request& request) {

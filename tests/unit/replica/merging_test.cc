@@ -345,6 +345,14 @@ TEST_CASE("a repetition that writes nothing keeps what its first attempt has wri
   CHECK(b.value() == "text v");
 }
 
+TEST_CASE("a put can name the time at which its key expires") {
+  Owner owner;
+  REQUIRE(owner.write({.value = "v", .time_to_live_ms = 9, .key_expires_ms = owner.now_ms() + 5}));
+  CHECK(owner.time_to_live_ms() == 5);
+  REQUIRE(owner.write({.value = "v", .time_to_live_ms = 1, .key_expires_ms = owner.now_ms()}));
+  CHECK(owner.value() == "none");
+}
+
 TEST_CASE("a change keeps the expiry, a put replaces it, and an expired key begins anew") {
   Owner owner;
   CHECK(owner.change({expire_in(50)}) == 0);

@@ -67,6 +67,12 @@ void add_merging(std::vector<SampleFrame>& out) {
                                           .is_retry = true,
                                           .r = {2}},
                                       envelope)});
+  out.push_back({"put_until", encode(Put{.id = {.high = 1, .low = 2},
+                                         .key = key(),
+                                         .value = "value",
+                                         .time_to_live_ms = 1000,
+                                         .expires_ms = 1700000000000},
+                                     envelope)});
   out.push_back({"put_reply_outcomes", encode(PutReply{.outcomes = "outcomes"}, envelope)});
   out.push_back(
       {"get_reply_typed",
