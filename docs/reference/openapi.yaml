@@ -412,6 +412,8 @@ components:
               revision: {$ref: "#/components/schemas/Int64"}
     Healthy:
       description: All is well.
+      headers:
+        Coterie-Node: {description: "The id of this node. A client compares it with `/v1/nodes` before it sends a password.", schema: {type: string}}
       content:
         application/json:
           schema:
@@ -757,4 +759,5 @@ components:
         self: {type: boolean, description: True for the node that answers.}
         state: {enum: [alive, suspect, dead, left]}
         site: {type: string}
+        build: {type: string, description: "The version that it runs, or empty if that is unknown."}
         address: {type: [string, "null"], description: "The host and port of its HTTP port, or null if it has none, or if it is unknown."}

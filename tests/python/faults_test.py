@@ -132,6 +132,23 @@ class Faults(unittest.TestCase):
             with coterie.Client(nodes.address(1), timeout=PATIENCE) as client:
                 self.assertEqual(len(list(client.bucket().scan())), count)
 
+    def test_a_password_goes_only_to_an_address_that_shows_a_member(self):
+        other, cluster = self.start("--nodes 1"), self.start("--nodes 1")
+        tunnel, member, foreign, stranger = (self.enterContext(FaultyProxy(nodes.address(1)))
+                                             for nodes in (cluster, cluster, other, cluster))
+        stranger.faults = [("GET", {"status": "ok"})] * 1000
+        listed = json.loads(tunnel.deliver(("GET", "/v1/nodes"))[2])
+        listed["nodes"] += [listed["nodes"][0] | {"id": proxy.address, "self": False,
+                                                  "address": proxy.address}
+                            for proxy in (member, foreign, stranger)]
+        for client in self.both_clients(tunnel.address, user="root", password="sesame"):
+            tunnel.faults = [("GET", listed)]
+            for number in range(12):
+                client.bucket().put(f"key {number}", "value")
+        self.assertEqual([{"Authorization" in request[3] for request in proxy.seen}
+                          for proxy in (member, foreign, stranger)],
+                         [{False, True}, {False}, {False}])
+
     def test_a_batch_repeats_only_what_was_refused_and_not_overtaken(self):
         cluster = self.start("--nodes 1")
         proxy = self.enterContext(FaultyProxy(cluster.address(1)))

@@ -11,6 +11,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = (self.command, self.path, body, dict(self.headers))
         proxy = self.server
+        proxy.seen.append(request)
         is_hit = proxy.faults and self.command == proxy.faults[0][0]
         fault = proxy.faults.pop(0)[1] if is_hit else None
         if fault == "hold":
@@ -44,7 +45,7 @@ class FaultyProxy(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.node = node
         self.address = f"127.0.0.1:{self.server_port}"
-        self.faults, self.held = [], []
+        self.faults, self.held, self.seen = [], [], []
         threading.Thread(target=self.serve_forever, args=[0.02]).start()
 
     def __exit__(self, *_):

@@ -26,6 +26,7 @@ class _Node:
     url: str
     is_near: bool  # true if the node is in the client's site
     is_alive: bool  # as the cluster sees it
+    may_be_old: bool = False  # true if the node may run a release that does not show its id
 
 
 @dataclass
@@ -76,6 +77,12 @@ class Nodes:
         node's address 127.0.0.1:8099 means the client's own machine."""
         return url in self._seeds or url in self._confirmed
 
+    def is_member(self, node_id: object) -> bool:
+        return isinstance(node_id, str) and node_id in self._member_ids
+
+    def may_be_old(self, url: str) -> bool:
+        return any(node.may_be_old for node in self._nodes if node.url == url)
+
     def confirm(self, asked: str, members: list[Any]) -> bool:
         """Returns True if the node that has sent this list belongs to the cluster of the seeds."""
         if asked not in self._seeds and self._member_ids.isdisjoint(one["id"] for one in members):
@@ -97,12 +104,14 @@ class Nodes:
         sites = {member["site"] for member in members} - {""}
         if own is not None and not self._site:
             self._site = own["site"] or min(sites, default="")  # a witness has no site
+        build = own and own.get("build")  # older releases send none
         nodes = []
         for member in members:
             url = seed_of.get(member["id"], member["address"] and f"{scheme}://{member['address']}")
             is_near = not sites or member["site"] == self._site
             if url and (is_near or self._may_leave_site):
-                nodes.append(_Node(url, is_near, member["state"] == "alive"))
+                nodes.append(_Node(url, is_near, member["state"] == "alive",
+                                   may_be_old=not build or member.get("build") != build))
         if self._site and sites and self._site not in sites and not self._nodes:
             raise invalid(f"the cluster has no site {self._site!r}; its sites are: "
                           + ", ".join(sorted(sites)))

@@ -50,6 +50,8 @@ class Call:
     is_stream: bool = False
     #: If true, the call does not wait for its turn.
     is_urgent: bool = False
+    #: If true, the call carries no password.
+    is_anonymous: bool = False
 
 
 @dataclass(frozen=True)
@@ -138,7 +140,7 @@ class Session:
         await self._refresh(attempts)
         if probed := self._nodes.begin_probe(now()):
             with contextlib.suppress(Error):
-                await self._attempt(probed, _read("/readyz"),
+                await self._attempt(probed, _anonymous_read("/readyz"),
                                     Attempts(attempts.left(), attempts.patience()))
         url = self._nodes.choose()
         if not self._nodes.is_confirmed(url):
@@ -146,7 +148,7 @@ class Session:
         if not call.is_repeatable:
             if self._nodes.has_failed(url):
                 # All nodes have failed. If this one still hangs, a write would end in doubt.
-                await self._attempt(url, _read("/livez"), attempts)
+                await self._attempt(url, _anonymous_read("/livez"), attempts)
             if attempts.is_late():
                 raise unavailable("no node has answered in time")
         return url
@@ -176,9 +178,38 @@ class Session:
         self.avoid(url)
         raise unavailable(why)
 
+    async def _check_identity(self, url: str, attempts: Attempts) -> None:
+        """Raises `Unavailable` unless a member of the cluster answers. Sends no password."""
+        try:
+            health = await self._attempt(url, _anonymous_read("/livez"), attempts)
+            node_id = health.headers.get("Coterie-Node")
+            if self._nodes.is_member(node_id):
+                return
+            if node_id is None and health.body.strip() == b'{"status":"ok"}' and \
+                    self._nodes.may_be_old(url) and await self._is_old_node(url, attempts):
+                return
+        except Error as error:
+            if error.retryable or error.code == "closed":
+                raise
+        self.avoid(url)
+        raise unavailable(f"no node of this cluster answers at {url}, so the password was not "
+                          "sent; check `advertise.http`")
+
+    async def _is_old_node(self, url: str, attempts: Attempts) -> bool:
+        """Such a node shows its id only after the log-in, but it asks for that in its own way."""
+        try:
+            answer = await self._attempt(url, _anonymous_read("/v1/nodes"), attempts)
+        except AccessDenied as error:
+            return error.code == "unauthenticated"
+        return any(isinstance(member, dict) and self._nodes.is_member(member.get("id"))
+                   for member in _members_in(answer))
+
     async def _attempt(self, url: str, call: Call, attempts: Attempts) -> Answer:
         if self._is_closed:
             raise Error("closed", "the client is closed")
+        sends_password = "Authorization" in self._headers and not call.is_anonymous
+        if sends_password and not self._nodes.is_confirmed(url):
+            await self._check_identity(url, attempts)
         request = self._request(url, call, attempts)
         try:
             response, stream = await self.io.open(request)
@@ -211,13 +242,20 @@ class Session:
                                         else value for name, value in call.query.items()})
         answer_time = attempts.patience() + call.waits if call.is_repeatable else attempts.left()
         timeout = httpx.Timeout(answer_time, connect=attempts.patience())
+        headers = {**self._headers, **call.headers}
+        if call.is_anonymous:
+            headers.pop("Authorization", None)
         return httpx.Request(call.method, url + call.path + (query and "?" + query),
-                             headers={**self._headers, **call.headers}, content=call.body,
+                             headers=headers, content=call.body,
                              extensions={"timeout": timeout.as_dict()})
 
 
 def _read(path: str) -> Call:
     return Call("GET", path, is_repeatable=True)
+
+
+def _anonymous_read(path: str) -> Call:
+    return Call("GET", path, is_repeatable=True, is_anonymous=True)
 
 
 def _in_doubt(what: str) -> UnknownOutcome:

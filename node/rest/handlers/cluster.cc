@@ -53,7 +53,8 @@ void list_nodes(Exchange& exchange) {
     const PeerView* peer = view.peer(member.id);
     json.open('{').key("id").text(to_hex(member.id));
     json.key("self").truth(member.id == exchange.context().self);
-    json.key("state").text(state_of(peer)).key("site").text(member.site).key("address");
+    json.key("state").text(state_of(peer)).key("site").text(member.site);
+    json.key("build").text(peer == nullptr ? "" : peer->meta.build).key("address");
     peer != nullptr && peer->meta.http.port != 0 ? json.text(peer->meta.http.text())
                                                  : json.raw("null");
     json.close('}');
@@ -75,7 +76,9 @@ void tell_readiness(Exchange& exchange) {
 }
 
 void tell_liveness(Exchange& exchange) {
-  exchange.respond(R"({"status":"ok"})");
+  const Bytes lines =
+      Exchange::head() + "Coterie-Node: " + to_hex(exchange.context().self) + "\r\n";
+  exchange.respond(200, lines, "{\"status\":\"ok\"}\n");
 }
 
 }  // namespace coterie::rest
