@@ -88,6 +88,11 @@ struct Options {
   /// If true, the client turns to another site when its own cannot serve a request. A local quorum
   /// is then one of that site, and the result names the site.
   bool may_leave_site = false;
+  /// If the seeds come from a list of a node, give the ids of that list here, in hexadecimal. The
+  /// client then sends its password only to a seed that names one of them.
+  std::vector<std::string> seed_ids{};
+  /// If true, the client sends its password only to loopback addresses.
+  bool keeps_password_local = false;
 };
 
 /// Merges the concurrent values of a key into one. Returns nullopt to delete the key. The result

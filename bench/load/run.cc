@@ -299,7 +299,8 @@ MakeSession coterie_target(const Settings& settings, KeySpace& space) {
       .in_flight = settings.in_flight > 0 ? settings.in_flight
                                           : 2 * std::max(settings.pipeline, settings.backlog),
       .account = settings.access.account,
-      .site = settings.site};
+      .site = settings.site,
+      .keeps_password_local = settings.access.lacks_client_tls()};
   return coterie_sessions({.seeds = settings.seeds,
                            .client = options,
                            .r = settings.r,

@@ -7,9 +7,11 @@
 #include <memory>
 #include <optional>
 #include <thread>
+#include <utility>
 
 // This is the only file in this folder that includes httplib.h.
 #include <httplib.h>
+#include <nlohmann/json.hpp>
 
 #include "base/env/tls/blocking_socket.h"
 #include "base/env/tls/tls.h"
@@ -64,7 +66,6 @@ class DoorClient final : public httplib::ClientImpl {
       : ClientImpl(door.host, door.port), tls_(access.public_ports_tls), door_(door), wait_(wait) {
     set_connection_timeout(connect_patience);
     set_tcp_nodelay(true);
-    if (!access.account.user.empty()) set_basic_auth(access.account.user, access.account.password);
   }
 
   /// Returns the TLS error of the last request, or nullopt if there was none.
@@ -93,12 +94,18 @@ class DoorClient final : public httplib::ClientImpl {
   std::shared_ptr<TlsSession> session_;
 };
 
-/// Sends a GET, or a POST if there is a `document`.
-Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds patience,
+bool is_health_check(const std::string& path) {
+  return path == "/livez" || path == "/healthz";
+}
+
+/// Sends a GET, or a POST if there is a `document`. A health check carries no password.
+Result<Fetched> send_request(const tool::Access& access, std::chrono::seconds patience,
                              const Address& door, const std::string& path,
                              const std::string* document = nullptr) {
   try {
     DoorClient http(access, door, patience);
+    if (!access.account.user.empty() && !is_health_check(path))
+      http.set_basic_auth(access.account.user, access.account.password);
     const auto send = [&](const httplib::Headers& headers) {
       return document == nullptr ? http.Get(path, headers)
                                  : http.Post(path, headers, *document, "application/json");
@@ -122,6 +129,33 @@ Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds pa
   }
 }
 
+/// Checks without a password that a node of the cluster answers at this address.
+Result<void> check_node_at(const tool::Access& access, std::chrono::seconds timeout,
+                           const Address& address) {
+  // Early releases have no /livez.
+  for (const char* path : {"/livez", "/healthz"}) {
+    const auto answer = send_request(access, timeout, address, path);
+    if (!answer) return fail(ErrorCode::unavailable, answer.error().message);
+    const auto document = nlohmann::json::parse(answer->body, nullptr, false);
+    if (!document.contains("node") || !document.at("node").is_string()) continue;
+    if (access.node_ids.contains(document.at("node").get<std::string>())) return {};
+    break;
+  }
+  return fail(ErrorCode::unavailable,
+              "no node of this cluster answers there, so the password was not sent; check "
+              "advertise.admin");
+}
+
+Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds patience,
+                             const Address& door, const std::string& path,
+                             const std::string* document = nullptr) {
+  if (!access.account.user.empty() && !is_health_check(path) && access.advertised.contains(door)) {
+    if (auto ours = check_node_at(access, patience, door); !ours)
+      return std::unexpected(std::move(ours.error()));
+  }
+  return send_request(access, patience, door, path, document);
+}
+
 template <class Ask>
 std::vector<Result<Fetched>> ask_all(const std::vector<Address>& doors, const Ask& ask) {
   std::vector<Result<Fetched>> out(doors.size(), fail(ErrorCode::unavailable, "not asked"));
@@ -138,6 +172,19 @@ std::vector<Result<Fetched>> ask_all(const std::vector<Address>& doors, const As
 }
 
 }  // namespace
+
+tool::Access with_advertised_nodes(tool::Access access, const std::string& asked,
+                                   const std::string& document) {
+  const auto all = nlohmann::json::parse(document);
+  const auto named = Address::parse(asked);
+  for (const auto& node : all.at("nodes")) {
+    access.node_ids.insert(node.at("id").get<std::string>());
+    const auto& text = node.at("addresses").at("admin");
+    const auto address = Address::parse(text.is_string() ? text.get<std::string>() : "");
+    if (address && !(named && *address == *named)) access.advertised.insert(*address);
+  }
+  return access;
+}
 
 Result<Fetched> fetch(const tool::Access& access, const Address& door, const std::string& path) {
   return fetch_within(access, answer_patience, door, path);

@@ -19,6 +19,12 @@ struct Fetched {
   WallTime at;
 };
 
+/// Returns `access` with the ids and admin addresses of the nodes in a /v1/status or /v1/members
+/// document, which the node at `asked` has sent. Use the result for requests to these addresses:
+/// behind a tunnel, for example, they may lead to other programs.
+[[nodiscard]] tool::Access with_advertised_nodes(tool::Access access, const std::string& asked,
+                                                 const std::string& document);
+
 /// Sends GET `path` to an admin door, with a timeout of a few seconds. The path may include a query
 /// string. Errors: `unavailable` if the request could not be sent (the message says why);
 /// `unknown_outcome` if there was no response.

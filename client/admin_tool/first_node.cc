@@ -51,6 +51,7 @@ int turn_to_named(Options& options, const std::string& text) {
     const auto& address = node.at("addresses").at("admin");
     if (node.at("id") != *id || address.is_null()) continue;
     if (node.at("self") == true) return exit_well;
+    options.access = with_advertised_nodes(options.access, options.node, members->body);
     options.node = address.get<std::string>();
     // The address may be a loopback address of another machine, or a new node may have taken it.
     const std::string there = id_answering_at(options.node, options.access);

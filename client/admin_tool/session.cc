@@ -208,7 +208,10 @@ std::expected<Members, int> members_of(const Options& options, bool with_others)
   if (!asked) return std::unexpected(asked.error());
   const auto others = other_doors(asked->body);
   if (!others) return std::unexpected(not_understood(options, others.error().message));
-  Members out{.status = asked->body, .ids = {}, .doors = {}, .access = options.access};
+  Members out{.status = asked->body,
+              .ids = {},
+              .doors = {},
+              .access = with_advertised_nodes(options.access, options.node, asked->body)};
   const auto document = Json::parse(asked->body);
   bool is_member = true;
   for (const auto& node : document.at("nodes")) {

@@ -112,7 +112,7 @@ Result<void> complete_access(Access& access) {
 }
 
 Result<void> check_client_port(const Access& access, const std::string& seed) {
-  if (access.public_authority.empty() || access.loaded_tls != nullptr) return {};
+  if (!access.lacks_client_tls()) return {};
   const auto address = Address::parse(seed);
   if (address && is_loopback_host(address->host)) return {};
   return fail(

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 
+#include "base/address.h"
 #include "base/error.h"
 #include "client/core/client_tls.h"
 #include "client/options.h"
@@ -25,6 +27,15 @@ struct Access {
   std::string public_authority{};
   /// Replaces `loaded_tls` at the admin and Redis ports, and also trusts `public_authority`.
   std::shared_ptr<Tls> public_ports_tls{};
+  /// Admin addresses that a node has named, and not the user. Such an address gets the password
+  /// only after it has shown one of `node_ids`.
+  std::set<Address> advertised{};
+  std::set<std::string> node_ids{};
+
+  /// Returns true if the user has asked for TLS, but client ports are reached without it.
+  [[nodiscard]] bool lacks_client_tls() const {
+    return !public_authority.empty() && loaded_tls == nullptr;
+  }
 };
 
 /// Adds the options for TLS and accounts, which are the same in all tools.

@@ -88,6 +88,12 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] const Environment& environment() const { return env_; }
   [[nodiscard]] std::chrono::milliseconds deadline() const { return options_.deadline; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
+  [[nodiscard]] const Options& options() const { return options_; }
+  [[nodiscard]] bool is_seed(const Address& address) const { return source_.is_seed(address); }
+  /// Returns the address that was dialled, or null if the client no longer has this connection.
+  [[nodiscard]] const Address* address_of(ConnectionId connection) const {
+    return links_.owns(connection) ? links_.address_of(connection) : source_.address_of(connection);
+  }
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override;
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) override;

@@ -222,6 +222,11 @@ void Links::on_overdue(const Target& target) {
   if (std::ranges::count(overdue_, overdue) == 0) overdue_.push_back(overdue);
 }
 
+const Address* Links::address_of(ConnectionId connection) const {
+  const auto found = by_connection_.find(connection);
+  return found == by_connection_.end() ? nullptr : &found->second->dialled;
+}
+
 void Links::on_open(ConnectionId connection, const wire::Hello& theirs) {
   Link& link = *by_connection_.at(connection);
   const bool is_right = theirs.node == link.target.node && theirs.cluster == ring_.epoch->cluster();

@@ -109,6 +109,8 @@ class Links {
   [[nodiscard]] bool owns(ConnectionId connection) const {
     return by_connection_.contains(connection);
   }
+  /// Returns the dialled address, or null if `connection` does not belong to a link.
+  [[nodiscard]] const Address* address_of(ConnectionId connection) const;
   void on_open(ConnectionId connection, const wire::Hello& theirs);
   void on_closed(ConnectionId connection, const Error& why);
   void on_go_away(ConnectionId connection, std::uint32_t retry_after_ms);

@@ -5,15 +5,17 @@
 #include "base/env/hello.h"
 #include "base/env/timers.h"
 #include "base/env/transport.h"
+#include "client/core/core.h"
 #include "client/options.h"
 
 namespace coterie::client {
 
 /// Sits between a transport and its handler, and logs in on each new connection. It reports a
 /// connection as open only after the log-in. It reports a refused log-in as a failed connection.
+/// Apart from the seeds, only the nodes of the known ring get the password.
 class LogIns final : public TransportHandler {
  public:
-  LogIns(Account account, Timers& timers, TransportHandler& handler);
+  LogIns(Account account, Timers& timers, ClientCore& handler);
   LogIns(const LogIns&) = delete;
   LogIns& operator=(const LogIns&) = delete;
   ~LogIns() override { stop(); }
@@ -33,11 +35,13 @@ class LogIns final : public TransportHandler {
     TimerId timer;
   };
 
+  /// Checks that the other side of a new connection may get the password. Error: refused.
+  [[nodiscard]] Result<void> check_trust(ConnectionId connection, const wire::Hello& theirs) const;
   void give_up(ConnectionId connection, const Error& why);
 
   Account account_;
   Timers& timers_;
-  TransportHandler& handler_;
+  ClientCore& handler_;
   Transport* transport_ = nullptr;
   bool was_accepted_ = false;  // true if a log-in has ever succeeded
   std::map<ConnectionId, Waiting> waiting_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -55,6 +56,14 @@ class RingSource {
   [[nodiscard]] bool is_connected() const { return is_open_; }
   [[nodiscard]] bool is_known() const { return ring_.epoch != nullptr; }
   [[nodiscard]] const Ring& ring() const { return ring_; }
+
+  [[nodiscard]] bool is_seed(const Address& address) const {
+    return std::ranges::count(seeds_, address) > 0;
+  }
+  /// Returns the dialled address, or null if `connection` does not belong to this object.
+  [[nodiscard]] const Address* address_of(ConnectionId connection) const {
+    return connection == connection_ && address_ ? &*address_ : nullptr;
+  }
 
   // The following functions handle transport events. They return true if `connection` belongs to
   // this object. Otherwise they do nothing and return false.

@@ -490,7 +490,8 @@ client::Options client_options(const Arguments& arguments) {
           .tls = arguments.access.tls,
           .account = arguments.access.account,
           .site = arguments.site,
-          .may_leave_site = arguments.may_leave_site};
+          .may_leave_site = arguments.may_leave_site,
+          .keeps_password_local = arguments.access.lacks_client_tls()};
 }
 
 std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) {

@@ -71,9 +71,11 @@ std::expected<client::Client, int> connect_client(const Options& options) {
                          .deadline = limits::backup_patience,
                          .retry = {.read_attempt = std::chrono::seconds(5)},
                          .tls = options.access.tls,
-                         .account = options.access.account};
+                         .account = options.access.account,
+                         .keeps_password_local = options.access.lacks_client_tls()};
   const auto members = nlohmann::ordered_json::parse(asked->body);
   for (const auto& node : members.at("nodes")) {
+    wanted.seed_ids.push_back(node.at("id").get<std::string>());
     if (node.at("member") != true || node.at("state") != "alive") continue;
     if (wanted.seeds.size() == limits::client_seeds) break;
     wanted.seeds.push_back(node.at("addresses").at("client").get<std::string>());

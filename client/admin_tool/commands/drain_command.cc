@@ -60,7 +60,9 @@ int run_drain(const Options& options, const DrainOptions& own) {
   const Address door = members->doors[static_cast<std::size_t>(at - members->ids.begin())];
   nlohmann::ordered_json order = nlohmann::ordered_json::object();
   if (own.is_forced) order["force"] = true;
-  const auto answer = tell_one(options, door, "/v1/drain", order.dump());
+  Options careful = options;
+  careful.access = members->access;
+  const auto answer = tell_one(careful, door, "/v1/drain", order.dump());
   if (!answer) return answer.error();
   if (!has_stopped(options, door)) {
     return complain(options, exit_degraded,

@@ -20,7 +20,8 @@ std::expected<std::string, int> status_of_all(const Options& options) {
   if (!doors) return asked->body;
   std::vector<Address> addresses;
   for (const auto& other : *doors) addresses.push_back(other.door);
-  auto answers = fetch_all(options.access, addresses, path);
+  auto answers =
+      fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses, path);
   std::vector<OtherAnswer> others;
   for (std::size_t i = 0; i < doors->size(); ++i) {
     others.push_back({(*doors)[i].id, std::move(answers[i])});

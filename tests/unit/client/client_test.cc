@@ -43,6 +43,25 @@ TEST_CASE("options that are wrong are refused in words") {
   CHECK(code({.retry = {.backoff_least = 2s, .backoff_most = 1s}}) == ErrorCode::invalid_argument);
 }
 
+TEST_CASE("a password goes only where the options allow it") {
+  LoopbackServer server;
+  const client::Options plain{.seeds = {server.seed()}, .account = {"root", "sesame"}};
+  client::Options listed = plain;
+  listed.seed_ids = {std::string(32, 'f')};
+  CHECK(Client::connect(listed).error().message.contains("gets no password"));
+  client::Options local = plain;
+  local.keeps_password_local = true;
+  // This is no loopback address, but it leads to this machine.
+  local.seeds = {"0.0.0.0" + server.seed().substr(server.seed().find(':'))};
+  CHECK(Client::connect(local).error().message.contains("--tls-authority"));
+  CHECK(server.log_ins() == 0);
+  listed.seed_ids.push_back(server.id());
+  local.seeds = plain.seeds;
+  CHECK(Client::connect(listed));
+  CHECK(Client::connect(local));
+  CHECK(server.log_ins() >= 2);
+}
+
 TEST_CASE("blocking calls, with and without a thread") {
   LoopbackServer server;
   for (const bool background : {false, true}) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/wire/codec.h"
+#include "base/wire/feature_bits.h"
 #include "ring/birth.h"
 #include "ring/epoch_codec.h"
 
@@ -28,7 +29,8 @@ LoopbackServer::LoopbackServer() : transport_(loop_, *this) {
                                .cluster = epoch_->cluster(),
                                .node = self,
                                .run = RunId{1},
-                               .shards = 1};
+                               .shards = 1,
+                               .features = wire::accounts_feature};
         (void)transport_.adopt(std::move(socket), ours);
       });
   check(listener.has_value(), "a loopback port is free");
@@ -49,6 +51,10 @@ void LoopbackServer::on_frame(ConnectionId connection, const wire::FrameHeader& 
 
 Bytes LoopbackServer::answer(const wire::FrameHeader& header, BytesView body) {
   const wire::Envelope envelope{.request_id = header.request_id};
+  if (header.kind == wire::Kind::log_in) {
+    ++log_ins_;
+    return wire::encode(wire::LogInReply{}, envelope);
+  }
   if (header.kind == wire::Kind::ring) {
     const std::string address = seed();
     const Bytes epoch = encode_epoch(*epoch_);

@@ -25,6 +25,9 @@ class LoopbackServer final : private TransportHandler {
   [[nodiscard]] std::string seed() const { return listener_->address().text(); }
   /// From now on the server does not answer gets and puts.
   void fall_silent() { is_silent_ = true; }
+  /// Returns how many passwords the server has got.
+  [[nodiscard]] int log_ins() const { return log_ins_; }
+  [[nodiscard]] std::string id() const { return to_hex(epoch_->members().front().id); }
 
  private:
   void on_open(ConnectionId, const wire::Hello&) override {}
@@ -38,6 +41,7 @@ class LoopbackServer final : private TransportHandler {
   std::shared_ptr<const Epoch> epoch_;
   std::map<Bytes, std::vector<Bytes>> values_;
   std::atomic<bool> is_silent_ = false;
+  std::atomic<int> log_ins_ = 0;
   std::thread thread_;
 };
 
