@@ -18,6 +18,21 @@ void Accounts::publish(UserTable table) {
   ++version_;
 }
 
+void Accounts::set_mode(AccountsMode mode) {
+  mode_ = mode;
+  ++version_;
+}
+
+std::vector<Unconfirmed> Accounts::unconfirmed() const {
+  const std::scoped_lock lock(mutex_);
+  return unconfirmed_;
+}
+
+void Accounts::set_unconfirmed(std::vector<Unconfirmed> members) {
+  const std::scoped_lock lock(mutex_);
+  unconfirmed_ = std::move(members);
+}
+
 void Accounts::log_in(const Credentials& credentials, const Origin& origin,
                       std::move_only_function<void(Result<Proof>)> done, bool may_wait) {
   const auto users = table();

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/account_limits.h"
+#include "base/codec.h"
 #include "base/env/posix/system.h"
+#include "base/limits.h"
 
 namespace coterie::accounts {
 namespace {
@@ -15,6 +17,9 @@ constexpr BytesView table_record = "table";
 /// notice changes, which is cheaper than reading all users.
 constexpr BytesView stamp_record = "stamp";
 constexpr int edit_tries = 10;
+/// A member that runs has this long to confirm a change of users.
+constexpr std::chrono::seconds confirmation_timeout{3};
+constexpr std::chrono::milliseconds confirmation_poll{50};
 /// The node logs a warning once the system bucket has been unreadable for this long.
 constexpr std::chrono::seconds keeper_patience{10};
 
@@ -23,6 +28,11 @@ struct StoredRecord {
   std::uint64_t revision = 0;
   Bytes value = {};
 };
+
+/// Returns the key of the record in which a member stores the revision of the users that it has.
+Bytes confirmation_record(NodeId node) {
+  return "seen/" + to_hex(node);
+}
 
 /// Runs a batch of steps on the register that holds the users, and returns the result of the first
 /// step. The result is empty if the system bucket does not exist.
@@ -75,7 +85,7 @@ void Keeper::run() {
   name_thread("accounts");
   for (bool is_last = false; !is_last;) {
     // Nobody can log in until the users have been read once, so poll more often until then.
-    const auto pause = limits::accounts_look / (accounts_.version() == 0 ? 10 : 1);
+    const auto pause = limits::accounts_look / (accounts_.table() == nullptr ? 10 : 1);
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, pause, [this] { return is_stopping_ || !jobs_.empty(); });
     is_last = is_stopping_;
@@ -92,8 +102,9 @@ void Keeper::work(std::vector<Job>& jobs) {
   const std::uint64_t before = revision_;
   for (Job& job : jobs) job.outcome = followed ? carry_out(job.edit) : followed;
   if (revision_ != before && store_.has_other_members()) {
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, limits::accounts_look * 5 / 4, [this] { return is_stopping_; });
+    await_confirmations();
+  } else if (followed) {
+    exchange_confirmations();
   }
   for (Job& job : jobs) job.done(job.outcome);
   const auto is_listed = [this](const std::string& bucket) {
@@ -151,8 +162,84 @@ Result<void> Keeper::carry_out(const Edit& edit) {
   return fail(ErrorCode::overloaded, "other nodes keep changing the users; try again");
 }
 
+void Keeper::await_confirmations() {
+  const std::uint64_t wanted = revision_;
+  const Instant began = accounts_.now();
+  // Members that are down, or that have missed the change before, get only the time of one poll.
+  std::vector<UserStore::Member> awaited = store_.members();
+  std::erase_if(awaited, [behind = accounts_.unconfirmed()](const UserStore::Member& member) {
+    return !member.is_alive || std::ranges::count(behind, member.id, &Unconfirmed::node) > 0;
+  });
+  const auto is_awaited = [&awaited](const Unconfirmed& member) {
+    return std::ranges::count(awaited, member.node, &UserStore::Member::id) > 0;
+  };
+  for (bool is_over = false; !is_over;) {
+    // Another node may be waiting for this one to confirm a later change.
+    if (follow()) exchange_confirmations();
+    const auto missing = members_without(wanted);
+    const Duration timeout = std::ranges::any_of(missing, is_awaited)
+                                 ? Duration(confirmation_timeout)
+                                 : Duration(limits::accounts_look * 5 / 4);
+    std::unique_lock lock(mutex_);
+    is_over = missing.empty() || accounts_.now() - began >= timeout ||
+              changed_.wait_for(lock, confirmation_poll, [this] { return is_stopping_; });
+  }
+  accounts_.set_unconfirmed(members_without(wanted));
+}
+
+void Keeper::exchange_confirmations() {
+  if (revision_ == 0 || !store_.has_other_members()) return accounts_.set_unconfirmed({});
+  auto members = store_.members();
+  std::erase_if(members, [this](const auto& member) { return confirmed_[member.id] >= revision_; });
+  read_confirmations(members);
+  const auto self = std::ranges::find_if(members, &UserStore::Member::is_self);
+  if (self != members.end() && confirmed_[self->id] < revision_) {
+    const Bytes key = confirmation_record(self->id);
+    Bytes value;
+    ByteWriter(value).u64(revision_);
+    // If this fails, the next poll tries again.
+    (void)store_.apply({.steps = {{.sort_key = key, .action = wire::Action::put, .value = value}}});
+  }
+  auto missing = members_without(revision_);
+  if (missing.empty() || accounts_.now() - adopted_at_ >= confirmation_timeout)
+    accounts_.set_unconfirmed(std::move(missing));
+}
+
+void Keeper::read_confirmations(const std::vector<UserStore::Member>& members) {
+  for (std::size_t first = 0; first < members.size(); first += limits::batch_steps) {
+    std::vector<Bytes> keys(std::min(limits::batch_steps, members.size() - first));
+    wire::Batch batch;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      keys[i] = confirmation_record(members[first + i].id);
+      batch.steps.push_back({.sort_key = keys[i]});
+    }
+    const auto bytes = store_.apply(batch);
+    if (!bytes) return;
+    const auto reply = wire::decode_batch_reply(*bytes);
+    if (!reply || reply->results.size() != keys.size()) return;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const wire::StepResult& stored = reply->results[i];
+      confirmed_[members[first + i].id] = stored.is_present ? ByteReader(stored.value).u64() : 0;
+    }
+  }
+}
+
+std::vector<Unconfirmed> Keeper::members_without(std::uint64_t revision) const {
+  std::vector<Unconfirmed> out;
+  for (const UserStore::Member& member : store_.members()) {
+    const auto found = confirmed_.find(member.id);
+    const std::uint64_t theirs = found == confirmed_.end() ? 0 : found->second;
+    if (member.is_self || theirs >= revision) continue;
+    out.push_back({.node = member.id, .never_confirms = member.is_alive && theirs == 0});
+  }
+  return out;
+}
+
 void Keeper::adopt(UserTable table, std::uint64_t revision) {
+  // The revisions begin anew if the system bucket was lost.
+  if (revision_ == 0 || revision < revision_) confirmed_.clear();
   revision_ = revision;
+  adopted_at_ = accounts_.now();
   accounts_.publish(std::move(table));
   has_had_users_ = true;
   keep_copy();

@@ -160,7 +160,8 @@ void complete(Config& config, const Surroundings& surroundings) {
       (surroundings.had_passwords && surroundings.had_passwords(config.node.data_directory));
   if (wants_accounts && !config.stated.contains("accounts.mode")) {
     config.accounts.mode = AccountsMode::required;
-    config.stated["accounts.mode"] = "first_start";
+    config.stated["accounts.mode"] =
+        config.first_start.has_credentials() ? "first_start" : accounts_required_file;
   }
 }
 

@@ -146,6 +146,8 @@ bool NativeGuard::lets_pass(ConnectionId id, const wire::FrameHeader& header, By
 void NativeGuard::log_in(ConnectionId id, std::uint64_t request_id, BytesView body) {
   const auto request = wire::decode<wire::LogIn>(body);
   if (!request) return on_checked(id, request_id, std::unexpected(request.error()));
+  if (parts_.accounts.mode() == AccountsMode::off)
+    return on_checked(id, request_id, accounts::Proof{});
   const auto& client = clients_.at(id);
   parts_.accounts.log_in({request->user, request->password}, client->visitor.origin(),
                          [this, id, request_id, mailbox = parts_.mailbox,

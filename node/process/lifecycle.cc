@@ -78,6 +78,7 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
     if (control_.is_compared()) retire(view);
     return;
   }
+  review(*view);
   if (stage_ == Stage::none) return open_shards(*view->epoch);
   for_each_shard([&](ShardIndex shard) {
     if (!post(shard, [view](Shard& running) { running.set_view(view); })) {
@@ -86,6 +87,15 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
                       "the next one");
     }
   });
+}
+
+bool Lifecycle::review(const RingView& view) {
+  const ViewVerdict verdict = parts_.review ? parts_.review(view) : ViewVerdict::serve;
+  if (verdict == ViewVerdict::restart && !std::exchange(wants_restart_, true)) {
+    // Defer stop() to a later turn, because a method of Control may be on the call stack.
+    parts_.timers.start(Duration{0}, [this] { stop(); });
+  }
+  return verdict == ViewVerdict::serve;
 }
 
 void Lifecycle::open_shards(const Epoch& epoch) {
@@ -151,6 +161,10 @@ void Lifecycle::begin_shards() {
   if (stage_ != Stage::opening || is_stopping_) return;
   if (shards_opened_ < options_.identity.shards || !control_.is_compared()) return;
   if (is_retired_) return end_shards();
+  if (!review(*control_.view())) {
+    parts_.timers.start(std::chrono::milliseconds(20), [this] { begin_shards(); });
+    return;
+  }
   for_each_shard([this](ShardIndex shard) {
     check(parts_.shards.post(
               shard, [view = control_.view()](ShardLifecycle& opened) { opened.begin(view); }),

@@ -24,6 +24,13 @@
 
 namespace coterie {
 
+/// What a node must do before it serves clients with a view.
+enum class ViewVerdict : std::uint8_t {
+  serve,
+  wait,  ///< shards that have not begun to serve ask again later
+  restart,
+};
+
 /// Manages a node from startup to shutdown. It decides when the shards open, start serving and
 /// stop, and relays events between them and the Control object. The caller supplies the threads,
 /// network and files, so that the simulator can run this code too. Used by the control loop; the
@@ -59,6 +66,8 @@ class Lifecycle final : public Mesh {
     std::function<std::uint64_t()> disk_free = {};
     /// See Control::Environment::on_action. May be left empty.
     std::function<void(const autopilot::Action&)> on_action = {};
+    /// Gets each view of a member before the shards do. May be left empty.
+    std::function<ViewVerdict(const RingView&)> review = {};
   };
 
   Lifecycle(Parts parts, Control::Options options, Random random);
@@ -117,6 +126,8 @@ class Lifecycle final : public Mesh {
   }
 
   void on_view(const std::shared_ptr<const RingView>& view);
+  /// Returns true if the shards may begin to serve.
+  bool review(const RingView& view);
   void open_shards(const Epoch& epoch);
   void on_shard_opened(ShardIndex shard, const Result<OwnLog>& result);
   void on_compared();

@@ -139,23 +139,26 @@ Node::~Node() {
 }
 
 Lifecycle::Parts Node::lifecycle_parts() {
-  return {.clock = loop_.clock(),
-          .timers = loop_.timers(),
-          .mailbox = loop_.mailbox(),
-          .files = *files_,
-          .worker = &worker_,
-          .log = log_,
-          .shards = shards_,
-          .close_doors = [this] { listeners_.close_to_shards(); },
-          .exit = [this] { loop_.stop(); },
-          .look_at_machine = [this] { look_at_machine(); },
-          .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
-          .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
-          .disk_free = [this] { return drives_.space().available; },
-          .on_action =
-              [this](const autopilot::Action& action) {
-                if (note_action_) note_action_(action);
-              }};
+  return {
+      .clock = loop_.clock(),
+      .timers = loop_.timers(),
+      .mailbox = loop_.mailbox(),
+      .files = *files_,
+      .worker = &worker_,
+      .log = log_,
+      .shards = shards_,
+      .close_doors = [this] { listeners_.close_to_shards(); },
+      .exit = [this] { loop_.stop(); },
+      .look_at_machine = [this] { look_at_machine(); },
+      .on_shards_opened = [this] { reseal_secret_files(*files_, config().storage.keys, log_); },
+      .obstacle = [this] { return obstacle_ ? obstacle_() : ""; },
+      .disk_free = [this] { return drives_.space().available; },
+      .on_action =
+          [this](const autopilot::Action& action) {
+            if (note_action_) note_action_(action);
+          },
+      .review =
+          [this](const RingView& view) { return review_ ? review_(view) : ViewVerdict::serve; }};
 }
 
 Result<void> Node::run() {
@@ -293,6 +296,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->control_traffic = thread_traffic();
   if (tls_ != nullptr) status->tls = tls_->status();
   if (report_files_) status->files = report_files_();
+  if (report_accounts_) status->accounts = report_accounts_();
   status->obstacle = lifecycle_.obstacle();
   const auto finish = [status, done = std::move(done)](std::vector<ShardStatus> shards) {
     std::ranges::sort(shards, {}, &ShardStatus::shard);

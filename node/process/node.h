@@ -14,6 +14,7 @@
 #include "base/env/uv/uv_worker.h"
 #include "base/log.h"
 #include "gossip/counters.h"
+#include "node/common/account_status.h"
 #include "node/common/file_status.h"
 #include "node/common/identity.h"
 #include "node/config/config.h"
@@ -63,6 +64,7 @@ struct NodeStatus {
   Traffic control_traffic;  // the TCP traffic of the control loop
   TlsStatus tls = {};
   FileStatus files = {};
+  AccountStatus accounts = {};
   std::string obstacle = {};                          ///< see Node::delay_readiness_with()
   std::vector<autopilot::Hold> autopilot_holds = {};  ///< see Control::autopilot_holds()
 };
@@ -95,6 +97,14 @@ class Node {
   }
   /// Sets the source of NodeStatus::files. Call this before run().
   void report_files_with(std::function<FileStatus()> report) { report_files_ = std::move(report); }
+  /// Sets the source of NodeStatus::accounts. Call this before run().
+  void report_accounts_with(std::function<AccountStatus()> report) {
+    report_accounts_ = std::move(report);
+  }
+  /// Sets Lifecycle::Parts::review, which runs on the control loop. Call this before run().
+  void review_views_with(std::function<ViewVerdict(const RingView&)> review) {
+    review_ = std::move(review);
+  }
   /// The node is not ready while `obstacle` returns a reason. Call this before run().
   void delay_readiness_with(std::function<std::string()> obstacle) {
     obstacle_ = std::move(obstacle);
@@ -147,6 +157,7 @@ class Node {
   /// are not running.
   bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
 
+  [[nodiscard]] NodeId id() const { return lifecycle_.options().identity.node; }
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
   /// Returns the node's TLS setup, or null if the node has no certificate.
   [[nodiscard]] const std::shared_ptr<Tls>& tls() const { return tls_; }
@@ -173,6 +184,8 @@ class Node {
   Lifecycle lifecycle_;
   Listeners listeners_;
   std::function<FileStatus()> report_files_;
+  std::function<AccountStatus()> report_accounts_;
+  std::function<ViewVerdict(const RingView&)> review_;
   std::function<std::string()> obstacle_;
   std::function<void(const autopilot::Action&)> note_action_;
   activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};

@@ -1,12 +1,16 @@
 #include "node/process/node_accounts.h"
 
+#include <chrono>
+#include <filesystem>
 #include <map>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "base/codec.h"
 #include "base/env/posix/local_proof.h"
 #include "base/local_user.h"
+#include "node/common/account_modes.h"
 #include "node/common/secret_files.h"
 #include "node/config/first_start_rows.h"
 #include "node/config/settings.h"
@@ -21,6 +25,11 @@ namespace {
 /// The file in the data directory that records the settings with which the node last started.
 constexpr const char* settings_file = "settings";
 constexpr std::uint8_t settings_format = 1;
+/// In a cluster with users, a node that would serve anybody first waits this long for the modes of
+/// members that it has not heard of.
+constexpr std::chrono::seconds modes_timeout{3};
+/// It waits this long for a member that is alive.
+constexpr std::chrono::seconds live_modes_timeout{15};
 
 /// The per-shard objects that handle user accounts. They live as long as their shard.
 struct ShardAccounts final : NativeGuard {
@@ -54,13 +63,35 @@ std::map<std::string, std::string> former_settings(BytesView stored) {
   return out;
 }
 
+AccountsMode recall_mode(Config& config) {
+  std::error_code unknown;
+  if (!std::filesystem::is_directory(config.node.data_directory, unknown))
+    return config.accounts.mode;
+  // If this fails, Node::open() reports it.
+  const auto files = PosixFileSystem::open(config.node.data_directory);
+  if (!files) return config.accounts.mode;
+  // Older releases leave no mark, but they do record the settings of their last start.
+  const Bytes stored = read_file(**files, settings_file).value_or(std::nullopt).value_or("");
+  if (!(*files)->open(accounts_required_file, FileSystem::Mode::read) &&
+      former_settings(stored)["accounts.mode"] != R"("required")") {
+    return config.accounts.mode;
+  }
+  if (config.stated.emplace("accounts.mode", accounts_required_file).second)
+    config.accounts.mode = AccountsMode::required;
+  return AccountsMode::required;
+}
+
 }  // namespace
 
-NodeAccounts::NodeAccounts(const Config& config, const Clock& clock, Log& log)
+NodeAccounts::NodeAccounts(Config& config, const Clock& clock, Log& log)
+    : NodeAccounts(config, recall_mode(config), clock, log) {}
+
+NodeAccounts::NodeAccounts(const Config& config, AccountsMode mode, const Clock& clock, Log& log)
     : log_(log),
+      configured_(config.accounts.mode),
       audit_(config.log.audit_file, clock, log),
       passwords_(clock),
-      accounts_({.mode = config.accounts.mode,
+      accounts_({.mode = mode,
                  .clock = clock,
                  .audit = audit_,
                  .passwords = passwords_,
@@ -81,24 +112,33 @@ Result<void> NodeAccounts::open(Node& node) {
   auto files = PosixFileSystem::open(config.node.data_directory);
   if (!files) return std::unexpected(files.error());
   files_ = *std::move(files);
+  // This comes first, because audit_settings() replaces the only trace that an older release
+  // leaves.
+  if (accounts_.mode() == AccountsMode::required) {
+    // A node that states the mode must start even with a full disk.
+    const auto source = config.stated.find("accounts.mode");
+    const bool is_stated = source == config.stated.end() || source->second != "first_start";
+    if (auto marked = remember_required(); !marked && !is_stated) return marked;
+  }
   audit_settings(config);
+  is_empty_node_ = files_->list("epochs").value_or(std::vector<std::string>()).empty();
+  node.review_views_with([this, &node](const RingView& view) { return review(view, node); });
+  node.report_accounts_with([this] { return status(); });
   remove_private_file(*files_, local_password_file);
   // A tool that was killed has left its proof.
   for (const std::string& name : files_->list("").value_or(std::vector<std::string>())) {
     if (name.starts_with(LocalProof::file_prefix)) (void)files_->remove(name);
   }
-  if (config.accounts.mode == AccountsMode::off) {
+  if (accounts_.mode() == AccountsMode::off) {
     if (files_->open(users_file, FileSystem::Mode::read)) {
       log_.warn("accounts",
                 "the cluster has users, but accounts.mode is \"off\", so this node serves anybody");
     }
     return {};
   }
-  const auto source = config.stated.find("accounts.mode");
-  if (source != config.stated.end() && source->second == "first_start" &&
-      !files_->open(accounts_required_file, FileSystem::Mode::read)) {
-    if (auto marked = replace_private_file(*files_, accounts_required_file, ""); !marked)
-      return marked;
+  if (accounts_.mode() != configured_) {
+    log_.info("accounts",
+              "this node requires a log-in until no member has accounts.mode = \"required\"");
   }
   read_copy(config);
   write_local_password(config);
@@ -125,6 +165,67 @@ void NodeAccounts::stop() {
   keeper_->stop();
   passwords_.stop();
   if (is_password_in_memory_) remove_private_file(*files_, local_password_file);
+}
+
+ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
+  if (last_verdict_) return *last_verdict_;
+  if (configured_ == AccountsMode::required) return ViewVerdict::serve;
+  const AccountModes others = account_modes(view, node.id());
+  if (accounts_.mode() == AccountsMode::required) {
+    if (!others.may_open()) return ViewVerdict::serve;
+    log_.warn("accounts",
+              "no member has accounts.mode = \"required\", so this node serves anybody");
+    remove_private_file(*files_, accounts_required_file);
+    accounts_.set_mode(configured_);
+    return ViewVerdict::serve;
+  }
+  if (!first_review_) first_review_ = accounts_.now();
+  const bool may_wait =
+      accounts_.now() - *first_review_ < (others.is_fetching ? live_modes_timeout : modes_timeout);
+  if (accounts_.now() - *first_review_ >= live_modes_timeout) is_empty_node_ = false;
+  if (others.must_require(is_empty_node_)) return begin_to_require(node);
+  if (others.unknown.empty() || !may_wait) {
+    is_empty_node_ = false;
+    return ViewVerdict::serve;
+  }
+  return view.epoch->bucket(system_bucket_name) != nullptr ? ViewVerdict::wait : ViewVerdict::serve;
+}
+
+ViewVerdict NodeAccounts::begin_to_require(Node& node) {
+  log_.warn("accounts",
+            "the cluster requires accounts, so this node does, too; set accounts.mode = "
+            "\"required\" in its configuration");
+  const bool is_stored = remember_required().has_value();
+  if (keeper_) {
+    accounts_.set_mode(AccountsMode::required);
+    return ViewVerdict::serve;
+  }
+  if (is_stored) {
+    log_.info("accounts", "this node starts again, to check log-ins");
+  } else {
+    log_.error("accounts", "this node stops, because it would serve anybody");
+    node.stop();
+  }
+  last_verdict_ = is_stored ? ViewVerdict::restart : ViewVerdict::wait;
+  return *last_verdict_;
+}
+
+Result<void> NodeAccounts::remember_required() {
+  if (files_->open(accounts_required_file, FileSystem::Mode::read)) return {};
+  auto marked = replace_private_file(*files_, accounts_required_file, "");
+  if (!marked) {
+    log_.error("accounts", "cannot store that accounts are required: " + marked.error().message);
+  }
+  return marked;
+}
+
+AccountStatus NodeAccounts::status() const {
+  AccountStatus out{.overrides_file = accounts_.mode() != configured_};
+  if (accounts_.mode() == AccountsMode::off) return out;
+  for (const Unconfirmed& member : accounts_.unconfirmed()) {
+    if (!member.never_confirms) out.unconfirmed.push_back(member.node);
+  }
+  return out;
 }
 
 void NodeAccounts::read_copy(const Config& config) {

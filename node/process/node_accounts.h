@@ -5,7 +5,9 @@
 #include <string>
 
 #include "node/accounts/accounts.h"
+#include "node/common/account_status.h"
 #include "node/config/config.h"
+#include "node/process/lifecycle.h"
 #include "node/process/node_user_store.h"
 
 namespace coterie::accounts {
@@ -13,7 +15,9 @@ namespace coterie::accounts {
 /// Sets up the user accounts and the audit log for a node. This object must outlive the node.
 class NodeAccounts {
  public:
-  NodeAccounts(const Config& config, const Clock& clock, Log& log);
+  /// Starts in the mode `required` if the data directory remembers that, whatever the configuration
+  /// says. If `config` states no mode, it gets that one, too.
+  NodeAccounts(Config& config, const Clock& clock, Log& log);
 
   /// Opens the audit log and the files in the data directory. Call this before the admin door
   /// opens.
@@ -34,11 +38,21 @@ class NodeAccounts {
   }
 
  private:
+  NodeAccounts(const Config& config, AccountsMode mode, const Clock& clock, Log& log);
+  /// Lets the mode follow that of the cluster (node/common/account_modes.h).
+  [[nodiscard]] ViewVerdict review(const RingView& view, Node& node);
+  [[nodiscard]] ViewVerdict begin_to_require(Node& node);
+  [[nodiscard]] Result<void> remember_required();
+  [[nodiscard]] AccountStatus status() const;
   void read_copy(const Config& config);
   void write_local_password(const Config& config);
   void audit_settings(const Config& config);
 
   Log& log_;
+  const AccountsMode configured_;
+  std::optional<Instant> first_review_;
+  bool is_empty_node_ = false;  // it has started without an epoch, and may still lack some modes
+  std::optional<ViewVerdict> last_verdict_;  // set when the node ends this run to require accounts
   Audit audit_;
   PasswordChecks passwords_;
   Accounts accounts_;

@@ -44,7 +44,7 @@ Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
     const Epoch& epoch = *shard.view().epoch;
     replicas_ = epoch.replicas();
     has_file_store_ = file_store_in(epoch).has_value();
-    has_other_members_ = epoch.members().size() > 1;
+    note_members(shard.view());
     const Bucket* bucket = epoch.bucket(system_bucket_name);
     if (bucket == nullptr) return waiting.set_value(fail(ErrorCode::unknown_bucket, ""));
     call.bucket = bucket->id;
@@ -55,6 +55,22 @@ Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
   });
   return wait_for(std::move(answer),
                   batch.only_reads() ? ErrorCode::unavailable : ErrorCode::unknown_outcome);
+}
+
+std::vector<UserStore::Member> NodeUserStore::members() const {
+  const std::scoped_lock lock(mutex_);
+  return members_;
+}
+
+void NodeUserStore::note_members(const RingView& view) {
+  const std::scoped_lock lock(mutex_);
+  members_.clear();
+  for (const auto& member : view.epoch->members()) {
+    const PeerView* peer = view.peer(member.id);
+    members_.push_back({.id = member.id,
+                        .is_self = member.id == node_.id(),
+                        .is_alive = peer != nullptr && peer->liveness == wire::Liveness::alive});
+  }
 }
 
 Result<Bytes> NodeUserStore::create_bucket() {

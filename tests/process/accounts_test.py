@@ -3,11 +3,16 @@
 import base64
 import json
 import os
+import pathlib
+import re
+import shutil
 import signal
 import socket
+import socketserver
 import ssl
 import struct
 import subprocess
+import threading
 import unittest
 import urllib.error
 import urllib.request
@@ -50,6 +55,24 @@ class Guarded(RedisCluster):
         with open(peer.config, "w", encoding="utf-8") as out:
             out.write(text.replace(f'"{old_mode}"', f'"{new_mode}"'))
         self.start()
+
+    def restart_with(self, at, mode, *arguments):
+        """Starts one peer again. If `mode` is None, its file has no accounts.mode."""
+        peer = self.peers[at]
+        if peer.is_running():
+            assert peer.terminate() == 0
+        config = pathlib.Path(peer.config)
+        config.write_text(re.sub(r'(?<=\[accounts\]\n)(mode = .*\n)?',
+                                 f'mode = "{mode}"\n' if mode else "", config.read_text()))
+        peer.start(arguments=arguments)
+        wait_until(peer.is_ready, "the peer")
+
+    def admits_strangers(self, at):
+        """Returns the answers of the admin, Redis and client ports."""
+        seed = self.peers[at].address("client")
+        errors = run([COTERIE, "get", "key", "--seed", seed], env=account(""))[2]
+        return [self.http("/v1/status", user=None, at=at)[0] == 200,
+                self.redis(at=at)("PING") == b"PONG", f"{seed}: log in" not in errors]
 
     def http(self, path, order=None, user="root", password=PASSWORD, at=0):
         """Returns the status and the body."""
@@ -495,6 +518,136 @@ class Stages(Checks):
             self.assertEqual([talk("ACL WHOAMI"), talk("GET k")], [b"bot", NOPERM])
             self.assertEqual(cluster.http("/v1/explain?key=k", user=None)[0], 200)
             self.assertEqual(cluster.http("/v1/explain?key=k", user="bot", password="")[0], 401)
+
+
+OPEN, SHUT = [True] * 3, [False] * 3
+
+
+class WholeCluster(Checks):
+    def start(self):
+        cluster = self.enterContext(Guarded(peers=3))
+        cluster.start()
+        cluster.make_root()
+        return cluster
+
+    def test_a_node_without_the_setting_neither_joins_nor_serves_strangers(self):
+        cluster = self.start()
+        added, = cluster.make_peers(1, 3)
+        cluster.configure(added, "zone3", f'seeds = ["{cluster.peers[0].address("gossip")}"]\n')
+        cluster.peers.append(added)
+        added.start()
+        wait_until(lambda: added.get("/livez"), "the new node")
+        self.fails(cluster.admin("join", added.address("gossip"), "--yes"), "accounts.mode")
+        self.works(cluster.admin("autopilot", "set", "--join", "on"))
+        wait_until(lambda: "accounts.mode" in cluster.admin("autopilot", "--json")[1], "obstacle")
+        added.kill()
+
+        last = cluster.peers[2]
+        node = last.get("/livez")["node"]
+        cluster.restart_with(1, "optional")
+        last.kill()
+        shutil.rmtree(last.data)
+        cluster.restart_with(2, None, "--recover-as", node)
+        self.assertEqual(cluster.admits_strangers(2), SHUT)
+        for peer in cluster.peers[:2]:
+            peer.kill()
+        # An older release leaves no such file.
+        os.remove(cluster.peers[0].data + "/accounts-required")
+        for mode in (None, "off"):
+            cluster.restart_with(0, mode)
+            self.assertEqual(cluster.admits_strangers(0), SHUT)
+
+    def test_accounts_end_when_no_file_requires_them_and_begin_when_most_do(self):
+        cluster = self.start()
+        for at in (0, 1):
+            cluster.restart_with(at, "optional")
+            self.assertEqual(cluster.admits_strangers(at), SHUT)
+        self.assertIn("accounts_still_required", cluster.admin("status", "--json")[1])
+        cluster.restart_with(2, "optional")
+        for at in range(3):
+            wait_until(lambda: cluster.admits_strangers(at) == OPEN, "an optional log-in")
+        cluster.restart_with(2, None)
+        self.assertEqual(cluster.admits_strangers(2), OPEN)
+        cluster.restart_with(2, "optional")
+        for at in (0, 1):
+            self.assertEqual(cluster.admits_strangers(2), OPEN)
+            cluster.restart_with(at, "required")
+        wait_until(lambda: cluster.admits_strangers(2) == SHUT, "a required log-in")
+
+    def test_a_revocation_names_the_node_that_lacks_it(self):
+        cluster = self.start()
+        cluster.change("create", "leaver", role="monitor")
+        last = cluster.peers[2]
+        node = last.get("/livez")["node"]
+
+        def unconfirmed():
+            return json.loads(cluster.http("/v1/users")[1])["unconfirmed"]
+
+        wait_until(lambda: cluster.http("/metrics", user="leaver", at=2)[0] == 200, "the user")
+        wait_until(lambda: '"unconfirmed": []' in self.works(
+            cluster.admin("user", "grant", "root", "monitor", "--json")), "all confirmations")
+        self.assertEqual(last.terminate(), 0)
+        answer = self.works(cluster.admin("user", "revoke", "leaver", "monitor", "--json"))
+        self.assertIn(node, json.loads(answer)["unconfirmed"])
+        self.assertRegex(self.works(cluster.admin("user", "delete", "leaver")),
+                         f"have not confirmed.*{node[:8]}")
+        wait_until(lambda: "users_unconfirmed" in cluster.http("/v1/status", at=1)[1], "status")
+        last.start()
+        wait_until(lambda: not unconfirmed(), "the confirmation")
+        self.assertEqual(cluster.http("/metrics", user="leaver", at=2)[0], 401)
+        self.assertNotIn("users_unconfirmed", cluster.http("/v1/status")[1])
+
+    def test_an_advertised_address_of_another_cluster_gets_no_password(self):
+        other, cluster = (self.enterContext(Guarded(peers=count)) for count in (1, 3))
+        other.start()
+        golden = os.path.join(os.path.dirname(__file__), "../unit/wire/golden/hello_client.hex")
+        with socket.create_connection(("127.0.0.1", other.peers[0].ports["client"]), 8) as raw:
+            raw.sendall(bytes.fromhex(pathlib.Path(golden).read_text(encoding="ascii")))
+            client = self.enterContext(Recorder(raw.recv(4096)))
+        health = other.peers[0].get_text("/livez").encode()
+        admin = self.enterContext(Recorder(
+            b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(health), health)))
+        cluster.append(cluster.peers[1],
+                       f'[advertise]\nclient = "{client.address}"\nadmin = "{admin.address}"\n')
+        cluster.start()
+        cluster.make_root()
+        node = cluster.peers[1].get("/livez")["node"]
+        seed = f"--seed={cluster.peers[0].address('client')}"
+
+        def is_client_port_tried():
+            run([COTERIE, "put", os.urandom(4).hex(), "value", seed], env=account("root"))
+            return client.heard
+
+        wait_until(is_client_port_tried, "a connection to the advertised client port")
+        self.assertIn("password was not sent", cluster.admin("status")[1])
+        for words in (["user", "list"], ["drain", node], ["repair"]):
+            cluster.admin(*words)
+        run([ADMIN, "members", "--node", node],
+            env=account("root") | {"COTERIE_ADMIN": cluster.peers[0].address("admin")})
+        self.assertNotIn(PASSWORD.encode(), client.heard)
+        self.assertIn(b"GET /livez", admin.heard)
+        self.assertNotIn(b"authorization", admin.heard.lower())
+
+
+class Recorder(socketserver.ThreadingTCPServer):
+    """Gives one answer on each connection, and keeps all that it hears."""
+
+    daemon_threads = True
+
+    def __init__(self, answer):
+        super().__init__(("127.0.0.1", 0), None)
+        self.answer, self.heard = answer, bytearray()
+        self.address = f"127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, args=[0.05]).start()
+
+    def finish_request(self, request, _):
+        self.heard.extend(request.recv(4096))
+        request.sendall(self.answer)
+        self.heard.extend(request.recv(4096))
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
 
 
 if __name__ == "__main__":

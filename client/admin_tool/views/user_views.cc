@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/table.h"
 #include "client/admin_tool/views/transfer_views.h"
 
@@ -41,6 +42,21 @@ std::string table_of_users(const Json& users, bool use_color) {
   return table.text(use_color);
 }
 
+/// Returns a warning that names the nodes which may lack a revocation, or an empty string.
+std::string unconfirmed_text(const Json& answer) {
+  const std::string action = answer.value("action", "");
+  if (action == "create" || action == "grant") return "";
+  std::string nodes;
+  for (const Json& node : answer.value("unconfirmed", Json::array())) {
+    nodes += (nodes.empty() ? "" : ", ") + shown_node(node.get<std::string>());
+  }
+  if (nodes.empty()) return "";
+  return "\nwarning: these nodes have not confirmed the last change of users: " + nodes +
+         "\nWhat was revoked may still work there, until they reach the other nodes. If that "
+         "matters, stop them.\nA node of an older release never confirms. To see when the others "
+         "have: cluster-admin status\n";
+}
+
 }  // namespace
 
 Result<Rendered> users_view(const std::string& document, bool use_color) {
@@ -61,7 +77,7 @@ Result<Rendered> users_view(const std::string& document, bool use_color) {
         "\nA log-in is optional, so anybody can use the cluster. Once all clients log in, set "
         "accounts.mode = \"required\" on every node.\n";
   }
-  return Rendered{.text = text + silent_text(document, use_color)};
+  return Rendered{.text = text + unconfirmed_text(all) + silent_text(document, use_color)};
 }
 
 Result<Rendered> access_keys_view(const std::string& document, bool use_color) {
@@ -73,7 +89,8 @@ Result<Rendered> access_keys_view(const std::string& document, bool use_color) {
                             all.at("secret_access_key").get<std::string>() + "\n"};
   }
   if (all.contains("access_key_id")) return Rendered{.text = "the access key is added\n"};
-  if (!all.contains("keys")) return Rendered{.text = "the access key is deleted\n"};
+  if (!all.contains("keys"))
+    return Rendered{.text = "the access key is deleted\n" + unconfirmed_text(all)};
   if (all.at("keys").empty()) return Rendered{.text = "there are no access keys\n"};
   Table table({{"user"}, {"access key"}});
   for (const Json& key : all.at("keys")) {
@@ -83,9 +100,11 @@ Result<Rendered> access_keys_view(const std::string& document, bool use_color) {
 }
 
 Result<Rendered> changed_user_view(const std::string& document, bool use_color) {
-  const Json user = Json::parse(document).at("user");
-  return Rendered{.text = user.is_null() ? "the user is deleted\n"
-                                         : table_of_users(Json::array({user}), use_color)};
+  const Json all = Json::parse(document);
+  const Json& user = all.at("user");
+  const std::string text =
+      user.is_null() ? "the user is deleted\n" : table_of_users(Json::array({user}), use_color);
+  return Rendered{.text = text + unconfirmed_text(all)};
 }
 
 }  // namespace coterie::admin_tool

@@ -39,6 +39,13 @@ Json user_json(const accounts::User& user) {
           {"access_keys", std::move(keys)}};
 }
 
+Json unconfirmed_json(const accounts::Accounts& accounts) {
+  Json out = Json::array();
+  for (const accounts::Unconfirmed& member : accounts.unconfirmed())
+    out.push_back(to_hex(member.node));
+  return out;
+}
+
 /// Exports all users. Each user is encoded as a separate part, so that no part is too large for one
 /// import request.
 Result<std::string> export_document(const accounts::UserTable* table) {
@@ -76,7 +83,8 @@ Result<std::string> users_document(accounts::Accounts& accounts) {
   Json out = {{"format", 1},
               {"mode", mode_name(accounts.mode())},
               {"users", Json::array()},
-              {"without_log_in", Json::array()}};
+              {"without_log_in", Json::array()},
+              {"unconfirmed", unconfirmed_json(accounts)}};
   for (const auto& entry : table->users) out["users"].push_back(user_json(entry.second));
   for (const auto& [origin, seen] : accounts.anonymous().list()) {
     const auto ago = std::chrono::floor<std::chrono::seconds>(accounts.now() - seen);
@@ -113,6 +121,7 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   };
   if (auto done = change_users(accounts, *std::move(edit)); !done)
     return std::unexpected(done.error());
+  (*document)["unconfirmed"] = unconfirmed_json(accounts);
   return users_text(*document);
 }
 

@@ -71,6 +71,7 @@ Facts facts_of(const NodeStatus& status) {
   if (status.view == nullptr) return out;
   out.lagging = lagging_of(status);
   out.view = status.view;
+  out.accounts = status.accounts;
   out.are_owners_new = std::ranges::any_of(status.shards, &ShardStatus::are_owners_new);
   out.unfinished = unfinished_of(status);
   for (const auto& shard : status.shards) {

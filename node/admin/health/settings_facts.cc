@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/common/account_modes.h"
 #include "node/common/shared_settings.h"
 
 namespace coterie::admin {
@@ -54,6 +55,27 @@ void judge_shared_values(const RingView& view, std::vector<Problem>& out) {
   }
 }
 
+void judge_accounts(const Facts& facts, std::vector<Problem>& out) {
+  if (facts.accounts.overrides_file) {
+    const AccountModes others = account_modes(*facts.view, facts.self);
+    std::string text = "node " + short_name(facts.self) +
+                       " requires a log-in against its own accounts.mode, because the cluster does";
+    if (!others.requiring.empty())
+      text += "; the mode is still \"required\" at " + redis::nodes_named(others.requiring);
+    if (!others.unknown.empty())
+      text += "; the mode is unknown at " + redis::nodes_named(others.unknown);
+    out.push_back({Level::ok, "accounts_still_required", std::move(text), facts.self});
+  }
+  if (facts.accounts.unconfirmed.empty()) return;
+  // A member that is down or cut off is a problem of its own.
+  out.push_back({Level::ok,
+                 "users_unconfirmed",
+                 "the last change of users has not reached " +
+                     redis::nodes_named(facts.accounts.unconfirmed) +
+                     ", so revoked users, passwords, roles and keys may still work there",
+                 {}});
+}
+
 }  // namespace
 
 void judge_settings(const Facts& facts, std::vector<Problem>& out) {
@@ -68,6 +90,7 @@ void judge_settings(const Facts& facts, std::vector<Problem>& out) {
     out.push_back({Level::degraded, "setting_ignored", std::move(text), {}});
   }
   judge_shared_values(*facts.view, out);
+  judge_accounts(facts, out);
 }
 
 }  // namespace coterie::admin

@@ -14,6 +14,7 @@
 #include "node/admin/health/lagging.h"
 #include "node/admin/health/sites.h"
 #include "node/admin/health/unfinished.h"
+#include "node/common/account_status.h"
 #include "node/common/ring_view.h"
 #include "node/control/members/silence.h"
 #include "ring/epoch.h"
@@ -101,6 +102,7 @@ struct Facts {
   // Advice for the operator if the node is short of file descriptors; otherwise empty.
   std::string descriptor_shortage;
   TlsStatus tls = {};
+  AccountStatus accounts = {};
   WallTime now = {};
   std::shared_ptr<const RingView> view = {};  // has what the members announce; may be null
   bool are_owners_new = false;                // as in ShardStatus

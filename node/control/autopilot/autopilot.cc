@@ -8,6 +8,7 @@
 
 #include "base/planted.h"
 #include "base/wire/upgrade_hold.h"
+#include "node/common/account_modes.h"
 #include "node/common/copy_health.h"
 #include "node/control/autopilot/lost_members.h"
 #include "node/control/epochs/change_driver.h"
@@ -286,6 +287,10 @@ std::optional<autopilot::Candidate> Autopilot::candidate_of(const NodeFacts& fac
   if (const Member* lost = lost_member_of(facts, epoch, seams_.names.all(), answers)) {
     out.obstacle = "it is to recover as node " + short_name(lost->id) +
                    "; its own `status` says what it waits for";
+  } else if (const auto safe =
+                 check_newcomer_accounts(*seams_.view(), facts.settings, facts.gossip_address);
+             !safe) {
+    out.obstacle = safe.error().message;
   } else if (auto member = member_of(facts, wanted, epoch, cluster_name_)) {
     out.member = *std::move(member);
   } else {

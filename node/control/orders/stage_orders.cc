@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/common/account_modes.h"
 #include "node/control/orders/planner.h"
 #include "ring/plan/members.h"
 #include "ring/transition/entries.h"
@@ -73,7 +74,10 @@ Result<Member> StageOrders::newcomer(const FactsByAddress& facts, const Newcomer
                                             "; check that it runs, that this is its gossip "
                                             "address, and that this node can reach it");
   }
-  return member_of(*answer, wanted, *seams_.epochs.newest(), cluster_name_);
+  auto member = member_of(*answer, wanted, *seams_.epochs.newest(), cluster_name_);
+  if (!member) return member;
+  auto safe = check_newcomer_accounts(*seams_.view(), answer->settings, member->address);
+  return safe ? member : std::unexpected(std::move(safe.error()));
 }
 
 /// Handles an operator's order to remove a dead node. First, it tells the running changes of owners

@@ -1,9 +1,12 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "base/error.h"
+#include "node/common/ring_view.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/membership.h"
 #include "node/control/orders/epoch_queue.h"
@@ -23,11 +26,12 @@ class StageOrders {
     const NodeSurvey& survey;
     Staging& staging;
     EpochQueue& queue;
+    std::function<std::shared_ptr<const RingView>()> view;
   };
   using Done = std::move_only_function<void(Result<void>)>;
 
   StageOrders(Seams seams, std::string cluster_name)
-      : seams_(seams), cluster_name_(std::move(cluster_name)) {}
+      : seams_(std::move(seams)), cluster_name_(std::move(cluster_name)) {}
 
   /// Stages a change of the ring, and calls `done` with success or an error.
   void stage(const topology::Stage& order, Done done);

@@ -112,7 +112,7 @@ bool Access::log_in(const Command& command, Words words, Done& done) {
     return false;
   }
   accounts::Accounts& shared = visitor_.accounts();
-  if (shared.mode() == AccountsMode::optional && given.user == "default" &&
+  if (shared.mode() != AccountsMode::required && given.user == "default" &&
       !visitor_.is_logged_in()) {
     // A node without accounts accepts any password for the user "default". Clients may rely on
     // that, so keep this behavior while accounts are optional and no user has that name.

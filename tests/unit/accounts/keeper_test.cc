@@ -75,6 +75,57 @@ TEST_CASE("users outlast a full disk, a lost quorum and a lost system bucket") {
   CHECK(KeeperBench(store).users() == 2);
 }
 
+/// One of three members. They share the system bucket in `bucket`.
+struct MemberStore final : UserStore {
+  MemberStore(StoreInMemory& shared, std::uint64_t number) : bucket(shared), self(number) {}
+  Result<Bytes> apply(const wire::Batch& batch) override { return bucket.apply(batch); }
+  Result<void> keep_copy(BytesView) override { return {}; }
+  bool has_other_members() const override { return true; }
+  std::vector<Member> members() const override {
+    std::vector<Member> out;
+    for (std::uint64_t i = 1; i <= 3; ++i) out.push_back({{.high = 1, .low = i}, i == self});
+    return out;
+  }
+
+  StoreInMemory& bucket;
+  std::uint64_t self;
+};
+
+TEST_CASE("a member is unconfirmed until it has the last change of users") {
+  StoreInMemory bucket;
+  MemberStore stores[] = {{bucket, 1}, {bucket, 2}, {bucket, 3}};
+  KeeperBench first(stores[0]);
+  KeeperBench second(stores[1]);
+  KeeperBench third(stores[2]);
+  const auto poll = [](KeeperBench& node) {
+    REQUIRE(node.keeper.follow());
+    node.keeper.exchange_confirmations();
+    return node.accounts.unconfirmed();
+  };
+  const auto poll_later = [&poll](KeeperBench& node) {
+    node.clock.time += std::chrono::seconds(5);
+    return poll(node);
+  };
+  REQUIRE(first.add("a"));
+  CHECK(poll(first).empty());  // the others have had no time yet
+  poll(second);
+  CHECK(poll_later(first).at(0).never_confirms);
+  poll(third);
+  CHECK(poll(first).empty());
+
+  REQUIRE(first.add("b"));
+  poll(first);
+  poll(second);
+  for (KeeperBench* node : {&first, &second}) {
+    const auto missing = poll_later(*node);
+    REQUIRE(missing.size() == 1);
+    CHECK(missing[0].node.low == 3);
+    CHECK_FALSE(missing[0].never_confirms);
+  }
+  poll(third);
+  CHECK(poll(first).empty());
+}
+
 TEST_CASE("the table of users keeps its bytes, and any damage is noticed") {
   User user{.name = "app", .grants = {{Role::write, Scope::bucket, "carts", "eu:"}}};
   const Bytes bytes = encode(UserTable{{{"app", user}}, {"redis"}});
