@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <iterator>
+#include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "redis_formats/element_keys.h"
 #include "redis_formats/records.h"
 
 namespace coterie::registers {
@@ -16,6 +21,11 @@ namespace {
 constexpr std::size_t least_page_bytes = limits::register_round_bytes / limits::register_step;
 /// A dropped link uses up this much, so that a round drops no more pages than it erases.
 constexpr std::size_t dropped_link_bytes = least_page_bytes / 8;
+/// A flush reads all heads of a register with at most so many records, to see which elements exist.
+constexpr std::uint64_t small_register_records = 2000;
+/// In a larger register, it passes at most so many ids of plain records at each end of the
+/// elements.
+constexpr std::size_t most_plain_ids = 8;
 
 bool is_redis_head(const RegisterEntry& entry) {
   return redis::head_in(entry.sort_key, entry.value).has_value();
@@ -39,8 +49,138 @@ constexpr Range heads{BytesView(head_bounds.data(), 1), BytesView(&head_bounds[1
 constexpr std::array<char, 4> element_bounds = {redis::element_mark, 0, redis::element_mark, 9};
 constexpr Range elements{BytesView(element_bounds.data(), 2), BytesView(&element_bounds[2], 2)};
 
-bool is_element(const RegisterEntry& entry) {
-  return elements.has(entry.sort_key);
+bool has_element_form(BytesView sort_key) {
+  const auto element = redis::element_in(sort_key);
+  return element && redis::may_be_element_key(element->key);
+}
+
+bool is_partly_counted(const PageLink& link) {
+  return link.counts.records < link.records;
+}
+
+bool is_small_register(const Page& root) {
+  RecordCounts counts;
+  std::uint64_t records = 0;
+  for (const PageLink& link : root.links) {
+    counts += link.counts;
+    records += link.records;
+  }
+  return counts.records == records && records <= small_register_records &&
+         counts.bytes <= limits::register_round_bytes;
+}
+
+/// What the records with one collection's id are, judging by the first and the last of them.
+enum class Holder : std::uint8_t { nobody, redis_key, plain_records };
+
+/// `Tree` is PageTree or Draft.
+template <class Tree>
+Holder holder_of(Tree& tree, std::uint64_t object) {
+  const std::size_t first = tree.position(redis::element_prefix(object));
+  const std::size_t end = tree.position(redis::element_prefix(object + 1));
+  if (first >= end) return Holder::nobody;
+  return has_element_form(tree.at(first).sort_key) || has_element_form(tree.at(end - 1).sort_key)
+             ? Holder::redis_key
+             : Holder::plain_records;
+}
+
+/// Returns the id of the record at `index`, if only plain records have that id.
+template <class Tree>
+std::optional<std::uint64_t> plain_id_at(Tree& tree, std::size_t index) {
+  const BytesView sort_key = tree.at(index).sort_key;
+  const auto element = redis::element_in(sort_key);
+  if (!element || has_element_form(sort_key)) return std::nullopt;
+  if (holder_of(tree, element->object) != Holder::plain_records) return std::nullopt;
+  return element->object;
+}
+
+/// The ranges of sort keys that a flush removes as elements. They do not overlap.
+class ElementRanges {
+ public:
+  /// Returns one range with all elements, for a register with too many heads to read. It leaves out
+  /// the plain records at both ends.
+  template <class Tree>
+  static ElementRanges without_heads(Tree& tree) {
+    Bytes from(elements.from);
+    Bytes to(*elements.to);
+    for (std::size_t i = 0; i < most_plain_ids; ++i) {
+      const std::size_t first = tree.position(from);
+      const std::size_t end = tree.position(to);
+      if (first >= end) break;
+      const auto low = plain_id_at(tree, first);
+      const auto high = plain_id_at(tree, end - 1);
+      if (!low && !high) break;
+      if (low) from = std::max(from, redis::element_prefix(*low + 1));
+      if (high) to = std::min(to, redis::element_prefix(*high));
+    }
+    ElementRanges out;
+    if (from < to) out.ends_.emplace(std::move(from), std::move(to));
+    return out;
+  }
+  static ElementRanges all() {
+    ElementRanges out;
+    out.ends_.emplace(elements.from, *elements.to);
+    return out;
+  }
+
+  /// Adds the elements of this record, if it is a head that has some.
+  void add_owned(const RegisterEntry& entry) {
+    const auto head = redis::head_in(entry.sort_key, entry.value);
+    if (!head || head->text) return;
+    ends_.emplace(redis::element_prefix(head->object), redis::element_prefix(head->object + 1));
+  }
+  [[nodiscard]] bool has(BytesView key) const { return last_from(key).has(key); }
+  [[nodiscard]] bool covers(const Range& other) const {
+    return last_from(other.from).covers(other);
+  }
+  [[nodiscard]] bool meets(const Range& other) const {
+    const auto next = ends_.lower_bound(other.from);
+    return has(other.from) || (next != ends_.end() && other.has(next->first));
+  }
+  void remove_from(Draft& draft) const {
+    for (const auto& [from, to] : ends_) draft.remove_range(from, to);
+  }
+  [[nodiscard]] std::size_t count_in(Draft& draft) const {
+    std::size_t count = 0;
+    for (const auto& [from, to] : ends_) count += draft.position(to) - draft.position(from);
+    return count;
+  }
+
+ private:
+  /// Returns the last range that begins at or before `key`, or an empty one.
+  [[nodiscard]] Range last_from(BytesView key) const {
+    const auto next = ends_.upper_bound(key);
+    if (next == ends_.begin()) return {.to = BytesView()};
+    return {std::prev(next)->first, std::prev(next)->second};
+  }
+
+  std::map<Bytes, Bytes, std::less<>> ends_;  // the end of each range, by its beginning
+};
+
+/// The Redis keys of a draft, as remove_redis_keys() finds them.
+struct FoundKeys {
+  ElementRanges ranges;
+  std::vector<std::pair<Bytes, Bytes>> heads;
+  std::size_t records = 0;
+};
+
+FoundKeys find_redis_keys(Draft& draft) {
+  FoundKeys out;
+  if (is_small_register(draft.pages().root())) {
+    draft.want(0, draft.size(), 0);
+    for (std::size_t i = 0; i < draft.size() && !draft.is_stuck(); ++i) {
+      const RegisterEntry entry = draft.at(i);
+      if (!is_redis_head(entry)) continue;
+      out.ranges.add_owned(entry);
+      out.heads.emplace_back(entry.sort_key, Bytes(entry.sort_key) + '\0');
+    }
+    out.records = out.heads.size();
+  } else {
+    out.ranges = ElementRanges::without_heads(draft);
+    out.heads.emplace_back(heads.from, *heads.to);
+    out.records = draft.position(*heads.to) - draft.position(heads.from);
+  }
+  out.records += out.ranges.count_in(draft);
+  return out;
 }
 
 /// Removes heads and elements from a tree. It reads a page only if its link leaves open what the
@@ -48,7 +188,11 @@ bool is_element(const RegisterEntry& entry) {
 class Sweep {
  public:
   Sweep(PageTree& tree, Pages& pages, std::size_t most_bytes)
-      : tree_(tree), pages_(pages), most_bytes_(most_bytes), spent_bytes_(pages.held_bytes()) {}
+      : tree_(tree),
+        pages_(pages),
+        most_bytes_(most_bytes),
+        spent_bytes_(pages.held_bytes()),
+        reads_heads_(is_small_register(pages.root())) {}
 
   Swept run() {
     pages_.allow_counts();
@@ -56,6 +200,10 @@ class Sweep {
     for (const PageLink& link : root.links) {
       has_heads_ = has_heads_ || link.counts.redis_keys != 0;
       may_have_elements_ = may_have_elements_ || elements.has(link.from);
+    }
+    if (!reads_heads_ && (has_heads_ || std::ranges::any_of(root.links, is_partly_counted))) {
+      ranges_ = ElementRanges::without_heads(tree_);
+      if (pages_.forgive_lost_page()) ranges_ = ElementRanges::all();
     }
     sweep(Target::heads);
     if (has_heads_ && has_spared_lost_page_) sweep(Target::heads);
@@ -104,13 +252,14 @@ class Sweep {
   }
 
   Outcome sweep_link(const PageLink& link, std::uint8_t height, const Range& range) {
-    if (!range.meets(target_ == Target::heads ? heads : elements)) return Outcome::kept;
-    if (target_ == Target::elements && elements.covers(range)) return Outcome::dropped;
+    if (target_ == Target::heads ? !range.meets(heads) : !ranges_.meets(range))
+      return Outcome::kept;
+    if (target_ == Target::elements && ranges_.covers(range)) return Outcome::dropped;
     if (target_ == Target::heads) {
       if (link.counts.redis_keys == 0 && link.counts.records == link.records) return Outcome::kept;
       is_cut_ = is_cut_ || spent_bytes_ >= most_bytes_;
       if (is_cut_) return Outcome::kept;
-      if (link.counts.redis_keys == link.records) return Outcome::dropped;
+      if (link.counts.redis_keys == link.records && !reads_heads_) return Outcome::dropped;
     }
     if (const Page* child = pages_.read(link.page, height)) {
       return sweep_page(link.page.number, *child, range) ? Outcome::changed : Outcome::kept;
@@ -119,6 +268,9 @@ class Sweep {
       spent_bytes_ += least_page_bytes;
       return Outcome::kept;
     }
+    // Nothing says which elements the heads of a lost page had.
+    if (target_ == Target::heads && std::exchange(reads_heads_, false))
+      ranges_ = ElementRanges::all();
     // Users flush to get rid of such damage. Without a sign of Redis keys, it is not theirs.
     if (has_heads_ || may_have_elements_) return Outcome::dropped;
     has_spared_lost_page_ = true;
@@ -126,7 +278,12 @@ class Sweep {
   }
 
   bool sweep_leaf(std::uint64_t number, const Page& leaf) {
-    const auto is_target = target_ == Target::heads ? is_redis_head : is_element;
+    const auto is_target = [this](const RegisterEntry& entry) {
+      return target_ == Target::heads ? is_redis_head(entry) : ranges_.has(entry.sort_key);
+    };
+    if (target_ == Target::heads && reads_heads_) {
+      for (const RegisterEntry& entry : leaf.entries) ranges_.add_owned(entry);
+    }
     const bool has_target = std::ranges::any_of(leaf.entries, is_target);
     if (!has_target && (target_ == Target::elements || number == 0)) return false;
     has_heads_ = has_heads_ || has_target;
@@ -140,6 +297,8 @@ class Sweep {
   Pages& pages_;
   std::size_t most_bytes_;
   std::size_t spent_bytes_;
+  bool reads_heads_;  // true if ranges_ comes from the heads that this sweep removes
+  ElementRanges ranges_;
   Target target_ = Target::heads;
   bool has_heads_ = false;
   bool may_have_elements_ = false;  // native records may have such sort keys, too
@@ -175,9 +334,35 @@ Swept remove_redis_keys(PageTree& tree, Pages& pages, std::size_t most_bytes) {
   return Sweep(tree, pages, most_bytes).run();
 }
 
+void remove_redis_keys(Draft& draft) {
+  const FoundKeys found = find_redis_keys(draft);
+  if (draft.pages().forgive_lost_page() || found.records == draft.size()) return draft.clear();
+  found.ranges.remove_from(draft);
+  for (const auto& [from, to] : found.heads) draft.remove_range(from, to);
+}
+
+bool is_redis_record(BytesView sort_key, BytesView value) {
+  return has_element_form(sort_key) || redis::head_in(sort_key, value).has_value();
+}
+
+bool lies_in_redis_key(Draft& draft, BytesView sort_key) {
+  const auto element = redis::element_in(sort_key);
+  // Imports write elements as plain records.
+  if (!element || redis::may_be_element_key(element->key)) return false;
+  const Page& root = draft.pages().root();
+  const auto leads_to_heads = [](const PageLink& link) { return link.counts.redis_keys != 0; };
+  return (std::ranges::any_of(root.entries, is_redis_head) ||
+          std::ranges::any_of(root.links, leads_to_heads)) &&
+         holder_of(draft, element->object) == Holder::redis_key;
+}
+
 void hide_flushed_keys(Register& contents, std::uint64_t flushes) {
-  if (contents.flushes >= flushes || std::erase_if(contents.entries, is_redis_head) == 0) return;
-  std::erase_if(contents.entries, is_element);
+  if (contents.flushes >= flushes) return;
+  ElementRanges ranges;
+  for (const RegisterEntry& entry : contents.entries) ranges.add_owned(entry);
+  std::erase_if(contents.entries, [&ranges](const RegisterEntry& entry) {
+    return is_redis_head(entry) || ranges.has(entry.sort_key);
+  });
 }
 
 }  // namespace coterie::registers

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
 #include "node/registers/backup.h"
+#include "node/registers/flush.h"
 #include "node/registers/transactions/errands.h"
 
 namespace coterie::registers {
@@ -80,6 +82,13 @@ std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
 
 Result<void> act(Draft& draft, const wire::Step& step) {
   const auto entry = record_of(draft, step);
+  const bool may_create = step.action == wire::Action::put || step.action == wire::Action::add ||
+                          step.action == wire::Action::append;
+  if (may_create && !entry && lies_in_redis_key(draft, step.sort_key)) {
+    return fail(ErrorCode::invalid_argument,
+                "a Redis key with this hash tag keeps its elements under such sort keys; use "
+                "another first byte than \"o\", or another partition key");
+  }
   const std::uint64_t expires_ms =
       entry ? entry->expires_ms : expiry(draft, draft.default_time_to_live_ms());
   switch (step.action) {
@@ -100,6 +109,11 @@ Result<void> act(Draft& draft, const wire::Step& step) {
     case wire::Action::append: {
       Bytes value(entry ? entry->value : BytesView());
       value += step.value;
+      if (step.amount > 0 && std::cmp_greater(value.size(), step.amount)) {
+        return fail(ErrorCode::too_large, "the value would have " + std::to_string(value.size()) +
+                                              " bytes; the limit (limits.value_bytes) is " +
+                                              std::to_string(step.amount));
+      }
       draft.put(step.sort_key, value, expires_ms);
       return {};
     }

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/redis_limits.h"
+#include "node/registers/flush.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -234,7 +235,7 @@ bool Keyspace::remove(BytesView key) {
 }
 
 void Keyspace::clear() {
-  draft_.clear();
+  registers::remove_redis_keys(draft_);
 }
 
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {

@@ -20,6 +20,17 @@ Result<Bytes> list_records(Draft& draft, BytesView /*arguments*/) {
   return out;
 }
 
+Bytes member(int number, std::uint64_t object = 0) {
+  return redis::element_prefix(object) + redis::member_key(std::to_string(number));
+}
+
+/// Returns the letter o and a big-endian number, which looks like an element with the id 0.
+Bytes order_key(std::uint64_t number) {
+  Bytes key = "o";
+  ByteWriter(key).u64_sorted(number);
+  return key;
+}
+
 struct Database : Stored {
   /// Writes strings, a set with as many members, and some plain records.
   void write(int keys, const std::vector<Bytes>& plain) {
@@ -27,7 +38,7 @@ struct Database : Stored {
       draft.set_large_changes(is_counted);
       for (int i = 0; i < keys; ++i) {
         draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
-        draft.put(redis::element_prefix(0) + std::to_string(i), "", 0);
+        draft.put(member(i), "", 0);
       }
       if (keys > 0)
         draft.put(redis::head_key("set"), redis::collection_head(redis::Type::set, 0), 0);
@@ -99,6 +110,61 @@ TEST_CASE_FIXTURE(Database,
   shown = contents();
   hide_flushed_keys(shown, 2);
   CHECK(shown.entries.size() == plain.size() + 3);
+}
+
+TEST_CASE_FIXTURE(Database, "a flush keeps plain records whose sort keys begin like elements") {
+  for (const int keys : {3, 100, 1500}) {
+    for (const bool is_atomic : {false, true}) {
+      CAPTURE(keys);
+      CAPTURE(is_atomic);
+      root.clear();
+      page_bytes = 1000;
+      flush.flushes = 0;
+      std::vector<Bytes> plain = {"", order_key(1), order_key(1234), "o\2abc", "order"};
+      if (keys < 1000) plain.insert(plain.end(), {"kind", member(1, 2)});
+      std::ranges::sort(plain);
+      write(0, plain);
+      round([keys](Draft& draft) {
+        draft.set_large_changes(true);
+        for (const std::uint64_t object : {1U, 3U}) {
+          draft.put(redis::head_key("set " + std::to_string(object)),
+                    redis::collection_head(redis::Type::set, object), 0);
+        }
+        for (int i = 0; i < keys; ++i) {
+          draft.put(redis::head_key(std::to_string(i)), "\1text", 0);
+          draft.put(member(i, i % 2 == 0 ? 1 : 3), "", 0);
+        }
+      });
+      Register shown = contents();
+      hide_flushed_keys(shown, 1);
+      if (shown.height == 0) CHECK(shown.entries.size() == plain.size());
+      if (is_atomic) round([](Draft& draft) { remove_redis_keys(draft); });
+      flush.flushes = is_atomic ? 0 : 1;
+      CHECK(sort_keys() == plain);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Database, "an atomic database can be flushed although a page is lost") {
+  write(100, {"order"});
+  (void)lose_leaf_of(member(99));
+  round([](Draft& draft) { remove_redis_keys(draft); });
+  CHECK(sort_keys().empty());
+}
+
+TEST_CASE_FIXTURE(Database, "a plain record cannot go among the elements of a Redis key") {
+  write(0, {order_key(1)});
+  round([](Draft& draft) { CHECK(!lies_in_redis_key(draft, order_key(2))); });
+  for (const int keys : {1, 100}) {
+    root.clear();
+    write(keys, {});
+    round([](Draft& draft) {
+      CHECK(lies_in_redis_key(draft, order_key(2)));
+      CHECK(!lies_in_redis_key(draft, member(1000)));
+      CHECK(!lies_in_redis_key(draft, "o\2abc"));
+      CHECK(!lies_in_redis_key(draft, "order"));
+    });
+  }
 }
 
 TEST_CASE_FIXTURE(Database, "a flush reads few pages of a large register") {
@@ -207,7 +273,7 @@ TEST_CASE_FIXTURE(Database, "a flush drops a lost page, and no plain record of a
   std::vector<Bytes> all = keys_among_heads(100);
   for (int i = 100; i < 200; ++i) all.push_back("order " + std::to_string(i));
   for (const bool counts : {true, false}) {
-    for (const Bytes& key : {redis::head_key("7"), redis::element_prefix(0) + "99"}) {
+    for (const Bytes& key : {redis::head_key("7"), member(99)}) {
       CAPTURE(counts);
       root.clear();
       pages.clear();
