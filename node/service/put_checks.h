@@ -2,12 +2,30 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
+#include <utility>
 
+#include "base/wire/batch.h"
 #include "base/wire/merging.h"
+#include "base/wire/messages.h"
+#include "node/registers/flush.h"
 #include "ring/bucket.h"
 
 namespace coterie::service {
+
+[[nodiscard]] inline Error disk_is_behind() {
+  return {.code = ErrorCode::overloaded,
+          .message = "the disk of this node is too slow for the writes; try again later",
+          .retry_after_ms = 100};
+}
+
+[[nodiscard]] inline std::unexpected<Error> value_too_large(std::size_t bytes,
+                                                            std::size_t value_bytes) {
+  return fail(ErrorCode::too_large, "the value has " + std::to_string(bytes) +
+                                        " bytes; the limit (limits.value_bytes) is " +
+                                        std::to_string(value_bytes));
+}
 
 /// Checks that a put suits its bucket, and that no value in it exceeds `value_bytes`.
 [[nodiscard]] inline Result<void> check_put(const wire::Put& put, const Bucket& bucket,
@@ -27,9 +45,41 @@ namespace coterie::service {
   }
   // Merges can have made a set or a map of any size, and a restore must not refuse it.
   if (largest <= value_bytes || (bucket.is_merging() && bucket.is_staging())) return {};
-  return fail(ErrorCode::too_large, "the value has " + std::to_string(largest) +
-                                        " bytes; the limit (limits.value_bytes) is " +
-                                        std::to_string(value_bytes));
+  return value_too_large(largest, value_bytes);
+}
+
+/// Checks that no value in a batch or a transaction exceeds `value_bytes`, and returns the request
+/// to execute. Only the register knows how long an appended value gets, so those steps take the
+/// limit along. The result then points to `arguments`. `bucket` is null if it is unknown.
+[[nodiscard]] inline Result<wire::Apply> with_value_limit(wire::Apply apply, const Bucket* bucket,
+                                                          std::size_t value_bytes,
+                                                          Bytes& arguments) {
+  const bool is_batch = apply.function == "batch";
+  if (apply.id.is_zero() || (!is_batch && apply.function != wire::transact_function)) return apply;
+  if (bucket == nullptr || bucket->is_system()) return apply;
+  Result<wire::Transact> all;  // without keys, it is encoded like its batch
+  if (!is_batch) {
+    all = wire::decode_transact(apply.arguments);
+  } else if (auto batch = wire::decode_batch(apply.arguments)) {
+    all->batch = *std::move(batch);
+  }
+  if (!all) return apply;  // the function reports malformed arguments
+  bool appends = false;
+  for (wire::Step& step : all->batch.steps) {
+    if (step.action == wire::Action::append) {
+      step.amount = static_cast<std::int64_t>(value_bytes);
+      appends = true;
+    }
+    // An import writes the records of Redis keys, which have limits of their own.
+    if (step.action == wire::Action::put && step.value.size() > value_bytes &&
+        !registers::is_redis_record(step.sort_key, step.value)) {
+      return value_too_large(step.value.size(), value_bytes);
+    }
+  }
+  if (!appends) return apply;
+  arguments = wire::encode(*all);
+  apply.arguments = arguments;
+  return apply;
 }
 
 }  // namespace coterie::service

@@ -82,12 +82,6 @@ bool is_reading(activity::Operation operation) {
   return operation != activity::Operation::put && operation != activity::Operation::change;
 }
 
-Error disk_is_behind() {
-  return {.code = ErrorCode::overloaded,
-          .message = "the disk of this node is too slow for the writes; try again later",
-          .retry_after_ms = 100};
-}
-
 }  // namespace
 
 Service::Service(const Parts& parts, const Options& options)
@@ -133,7 +127,10 @@ void Service::serve(const Call& call, const wire::Scan& scan) {
   execute(from_here(call), scan);
 }
 void Service::serve(const Call& call, const wire::Apply& apply) {
-  execute(from_here(call), apply);
+  Bytes arguments;
+  const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
+  const auto bounded = with_value_limit(apply, bucket, options_.value_bytes, arguments);
+  bounded ? execute(from_here(call), *bounded) : refuse(call, bounded.error());
 }
 void Service::refuse(const Call& call, const Error& error) {
   refuse(from_here(call), error);
