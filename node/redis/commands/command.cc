@@ -114,6 +114,16 @@ void Invocation::note_reads(const Command& command) const {
   }
 }
 
+void Invocation::note_writes(const Command& command) const {
+  if (effects->listings.empty() || !command.has_any(write) || command.has_any(scripted)) return;
+  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+    if (effects->written_keys.emplace(key).second) effects->written_key_bytes += key.size();
+  }
+  if (effects->written_key_bytes > limits::redis_listed_bytes) {
+    effects->abort_reason = "a script that lists keys writes too many; nothing was changed";
+  }
+}
+
 std::span<const Group> all_groups() {
   static const std::array groups = {
       key_commands(),          string_commands(),      bit_commands(),        hash_commands(),

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <forward_list>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,9 @@ struct Effects {
   /// The lists of keys that the request has brought, as commands that begin with `listing_word`.
   std::span<const std::vector<BytesView>> listings;
   std::optional<Bytes> lacked_listing;  ///< the pattern of a list that a script has missed
+  /// If there are listings, the keys that the request may have created or deleted so far.
+  std::set<Bytes, std::less<>> written_keys;
+  std::size_t written_key_bytes = 0;
 };
 
 // Error messages shared by many commands.
@@ -120,6 +124,8 @@ struct Invocation {
   void notify_result(EventClass event_class, BytesView event, BytesView key, bool existed);
   /// Call this after `command` has run. Notes its keys if it only reads, and the connection tracks.
   void note_reads(const Command& command) const;
+  /// Call this after `command` has run. Notes its keys in Effects::written_keys.
+  void note_writes(const Command& command) const;
 };
 
 /// Describes which arguments of a Redis command are keys.

@@ -53,6 +53,7 @@ void execute(const Request& request, Invocation& call) {
   if (call.data.notes_uses()) call.data.set_only_looks(only_looks(command));
   command.run(call);
   call.note_reads(command);
+  call.note_writes(command);
 }
 
 std::unexpected<Error> too_long_a_reply(registers::Draft& draft, const Keyspace& data) {

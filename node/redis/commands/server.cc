@@ -102,6 +102,31 @@ void if_whole_database(Invocation& call) {
       "(a new bucket with --redis-layout atomic, or in redis.atomic)");
 }
 
+/// Removes the first line of a reply, and returns it without its end.
+BytesView take_line(BytesView& reply) {
+  const BytesView line = reply.substr(0, reply.find("\r\n"));
+  reply.remove_prefix(std::min(line.size() + 2, reply.size()));
+  return line;
+}
+
+/// Answers with the keys of `listed`, an answer of KEYS from before the request. The keys that the
+/// request has written since count as they are now.
+void write_listing(Invocation& call, const KeySearch& search, BytesView listed) {
+  const auto& written = call.effects->written_keys;
+  if (written.empty() || !listed.starts_with('*')) return call.reply.append(listed);
+  KeyPage page;
+  for (take_line(listed); listed.starts_with('$'); take_line(listed)) {
+    const std::size_t size = whole_number(take_line(listed).substr(1)).value_or(0);
+    const BytesView key = listed.substr(0, size);
+    listed.remove_prefix(key.size());
+    if (!written.contains(key)) page.found.emplace_back(key);
+  }
+  for (const Bytes& key : written) {
+    if (matches(search.pattern, key) && call.data.find(key)) page.found.push_back(key);
+  }
+  write_key_page(call.reply, page);
+}
+
 /// Runs KEYS or SCAN. In a script on several registers, both answer with all keys of a list that
 /// the request has brought.
 template <void (*Run)(Invocation&)>
@@ -118,7 +143,7 @@ void with_listing(Invocation& call) {
       call.reply.array(2);
       call.reply.bulk("0");
     }
-    return call.reply.append(listing[2]);
+    return write_listing(call, *search, listing[2]);
   }
   call.effects->lacked_listing = search->pattern;
   call.reply.null();

@@ -102,6 +102,7 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
   const Command& command = *find_command(words[0]);
   command.run(inner);
   inner.note_reads(command);
+  inner.note_writes(command);
   Sandbox::of(state).expect_delay(command.has_any(fast));
   if (outer.effects->lacked_listing) Sandbox::of(state).stop("the script needs a list of keys");
   if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");

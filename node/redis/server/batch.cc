@@ -198,6 +198,11 @@ void Batch::give_up(const Lane& lane) {
   given_up_at_ = std::min(given_up_at_, lane.first);
 }
 
+bool Batch::has_failed_write() const {
+  return given_up_at_ < parts_.size() &&
+         !std::ranges::all_of(std::span(parts_).subspan(given_up_at_), &Part::only_reads);
+}
+
 /// Lets a transaction of several commands fall back to its first one, if the other keys fail.
 void Batch::isolate_first(Lane& lane, service::LocalClient::Call& call) {
   const Part& first = parts_[lane.first];
@@ -333,7 +338,8 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   } else if (answer || answer.error().code != ErrorCode::too_large || !split_first(lane)) {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
-    if (!answer && retryable(answer.error().code) && !lacks_room) give_up(lane);
+    if (!lacks_room && (is_outage(error) || (!answer && retryable(answer.error().code))))
+      give_up(lane);
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }
@@ -370,9 +376,7 @@ void Batch::end_request(Lane& lane) {
 /// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
 /// Lanes with a request in flight are handled when that request ends.
 void Batch::refuse_ready_lanes() {
-  const Bytes error = error_reply(
-      "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
-      "owners");
+  const Bytes error = error_reply(behind_failure);
   for (Lane* lane : std::exchange(ready_, {})) {
     if (lane->first < given_up_at_) {
       make_ready(*lane);

@@ -46,6 +46,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   /// Appends finished answers to `out` in the order of the commands, and sends further requests.
   /// Returns true once all commands are answered.
   [[nodiscard]] bool advance(Bytes& out);
+  /// Returns true if a write has failed at the owners, or was held back behind such a failure.
+  [[nodiscard]] bool has_failed_write() const;
   [[nodiscard]] std::size_t held_bytes() const;
   /// Returns how many keys have fitted into one reply on this connection.
   [[nodiscard]] std::size_t proven_keys() const;

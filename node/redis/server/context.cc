@@ -16,6 +16,8 @@ constexpr BytesView still_loading =
     "LOADING this node has yet to find out how the keys of the database are laid out; if this "
     "does not end, see cluster-admin status";
 
+constexpr BytesView outcome_in_doubt = "ERR the command may or may not have been executed: ";
+
 Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layout) {
   return {.bucket = bucket.id,
           .is_linearizable = bucket.is_linearizable(),
@@ -125,11 +127,18 @@ Bytes error_reply(BytesView text) {
   return reply.take();
 }
 
+bool is_outage(BytesView reply) {
+  if (!reply.starts_with('-')) return false;
+  reply.remove_prefix(1);
+  return reply.starts_with("CLUSTERDOWN") || reply.starts_with("TRYAGAIN") ||
+         reply.starts_with("LOADING") || reply.starts_with(outcome_in_doubt);
+}
+
 Bytes error_reply(const Error& error) {
   // Redis Cluster clients retry a command after CLUSTERDOWN or TRYAGAIN, so use these errors only
   // if the command certainly had no effect.
   if (executed(error.code) == Executed::unknown) {
-    return error_reply("ERR the command may or may not have been executed: " + error.message);
+    return error_reply(Bytes(outcome_in_doubt) + error.message);
   }
   if (is_bucket_full(error)) {
     return error_reply("OOM command not allowed when used memory > 'maxmemory': " + error.message);

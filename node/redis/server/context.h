@@ -193,7 +193,13 @@ struct Context {
 /// These functions encode an error in RESP.
 [[nodiscard]] Bytes error_reply(BytesView text);
 [[nodiscard]] Bytes error_reply(const Error& error);
+/// Returns true if a reply has one of the codes which say that the cluster could not serve a
+/// command. The reply must not come from a script, which may return any code.
+[[nodiscard]] bool is_outage(BytesView reply);
 
+inline constexpr BytesView behind_failure =
+    "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
+    "owners";
 inline constexpr BytesView ok_reply = "+OK\r\n";
 inline constexpr BytesView wrong_user =
     "WRONGPASS invalid username-password pair or user is disabled.";

@@ -73,6 +73,7 @@ std::optional<Bytes> take_inline_word(BytesView& line) {
 void Reader::feed(BytesView bytes) {
   if (begin_ >= waiting_bytes()) buffer_.erase(0, std::exchange(begin_, 0));
   buffer_ += bytes;
+  received_bytes_ += bytes.size();
 }
 
 std::expected<std::span<const BytesView>, Bytes> Reader::peek() {

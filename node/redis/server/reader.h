@@ -1,12 +1,15 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/redis_limits.h"
 
 namespace coterie::redis {
 
@@ -23,6 +26,9 @@ class Reader {
   /// Removes the command that peek() has returned.
   void pop();
 
+  [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
+  /// Returns how many of the received bytes lie before the next command.
+  [[nodiscard]] std::uint64_t position() const { return received_bytes_ - waiting_bytes(); }
   [[nodiscard]] std::size_t waiting_bytes() const { return buffer_.size() - begin_; }
   [[nodiscard]] std::size_t held_bytes() const {
     return buffer_.size() + places_.size() * sizeof(Place);
@@ -44,12 +50,61 @@ class Reader {
   void release_memory();
 
   Bytes buffer_;
+  std::uint64_t received_bytes_ = 0;
   std::size_t begin_ = 0;  // where the next command begins in buffer_
   std::size_t read_ = 0;   // how many bytes of the next command have been parsed
   std::size_t count_ = 0;  // the number of words declared in the command's array header
   Progress progress_ = false;
   std::vector<Place> places_;
   std::vector<BytesView> words_;
+};
+
+/// Holds back the commands that a client has sent behind a failed write.
+///
+/// The protocol does not mark the end of a pipeline. But a client cannot react to an error that it
+/// has not got. So the pipeline is all input that arrives before the error leaves. If the input is
+/// still streaming in, the error waits for a pause. Positions count the bytes of the whole input.
+class PipelineStop {
+ public:
+  /// The input has paused if less than `piece_bytes` arrive in `pause_time`. Libraries write long
+  /// pipelines in pieces of at least 4 KiB.
+  static constexpr std::uint64_t piece_bytes = 1024;
+  static constexpr auto pause_time = std::chrono::milliseconds(100);
+  static constexpr unsigned most_waits = 20;
+
+  /// Says that all input up to `received` is answered.
+  void note_idle(std::uint64_t received) { seen_ = received; }
+  void begin_command(std::uint64_t position) { is_held_ = position < end_; }
+  /// Returns true if the current command lies behind a failed write.
+  [[nodiscard]] bool is_held() const { return is_held_; }
+
+  /// Says that the current command has failed to write.
+  void note_failure() { is_collecting_ = is_collecting_ || !is_held_; }
+  /// Returns true while the end of the pipeline is unknown. No reply may leave then.
+  [[nodiscard]] bool is_collecting() const { return is_collecting_; }
+  /// Call this while is_collecting(). If it returns true, call it again after `pause_time`.
+  [[nodiscard]] bool must_wait(std::uint64_t received, std::uint64_t waiting_bytes) {
+    const bool streams = received - std::exchange(seen_, received) >= piece_bytes;
+    if (streams && ++waits_ <= most_waits && waiting_bytes < limits::redis_command_bytes)
+      return true;
+    is_collecting_ = false;
+    is_endless_ = streams;
+    waits_ = 0;
+    end_ = received;
+    return false;
+  }
+  /// Returns true if the connection must end at this position, because the input has not paused.
+  [[nodiscard]] bool ends_connection(std::uint64_t position) const {
+    return is_endless_ && position >= end_;
+  }
+
+ private:
+  std::uint64_t seen_ = 0;
+  std::uint64_t end_ = 0;
+  unsigned waits_ = 0;
+  bool is_held_ = false;
+  bool is_collecting_ = false;
+  bool is_endless_ = false;
 };
 
 }  // namespace coterie::redis

@@ -188,7 +188,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     step = session.step();
   }
   if (step == Step::needs_input && withhold_error(session.output())) step = Step::ended;
-  if (!keeps_gathering(connection, step)) flush(id, session);
+  if (!session.withholds_output() && !keeps_gathering(connection, step)) flush(id, session);
   if (step == Step::ended) return close_connection(id, connection);
   if (!without_user_.empty() && !session.must_log_in()) without_user_.erase(id);
   const std::size_t waiting = session.input().waiting_bytes();
@@ -198,7 +198,8 @@ void Server::run_session(ConnectionId id, Connection& connection) {
   if (step != Step::blocked && !has_room_to_read(id, session))
     return streams_.set_reading(id, false);
   // Keep reading from a blocked client, because only a read shows that it has disconnected.
-  streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked);
+  streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked ||
+                               session.withholds_output());
   connection.is_within_command = step == Step::needs_input && waiting > 0;
   if (connection.is_within_command) silence_alarm_.set(context_.clock.now() + silence_look);
 }

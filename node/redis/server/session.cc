@@ -51,6 +51,12 @@ bool uses_database(const Command& command) {
   return takes_keys(command) || command.has_any(readonly | write | awaits_database);
 }
 
+/// The commands on the state of the connection still run behind a failed write, because libraries
+/// rely on that state.
+bool stops_behind_failure(const Command& command) {
+  return command.run != nullptr || command.has_any(write | manages_scripts);
+}
+
 }  // namespace
 
 Session::Session(const Parts& parts, Caller caller)
@@ -83,6 +89,7 @@ Session::Step Session::step() {
     if (caller_.is_muted) output_.resize(before);
     if (!has_ended) return Step::busy;
     proven_keys_ = batch_->proven_keys();
+    if (batch_->has_failed_write()) note_failed_write();
     batch_.reset();
     return Step::advanced;
   }
@@ -90,10 +97,29 @@ Session::Step Session::step() {
     continue_exec();
     return Step::advanced;
   }
+  if (waits_for_pipeline_end()) return Step::busy;
   if (std::exchange(is_tracked_, false)) {
     parts_.context.tracker->end_command(caller_, is_in(Transaction::Phase::queueing));
   }
-  return is_stopping_ ? Step::ended : begin_next();
+  return is_stopping_ || pipeline_stop_.ends_connection(input_.position()) ? Step::ended
+                                                                           : begin_next();
+}
+
+void Session::note_failed_write() {
+  if (!parts_.context.config.redis.ordered_pipelines) return;
+  const auto database = parts_.context.database(caller_.database);
+  if (!database || database->may_spread || database->is_atomic || database->is_merging) {
+    pipeline_stop_.note_failure();
+  }
+}
+
+bool Session::waits_for_pipeline_end() {
+  if (!pipeline_stop_.is_collecting() ||
+      !pipeline_stop_.must_wait(input_.received_bytes(), input_.waiting_bytes())) {
+    return false;
+  }
+  parts_.context.timers.start(PipelineStop::pause_time, [done = await()]() mutable { done({}); });
+  return true;
 }
 
 Session::Step Session::begin_next() {
@@ -108,10 +134,12 @@ Session::Step Session::begin_next() {
       answer(error_reply("NOAUTH Authentication required before a command of this size."));
       return Step::ended;
     }
+    if (input_.waiting_bytes() == 0) pipeline_stop_.note_idle(input_.received_bytes());
     return has_input_ended_ ? Step::ended : Step::needs_input;
   }
   if (waits_for_database(*words) || waits_for_extension(*words)) return Step::busy;
   if (access_ != nullptr && !may_take_command()) return Step::ended;
+  pipeline_stop_.begin_command(input_.position());
   pop_command();
   dispatch(*words);
   return Step::advanced;
@@ -227,6 +255,10 @@ void Session::dispatch(Words words) {
   if (is_in(Transaction::Phase::queueing) && is_refused_in_multi(*command, words)) {
     return reject(command, "ERR Command not allowed inside a transaction");
   }
+  if (pipeline_stop_.is_held() && stops_behind_failure(*command)) {
+    return reject(command, behind_failure);
+  }
+  is_writing_ = command->has_any(write | manages_scripts) || control == Control::exec;
   stopwatch_.begin(*command, words);
   caller_.has_used_data = caller_.has_used_data || uses_database(*command);
   if (run_in_transaction(*command, words)) return;
@@ -347,6 +379,8 @@ void Session::extend_transaction(const Command& command, Words words) {
   caller_.queued = control == Control::multi ? 0 : caller_.queued + 1;
   if (control == Control::multi) {
     transaction_->begin();
+    // The commands of this transaction may arrive after the error has left.
+    if (pipeline_stop_.is_held()) (void)transaction_->refuse(behind_failure);
     return answer(Bytes(ok_reply));
   }
   const auto database = selected_database();
@@ -358,10 +392,11 @@ void Session::extend_transaction(const Command& command, Words words) {
   }
   if (control == Control::watch) return transaction_->watch(*database, command, words, await());
   if (control == Control::exec) return transaction_->execute(*database, caller_.version, await());
+  if (const auto why = transaction_->refusal_of_order(command)) return refuse(*why);
   if (!may_be_rewritten(command) || database->is_merging) {
     return answer(transaction_->queue(*database, command, words));
   }
-  const auto changed = rewritten(command, words);
+  const auto changed = rewritten(command, transaction_->with_loaded_script(words));
   answer(changed ? transaction_->queue(*database, *find_command(changed->front()), *changed)
                  : transaction_->queue_failed(changed.error()));
 }
@@ -401,6 +436,7 @@ Done Session::await() {
 }
 
 void Session::answer(Bytes bytes) {
+  if (is_writing_ && is_outage(bytes)) note_failed_write();
   if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
   stopwatch_.end(bytes);
   if (caller_.is_muted && !confirms_subscription(caller_, bytes)) return;

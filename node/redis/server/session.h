@@ -38,6 +38,8 @@ class Session : public std::enable_shared_from_this<Session> {
   /// The bytes to send to the client. The buffer never ends in the middle of a reply, so a pub/sub
   /// message can be appended at any time.
   [[nodiscard]] Bytes& output() { return output_; }
+  /// Returns true while the output must stay here, and all input must be read (PipelineStop).
+  [[nodiscard]] bool withholds_output() const { return pipeline_stop_.is_collecting(); }
   [[nodiscard]] std::size_t held_bytes() const;
   /// Describes the connection. `unsent_bytes` is the size of the replies that its socket queues.
   [[nodiscard]] ClientState state(std::size_t unsent_bytes) const;
@@ -71,6 +73,10 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool waits_for_database(Words words);
   /// Pauses the session while the extensions read what the command needs.
   [[nodiscard]] bool waits_for_extension(Words words);
+  /// Holds back the rest of the pipeline, if the selected database promises its order.
+  void note_failed_write();
+  /// Pauses the session while the rest of a failed pipeline arrives.
+  [[nodiscard]] bool waits_for_pipeline_end();
   /// Applies the settings that earlier commands have made for this one. It is null if it is
   /// invalid.
   void apply_settings(const Command* command);
@@ -112,6 +118,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<Access> access_;
   Stopwatch stopwatch_;
   Reader input_;
+  PipelineStop pipeline_stop_;
   Bytes output_;
   std::shared_ptr<Batch> batch_;
   std::size_t proven_keys_ = 1;  // of the last batch
@@ -120,6 +127,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool runs_alone_ =
       false;  // true if a setting applies to the running command, but not to the next
   bool is_tracked_ = false;  // true if the Tracker waits for the end of the running command
+  bool is_writing_ = false;  // true if the running command may change data or the catalog
   bool is_awaiting_ = false;
   bool is_in_acl_ = false;  // true while an ACL command is in progress
   // The deadline of the ACL command or login that is in progress, if any.

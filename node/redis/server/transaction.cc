@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/text/text.h"
+#include "node/redis/lua/script.h"
 #include "node/redis/merging/refusals.h"
 #include "node/redis/server/eventual.h"
 #include "node/redis/server/merging_requests.h"
@@ -22,7 +24,57 @@ Bytes transaction_too_large() {
   return "ERR a transaction may have " + std::to_string(limits::redis_command_bytes) + " bytes";
 }
 
+/// Returns false for PUBLISH and the like, which the connection can execute as well as an owner.
+bool needs_keys(const Command& command) {
+  return command.run != nullptr &&
+         (takes_keys(command) || command.has_any(readonly | write | scripted));
+}
+
 }  // namespace
+
+std::optional<Bytes> Transaction::refusal_of_order(const Command& command) const {
+  BytesView earlier;
+  if (late_.keys && needs_keys(command)) {
+    earlier = "FLUSHALL";
+  } else if (late_.events && needs_keys(command) && may_write(command)) {
+    earlier = "CONFIG SET";
+  } else if (late_.functions && command.name.starts_with("fcall")) {
+    earlier = "FUNCTION";
+  } else if (late_.forgets_scripts && command.name.starts_with("evalsha")) {
+    earlier = "SCRIPT FLUSH";
+  } else {
+    return std::nullopt;
+  }
+  return "ERR in a transaction, '" + Bytes(command.name) + "' cannot follow " + Bytes(earlier) +
+         ", which would run after it; send " + Bytes(earlier) + " before MULTI";
+}
+
+std::vector<BytesView> Transaction::with_loaded_script(Words words) const {
+  std::vector<BytesView> out(words.begin(), words.end());
+  const bool only_reads = is_word(words[0], "evalsha_ro");
+  if (!only_reads && !is_word(words[0], "evalsha")) return out;
+  const auto found = late_.loaded_scripts.find(lower_case(words[1]));
+  if (found == late_.loaded_scripts.end() || !failure_.empty()) return out;
+  ByteReader reader(queued_[found->second].command);
+  out[0] = only_reads ? "eval_ro" : "eval";
+  out[1] = read_command(reader)[2];
+  return out;
+}
+
+void Transaction::note_late(const Command& command, Words words) {
+  if (!failure_.empty()) return;
+  if (command.name == "flushall") {
+    late_.keys = true;
+  } else if (command.name == "config" && words.size() > 2 && is_word(words[1], "set")) {
+    late_.events = late_.events || is_word(words[2], "notify-keyspace-events");
+  } else if (command.name == "function") {
+    late_.functions = late_.functions || changes_functions(words);
+  } else if (command.name == "script" && is_word(words[1], "flush")) {
+    late_.forgets_scripts = true;
+  } else if (command.name == "script" && is_word(words[1], "load") && words.size() == 3) {
+    late_.loaded_scripts[lua::sha1_hex(words[2])] = queued_.size();
+  }
+}
 
 bool Transaction::join(const Database& database, const Route& route) {
   if (route.is_spread && !database.may_spread) return false;
@@ -82,13 +134,14 @@ Bytes Transaction::queue(const Database& database, const Command& command, Words
     return refuse("ERR Command not allowed inside a transaction");
   }
   if (command.control == Control::unwatch) return add({.reply = Bytes(ok_reply)});
-  Queued queued{.is_on_data = command.run != nullptr};
-  if (queued.is_on_data && database.is_merging) {
-    // The connection can run the commands that use no key, such as PUBLISH.
-    queued.is_on_data = takes_keys(command) || command.has_any(readonly | write | scripted);
-    const auto why = queued.is_on_data ? join_merging(database, command, words) : std::nullopt;
-    if (why) return refuse(*why);
-  } else if (queued.is_on_data) {
+  // A message behind FLUSHALL must leave after the flush.
+  Queued queued{.is_on_data = database.is_merging || late_.keys ? needs_keys(command)
+                                                                : command.run != nullptr};
+  if (!queued.is_on_data) {
+    note_late(command, words);
+  } else if (database.is_merging) {
+    if (const auto why = join_merging(database, command, words)) return refuse(*why);
+  } else {
     if (!database.is_linearizable)
       return refuse(needs_linearizable("multi").append(plain_pipeline_hint));
     if (failure_.empty() && !join(database, route_of(database, command, words))) {

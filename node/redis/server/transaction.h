@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -10,7 +11,7 @@ namespace coterie::redis {
 
 /// One Redis transaction, from the first WATCH or MULTI to the answer to EXEC. The commands that
 /// access data run atomically in one request. The connection executes the others, such as PUBLISH,
-/// afterwards.
+/// afterwards. So a command on data is refused if it depends on an earlier one of those.
 class Transaction : public std::enable_shared_from_this<Transaction> {
  public:
   enum class Phase : std::uint8_t { watching, queueing, executing };
@@ -22,6 +23,11 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Executes WATCH. Calls `done` exactly once, during this call or after it.
   void watch(const Database& database, const Command& command, Words words, Done done);
   void begin() { phase_ = Phase::queueing; }
+  /// Returns an error if the command would run before a queued one on which it depends.
+  [[nodiscard]] std::optional<Bytes> refusal_of_order(const Command& command) const;
+  /// Turns EVALSHA into EVAL if a queued SCRIPT LOAD has the script. The result points into `words`
+  /// and into this object, until the next command is queued.
+  [[nodiscard]] std::vector<BytesView> with_loaded_script(Words words) const;
   /// Adds a copy of the command to the transaction, and returns the answer: QUEUED or an error.
   [[nodiscard]] Bytes queue(const Database& database, const Command& command, Words words);
   /// Queues a command that is already known to fail with `error`.
@@ -47,11 +53,22 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
     Bytes reply = {};
   };
 
+  /// What the queued commands will change only after the commands on data have run.
+  struct LateChanges {
+    bool keys = false;
+    bool events = false;
+    bool functions = false;
+    bool forgets_scripts = false;
+    std::map<Bytes, std::size_t> loaded_scripts;  // from a hash to the index of its SCRIPT LOAD
+  };
+
   /// Returns false if the keys of `route` cannot be used together with the earlier keys.
   [[nodiscard]] bool join(const Database& database, const Route& route);
   /// Returns an error if a merging database cannot run the command together with the earlier ones.
   [[nodiscard]] std::optional<Bytes> join_merging(const Database& database, const Command& command,
                                                   Words words);
+  /// Call this before a command that the connection will execute is added.
+  void note_late(const Command& command, Words words);
   [[nodiscard]] Bytes add(Queued queued);
   void on_executed(BucketId bucket, const Result<Answer>& answer);
 
@@ -62,6 +79,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   // The keys named by WATCH, each with the revision that it had at that time.
   std::vector<std::pair<Bytes, std::uint64_t>> watched_;
   std::vector<Queued> queued_;
+  LateChanges late_;
   std::size_t next_ = 0;  // all commands before this index have a reply
   std::size_t bytes_ = 0;
   bool only_reads_ = true;

@@ -84,6 +84,66 @@ TEST_CASE("a long pipeline does not wait for absent owners again and again") {
   CHECK(rig("INCR 499\n") == ":1 ");
 }
 
+TEST_CASE("nothing runs behind a failed write of an ordered pipeline") {
+  for (const ErrorCode code :
+       {ErrorCode::unavailable, ErrorCode::unknown_outcome, ErrorCode::expired}) {
+    for (const char* first : {"SET a 1\n", "MULTI\nSET a 1\nEXEC\n"}) {
+      CAPTURE(first);
+      Rig rig;
+      CHECK(rig("SELECT 1\n") == "+OK ");
+      rig.write(first + Bytes("SET b 1\nPING\nSET c 1\nMULTI\nSET d 1\n"));
+      rig.write("EXEC\nPUBLISH news 1\nBLPOP e 0\nMULTI\nSET f");
+      rig.requests->fail_one(code);
+      const Bytes replies = rig("");
+      CHECK((replies.contains("+PONG -CLUSTERDOWN") && replies.contains("-EXECABORT")));
+      CHECK(rig(" 1\nSET g 1\nEXEC\n").contains("-EXECABORT"));
+      CHECK(rig.requests->sent == 1);
+      CHECK(rig("SET h 1\nEXISTS b c d f g h\n") == "+OK :1 ");
+    }
+  }
+}
+
+TEST_CASE("a pipeline goes on behind a failed read, and behind a command's own error") {
+  Rig rig;
+  rig.write("SELECT 1\nGET a\nPING\nSET b x\nPING\nINCR b\nPING\nSET c 1\n");
+  rig.requests->fail_one(ErrorCode::unavailable);
+  CHECK(rig("").ends_with("out of range +PONG +OK "));
+}
+
+TEST_CASE("the error of a write waits for the end of a long pipeline") {
+  const Bytes piece = "PING\n" + repeated("INCR b\n", 600);
+  for (const bool pauses : {true, false}) {
+    CAPTURE(pauses);
+    Rig rig;
+    CHECK(rig("SELECT 1\n") == "+OK ");
+    rig.write("SET a 1\n" + piece);
+    rig.requests->fail_one(ErrorCode::unavailable);
+    for (unsigned i = 0; i < (pauses ? 3 : redis::PipelineStop::most_waits); ++i) {
+      CHECK(rig("").empty());
+      rig.write(piece);
+      rig.timers.advance(redis::PipelineStop::pause_time);
+    }
+    rig.timers.advance(1s);
+    CHECK(rig("").ends_with("failed at the owners "));
+    CHECK(rig.clients[1].is_closed != pauses);
+    CHECK(rig("SELECT 1\nINCR b\n", 2) == "+OK :1 ");
+    if (pauses) CHECK(rig("INCR b\n") == ":2 ");
+  }
+}
+
+TEST_CASE("a transaction refuses a command that would overtake one on which it depends") {
+  for (const char* commands :
+       {"FLUSHALL\nSET b 1\n", "FLUSHALL\nGET a\n", "FLUSHALL\nEVAL 'return 1' 0\n",
+        "FUNCTION FLUSH\nFCALL f 0\n", "SCRIPT FLUSH\nEVALSHA 123 0\n",
+        "CONFIG SET notify-keyspace-events KEA\nDEL a\n"}) {
+    CAPTURE(commands);
+    Rig rig;
+    const Bytes replies = rig("SELECT 1\nMULTI\nSET a 1\n" + Bytes(commands) + "EXEC\n");
+    CHECK((replies.contains("before MULTI") && replies.contains("-EXECABORT")));
+    CHECK(rig.requests->sent == 0);
+  }
+}
+
 TEST_CASE("a transaction answers each command in its place") {
   Rig rig;
   CHECK(rig("MULTI\nINCR a\nPING\nBLPOP {a}b 0\nUNWATCH\nINCR a\nEXEC\n")
