@@ -195,6 +195,31 @@ class Healthy(Served):
         self.assertEqual([listener.read_response() for _ in "123"],
                          [["smessage", "news", number] for number in "123"])
 
+    def test_nobody_publishes_on_the_channels_of_sentinel(self):
+        listener, client = self.listener(1, "*"), self.client()
+        for channel in ("+switch-master", "-sdown", "+slave-reconf-done", "__sentinel__:hello"):
+            for verb in ("PUBLISH", "SPUBLISH"):
+                for send in (lambda *words: client.execute_command(*words),
+                             lambda *words: client.eval("redis.call(unpack(ARGV))", 0, *words),
+                             lambda *words: client.pipeline().execute_command(*words).execute()):
+                    self.assertRaisesRegex(redis.ResponseError, "Sentinel", send, verb, channel, 1)
+        client.publish("+4930123", "a phone number")
+        self.assertEqual(self.heard(listener), "a phone number")
+
+    def test_a_transaction_keeps_the_order_of_its_commands(self):
+        for client in (self.client(), self.client(db=ATOMIC)):
+            client.set("old", 1)
+            with self.assertRaisesRegex(redis.ResponseError, "before MULTI"):
+                client.pipeline().flushall().set("seed", 1).execute()
+            self.assertEqual(client.keys(), ["old"])
+            text = "redis.call('set','b',1) redis.call('del','old') return redis.call('keys','*')"
+            sha = client.script_load(text)
+            client.script_flush()
+            *_, keys = client.pipeline().script_load(text).set("a", 1).evalsha(sha, 0).execute()
+            self.assertEqual(sorted(keys), ["a", "b"])
+            client.pipeline().set("c", 1).flushall().publish("news", "flushed").execute()
+            self.assertEqual(client.keys(), [])
+
     def test_every_node_calls_the_latest_function(self):
         clients = [self.client(i // 2, (PLAIN, ATOMIC)[i % 2]) for i in range(6)]
         for number, loader in enumerate(clients):

@@ -2,6 +2,7 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/formats/sentinel_channels.h"
 
 namespace coterie::redis {
 namespace {
@@ -10,6 +11,7 @@ namespace {
 /// the script or transaction commits, so the reply cannot report the number of receivers.
 template <Notice::Kind kind>
 void publish_later(Invocation& call) {
+  if (is_sentinel_channel(call.words[1])) return call.fail(reserved_for_sentinel);
   Bytes& all = call.effects->published;
   const std::size_t bytes = all.size() - call.effects->event_bytes;
   if (bytes + call.words[1].size() + call.words[2].size() > limits::redis_published_bytes) {

@@ -6,6 +6,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
+#include "node/redis/formats/sentinel_channels.h"
 
 namespace coterie::redis {
 namespace {
@@ -98,7 +99,9 @@ bool Channels::execute(const Command& command, Words words, Caller& caller, Done
   if ((command.flags & pubsub) == 0) return false;
   Book& plain = command.name.starts_with('p') ? patterns_ : channels_;
   Book& book = is_for_shard_channels(command.name) ? shard_channels_ : plain;
-  if (command.name == "publish") {
+  if (command.name.ends_with("publish") && is_sentinel_channel(words[1])) {
+    done(error_reply(reserved_for_sentinel));
+  } else if (command.name == "publish") {
     ask(Broadcasts::Topic::publish, words.subspan(1), done);
   } else if (command.name == "spublish") {
     ask(Broadcasts::Topic::shard_publish, words.subspan(1), done);
@@ -183,6 +186,9 @@ void Channels::ask(Broadcasts::Topic topic, Words words, Done& done) {
 void Channels::hear(const Broadcasts::Message& message, Broadcasts::Counts& counts) {
   using Topic = Broadcasts::Topic;
   const auto& [topic, words] = message;
+  const bool is_message = topic == Topic::publish || topic == Topic::shard_publish;
+  // Nodes of earlier releases pass such messages on.
+  if (is_message && !words.empty() && is_sentinel_channel(words[0])) return;
   if (topic == Topic::publish && words.size() == 2) {
     if (const std::size_t count = deliver(words[0], words[1]); count > 0) counts.add("", count);
   } else if (topic == Topic::shard_publish && words.size() == 2) {
