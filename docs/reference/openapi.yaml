@@ -40,6 +40,7 @@ paths:
         "200":
           description: The key has one value. The content type tells the two forms apart.
           headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Timestamp: {description: Of a raw value in an eventual bucket., schema: {$ref: "#/components/schemas/Int64"}}
             Coterie-Expires-Ms: {description: Of a raw value that expires., schema: {type: string, pattern: "^[0-9]+$"}}
@@ -52,6 +53,7 @@ paths:
         "300":
           description: The key has siblings. Merge them, and put the result with this context.
           headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
             Coterie-Context: {$ref: "#/components/headers/Context"}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -60,6 +62,7 @@ paths:
         "404":
           description: The key has no value (`not_found`, with a context for the next put), or the bucket does not exist (`unknown_bucket`).
           headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
             Coterie-Context: {schema: {$ref: "#/components/schemas/Context"}}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -145,6 +148,8 @@ paths:
       responses:
         "200":
           description: A page. It may be short or empty although more follow.
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Page"}}
         default: {$ref: "#/components/responses/Failure"}
@@ -175,6 +180,8 @@ paths:
       responses:
         "200":
           description: One result for each request, in their order.
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
           content:
             application/json:
               schema:
@@ -197,6 +204,8 @@ paths:
       responses:
         "200":
           description: All steps were applied, or a condition did not hold and none was.
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Applied"}}
         default: {$ref: "#/components/responses/Failure"}
@@ -383,6 +392,7 @@ components:
     Context: {required: true, schema: {$ref: "#/components/schemas/Context"}}
     ETag: {description: "In a linearizable bucket, the record's revision in quotes.", schema: {type: string, pattern: '^"[0-9]+"$'}}
     Weak: {description: Present if fewer owners took part than the bucket asks for., schema: {const: "true"}}
+    Warning: {description: "Present in a linearizable Redis database, whose keys this port does not serve. A text for people.", schema: {type: string}}
     StandIns: {description: Present if other nodes stood in for owners., schema: {type: string, pattern: "^[0-9]+$"}}
 
   responses:
@@ -390,6 +400,7 @@ components:
       description: The write is acknowledged.
       headers:
         Coterie-Context: {$ref: "#/components/headers/Context"}
+        Coterie-Warning: {$ref: "#/components/headers/Warning"}
         Coterie-Siblings: {required: true, description: How many values the key has now., schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Weak: {$ref: "#/components/headers/Weak"}
         Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
@@ -435,6 +446,8 @@ components:
         | 504 | `unknown_outcome`: the write may have been executed |
         | 507 | `read_only`, `hints_full`, `refused` (the bucket is at its size limit) |
         | 500 | any other |
+      headers:
+        Coterie-Warning: {$ref: "#/components/headers/Warning"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Failure"}}
 
@@ -751,6 +764,7 @@ components:
         kind: {enum: [eventual, linearizable]}
         resolver: {enum: [siblings, lww, merge], description: Of an eventual bucket.}
         feed: {type: boolean}
+        redis_database: {type: integer, description: Present if Redis clients can select the bucket.}
     Node:
       type: object
       required: [id, self, state, site, address]

@@ -173,8 +173,24 @@ Bytes Exchange::head(std::string_view content_type) {
   return out;
 }
 
+std::string Exchange::warning() const {
+  if (bucket_ == nullptr || !bucket_->redis_database || !bucket_->is_linearizable() ||
+      !is_offered(*bucket_) || !route_->uses_records() || !guard_.sees(*bucket_)) {
+    return {};
+  }
+  return "the bucket " + bucket_->name + " is the Redis database " +
+         std::to_string(*bucket_->redis_database) +
+         ", but this request works on plain records, which Redis clients do not see; for Redis "
+         "keys, use the Redis port";
+}
+
 void Exchange::respond(int status, std::string_view lines, BytesView body) {
   if (lifeline_.is_cut()) return;
+  Bytes with_warning;
+  if (const std::string text = warning(); !text.empty()) {
+    with_warning.append(lines).append("Coterie-Warning: ").append(text).append("\r\n");
+    lines = with_warning;
+  }
   connection_.begin_answer(status, lines, request_.method == "HEAD" ? BytesView() : body,
                            body.size());
   end();

@@ -53,6 +53,8 @@ class Exchange {
   [[nodiscard]] const Bucket& bucket() const { return *bucket_; }
   [[nodiscard]] const Lifeline& lifeline() const { return lifeline_; }
   [[nodiscard]] bool is_hurried() const { return is_hurried_; }
+  /// Returns the text of the header Coterie-Warning, which respond() adds, or an empty text.
+  [[nodiscard]] std::string warning() const;
 
   /// Returns true if the result is good. Otherwise it answers with the error.
   template <class T>

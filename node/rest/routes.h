@@ -20,6 +20,10 @@ struct Route {
   bool is_public = false;  ///< true if it needs no log-in, and takes any host name
 
   [[nodiscard]] bool has_bucket() const { return path.starts_with("/v1/buckets/"); }
+  /// Returns true if the route reads or writes plain records. A feed also shows Redis keys.
+  [[nodiscard]] bool uses_records() const {
+    return path.contains("/keys") || path.ends_with("/batch") || path.ends_with("/transaction");
+  }
 };
 
 /// Returns null if there is no such route. HEAD finds the route of GET.

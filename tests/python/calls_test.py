@@ -46,6 +46,12 @@ class Blocking(unittest.TestCase):
         for value in values:
             self.plain.put(self.key, value, context=context, **options)
 
+    def test_calls_on_a_redis_database_warn(self):
+        bucket = self.client.bucket("redis")
+        for call in (bucket.get, lambda key: bucket.put(key, "plain"), bucket.delete):
+            with self.assertWarnsRegex(coterie.CoterieWarning, "Redis database 0"):
+                call(self.key)
+
     def test_values_are_written_read_and_deleted(self):
         for bucket in (self.plain, self.locks, self.merging):
             absent = bucket.get(self.key)

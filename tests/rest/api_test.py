@@ -4,6 +4,7 @@ import base64
 import concurrent.futures
 import http.client
 import json
+import pathlib
 import re
 import socket
 import sys
@@ -46,6 +47,38 @@ class Api(WithCluster):
             pattern = re.escape(shown.replace("\n    ", "")).replace(r"\.\.\.", ".*")
             self.assertEqual(code, 0, errors)
             self.assertRegex(out.replace("\n", ""), f"^{pattern}$", command)
+
+    def test_the_limit_of_a_value_holds_in_linearizable_buckets(self):
+        most = "v" * (1 << 20)
+        put = {"op": "put", "key": self.key, "value": most}
+        append = {"op": "append", "key": self.key, "value": "v"}
+        other = {"op": "put", "key": self.key + " 2", "value": "v"}
+        self.gives(200, self.http.transact(put | {"value": most[1:]}, append))
+        for steps in ([put | {"value": most + "v"}], [append]):
+            self.gives("too_large", self.http.transact(*steps), "limits.value_bytes")
+            self.gives("too_large", self.http.transact(other, *steps), "limits.value_bytes")
+        self.gives("not_found", self.http.get("ordered", other["key"]))
+        path = pathlib.Path(self.cluster.directory, "large.tsv")
+        path.write_text(f"{self.key}\t{most}v\n")
+        code, out, errors = run([COTERIE, "import", "-b", "ordered", "--overwrite", str(path),
+                                 *self.cluster.seeds()])
+        self.assertNotEqual(code, 0)
+        self.assertIn("limits.value_bytes", out + errors)
+        self.assertEqual(len(self.http.get("ordered", self.key).body), len(most))
+
+    def test_answers_from_a_redis_database_say_so(self):
+        self.cluster.create("cache", "--kind", "linearizable", "--redis-database", "3")
+        self.assertEqual(self.http.send("GET", "/v1/buckets/cache").json["redis_database"], 3)
+        read = {"key": self.key}
+        for answer in (self.gives("not_found", self.http.get("cache", self.key), "Redis"),
+                       self.gives(204, self.http.put("cache", self.key, "v")),
+                       self.http.get("cache", self.key), self.http.delete("cache", self.key),
+                       self.http.transact(read | {"op": "read"}, bucket="cache"),
+                       self.http.send("POST", "/v1/buckets/cache/batch",
+                                      {"requests": [read | {"op": "get"}]}),
+                       self.http.send("GET", "/v1/buckets/cache/keys")):
+            self.assertIn("Redis database 3", answer.headers["Coterie-Warning"])
+        self.assertNotIn("Coterie-Warning", self.http.get("ordered", self.key).headers)
 
     def test_a_write_without_a_context_replaces_what_is_there(self):
         other = self.client(1)

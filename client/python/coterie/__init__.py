@@ -11,8 +11,8 @@ AsyncClient has the same calls for asyncio.
 from .blocking import Bucket, Client, Lock
 from .bucket import AsyncBucket
 from .client import AsyncClient
-from .errors import (AccessDenied, ConditionFailed, Error, InvalidArgument, LockLost,
-                     TooManySiblings, Unavailable, UnknownOutcome, WrongType)
+from .errors import (AccessDenied, ConditionFailed, CoterieWarning, Error, InvalidArgument,
+                     LockLost, TooManySiblings, Unavailable, UnknownOutcome, WrongType)
 from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
@@ -21,8 +21,8 @@ from .transactions import Applied, Found, Step
 
 __all__ = [
     "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "Bucket", "ChangePage",
-    "Changed", "Client", "Complete", "ConditionFailed", "DELETE", "Deletion", "Error", "Event",
-    "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost", "Operation", "Record",
-    "RecordChanged", "Request", "Resolver", "Step", "TooManySiblings", "Unavailable",
-    "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
+    "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE", "Deletion",
+    "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost",
+    "Operation", "Record", "RecordChanged", "Request", "Resolver", "Step", "TooManySiblings",
+    "Unavailable", "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
 ]

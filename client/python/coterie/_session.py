@@ -9,6 +9,7 @@ import random
 import ssl
 import time
 import urllib.parse
+import warnings
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -17,7 +18,8 @@ import httpx
 
 from ._io import Body, Io, now
 from ._nodes import Nodes
-from .errors import AccessDenied, Error, Unavailable, UnknownOutcome, error_from, unavailable
+from .errors import (AccessDenied, CoterieWarning, Error, Unavailable, UnknownOutcome, error_from,
+                     unavailable)
 
 #: The seconds that a node has to accept a connection, or to answer a call that may be repeated.
 #: They double whenever a node has used them up.
@@ -129,7 +131,10 @@ class Session:
             attempts = Attempts(timeout + call.waits, call.patience)
             while True:
                 try:
-                    return await self._attempt(await self._choose(call, attempts), call, attempts)
+                    answer = await self._attempt(await self._choose(call, attempts), call, attempts)
+                    if "Coterie-Warning" in answer.headers:
+                        warnings.warn(answer.headers["Coterie-Warning"], CoterieWarning)
+                    return answer
                 except Error as error:
                     pause = attempts.next_pause(error) if error.retryable else None
                     if pause is None:

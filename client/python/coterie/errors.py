@@ -27,6 +27,10 @@ class Error(Exception):
         return f"{self.code}: {self.message}"
 
 
+class CoterieWarning(UserWarning):
+    """A node has served a call, but says that the call may not do what the program means."""
+
+
 class UnknownOutcome(Error):
     """The write may have been executed, or may be executed later."""
 

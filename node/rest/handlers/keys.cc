@@ -20,7 +20,11 @@ void answer_read(Exchange& exchange, const RecordState& state) {
   if (state.values.empty()) {
     Bytes lines;
     append_state_headers(lines, state);
-    return exchange.refuse({ErrorCode::not_found, "the key has no value"}, lines);
+    const std::string warning = exchange.warning();
+    return exchange.refuse(
+        {ErrorCode::not_found,
+         warning.empty() ? "the key has no value" : "there is no such record: " + warning},
+        lines);
   }
   const wire::SiblingView& first = state.values.front();
   const bool is_raw =
