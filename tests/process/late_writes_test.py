@@ -1,6 +1,7 @@
 """A frozen node holds the first attempts of writes. When it goes on, they must undo nothing."""
 
 import collections
+import contextlib
 import pathlib
 import signal
 import socket
@@ -63,6 +64,33 @@ class LateWrites(unittest.TestCase):
         self.assertEqual(patient.recv(5), b"+OK\r\n")
         self.contents("default")
         self.assertEqual(port.mget("early", "late", "patient"), [b"new"] * 3)
+
+    def test_a_proxy_keeps_the_connection_of_a_client_that_gave_up(self):
+        def connect():
+            address = ("127.0.0.1", self.frozen.ports["redis"])
+            return self.enterContext(socket.create_connection(address, timeout=PATIENCE))
+
+        def reply(connection):
+            with contextlib.suppress(ConnectionResetError):
+                return connection.recv(7)
+            return b""
+
+        port = self.enterContext(redis.Redis(port=self.cluster.redis_ports[0]))
+        early, idle = connect(), connect()
+        for connection in (early, idle):
+            connection.sendall(b"PING\r\n")
+            self.assertEqual(reply(connection), b"+PONG\r\n")
+        self.frozen.signal(signal.SIGSTOP)
+        waiting = {"early": early, "late": connect()}
+        for key, connection in waiting.items():
+            connection.sendall(f"SET {key} old\r\n".encode())
+        time.sleep(3.5)
+        port.mset(dict.fromkeys(waiting, "new"))
+        idle.sendall(b"PING\r\n")
+        self.frozen.signal(signal.SIGCONT)
+        self.assertEqual([reply(each) for each in (*waiting.values(), idle)],
+                         [b"", b"", b"+PONG\r\n"])
+        self.assertEqual(port.mget(*waiting), [b"new"] * 2)
 
     def test_import_repeats_a_put(self):
         def command(value):

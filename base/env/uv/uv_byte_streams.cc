@@ -5,8 +5,12 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
+#include <ctime>
+#include <fstream>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,8 +28,23 @@ constexpr auto shortest_freeze = std::chrono::seconds(1);
 /// After such a freeze, a client may have hung up unnoticed: its last packet can be lost, or wait
 /// behind its requests. This is half of limits::redis_moving_patience.
 constexpr auto long_freeze = std::chrono::seconds(15);
+/// A client may have given up a request that has waited this long at a stopped node. It is the
+/// default timeout of Jedis.
+constexpr auto stale_wait = std::chrono::seconds(2);
 /// The time for accepting and reading what has piled up during a freeze.
 constexpr auto wary_time = std::chrono::seconds(1);
+
+/// Returns how long the calling thread has run or waited for a core. The time stands still while
+/// the process is stopped.
+Duration thread_busy_time() {
+  timespec ran{};
+  (void)::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ran);
+  std::int64_t ignored = 0;
+  std::int64_t waited_ns = 0;  // stays 0 if the kernel does not tell
+  std::ifstream("/proc/thread-self/schedstat") >> ignored >> waited_ns;
+  return std::chrono::duration_cast<Duration>(std::chrono::seconds(ran.tv_sec) +
+                                              std::chrono::nanoseconds(ran.tv_nsec + waited_ns));
+}
 
 Address end_of(int socket, int (*name)(int, sockaddr*, socklen_t*)) {
   sockaddr_storage address{};
@@ -54,8 +73,33 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
     return is_open() && !has_input_ended_ && !is_closing_ && ::poll(&state, 1, 0) > 0;
   }
 
+  [[nodiscard]] bool has_unread_input() const {
+    char byte = 0;
+    return is_open() && ::recv(descriptor_, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+  }
+  /// Returns true if even the newest input has waited too long while the loop was stopped.
+  [[nodiscard]] bool is_input_stale() const {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (owner_.stopped_for_ < stale_wait || !is_open() || is_closing_ ||
+        ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+      return false;
+    }
+    const Instant arrived = owner_.awake_at_ - std::chrono::milliseconds(info.tcpi_last_data_recv);
+    const Instant thawed = owner_.wary_until_ - wary_time;
+    return thawed - arrived >= stale_wait;
+  }
+  /// Returns true if a request has waited too long in a freeze that began at `frozen_at`: either in
+  /// the socket, or half done. An older request waits on purpose, as BLPOP does.
+  [[nodiscard]] bool has_stale_request(Instant frozen_at) const {
+    const bool was_under_way = asked_at_ && frozen_at - *asked_at_ < shortest_freeze;
+    if (was_under_way && owner_.stopped_for_ >= stale_wait) return is_open() && !is_closing_;
+    return is_input_stale() && has_unread_input();
+  }
+
   void send(Bytes bytes) {
     if (is_closing_ || bytes.empty()) return;
+    asked_at_.reset();
     queue_bytes_ += bytes.size();
     if (!queue_.empty() && queue_.back().size() + bytes.size() <= bytes_a_read) {
       queue_.back() += bytes;
@@ -100,7 +144,9 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   }
 
   void hand_out(BytesView bytes) {
-    if (is_open() && !is_closing_ && !bytes.empty()) handler_.on_bytes(id_, bytes);
+    if (!is_open() || is_closing_ || bytes.empty()) return;
+    asked_at_ = owner_.awake_at_;
+    handler_.on_bytes(id_, bytes);
   }
 
   void on_connected(int /*status*/) override {}
@@ -108,13 +154,15 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
 
   void on_read(std::ptrdiff_t size) override {
     owner_.loop_.note_event();
-    if (owner_.look_for_freeze() && size > 0 && is_deserted()) owner_.drop_after_freeze(*this);
+    if (owner_.look_for_freeze() && size > 0 && (is_deserted() || is_input_stale())) {
+      owner_.drop_after_freeze(*this);
+    }
     if (!is_open()) return;
     if (size < 0 && size != UV_EOF) return abort();
     has_input_ended_ = size == UV_EOF;
     if (is_closing_) return write();
     if (has_input_ended_) return handler_.on_input_end(id_);
-    handler_.on_bytes(id_, {owner_.read_space_.data(), static_cast<std::size_t>(size)});
+    hand_out({owner_.read_space_.data(), static_cast<std::size_t>(size)});
   }
 
   void on_written(int status) override {
@@ -148,13 +196,18 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   std::size_t queue_bytes_ = 0;
   std::size_t writing_bytes_ = 0;  // the size of the write in flight, until on_written() is called
   TimerId timer_;
+  std::optional<Instant> asked_at_;  // when the last input came, unless output has followed it
   bool is_reading_ = true;
   bool has_input_ended_ = false;
   bool is_closing_ = false;
 };
 
 UvByteStreams::UvByteStreams(UvLoop& loop, Log& log)
-    : loop_(loop), log_(log), awake_at_(loop.clock().now()), read_space_(bytes_a_read) {
+    : loop_(loop),
+      log_(log),
+      awake_at_(loop.clock().now()),
+      busy_time_(thread_busy_time()),
+      read_space_(bytes_a_read) {
   pulse();
 }
 
@@ -165,6 +218,7 @@ UvByteStreams::~UvByteStreams() {
 
 void UvByteStreams::pulse() {
   look_for_freeze();
+  busy_time_ = thread_busy_time();
   pulse_ = loop_.timers().start(pulse_pause, [this] { pulse(); });
 }
 
@@ -174,8 +228,11 @@ bool UvByteStreams::look_for_freeze() {
   if (gap < shortest_freeze) return now < wary_until_;
   wary_until_ = now + wary_time;
   untold_freeze_ = gap;
+  const Duration busy_before = std::exchange(busy_time_, thread_busy_time());
+  stopped_for_ = gap - std::max(busy_time_ - busy_before, Duration());
   for (const auto& [id, socket] : sockets_) {
-    if (gap >= long_freeze ? socket->is_open() : socket->is_deserted()) drop_after_freeze(*socket);
+    const bool is_given_up = socket->is_deserted() || socket->has_stale_request(now - gap);
+    if (gap >= long_freeze ? socket->is_open() : is_given_up) drop_after_freeze(*socket);
   }
   return true;
 }
@@ -185,7 +242,7 @@ void UvByteStreams::drop_after_freeze(Socket& socket) {
   const auto freeze = std::chrono::round<std::chrono::seconds>(std::exchange(untold_freeze_, {}));
   if (freeze.count() == 0) return;
   log_.warn("shard", "this shard has not run for " + std::to_string(freeze.count()) +
-                         " s; it drops the requests of Redis and S3 clients that may have "
+                         " s; it drops the requests of Redis, S3 and HTTP clients that may have "
                          "repeated them at another node");
 }
 
@@ -203,7 +260,10 @@ void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
   if (!made->open(stream, std::move(socket.socket))) return made->release();
   sockets_.emplace(id, made);
   handler.on_open(id, ends);
-  if (is_wary && made->is_deserted()) drop_after_freeze(*made);
+  const bool has_input = !socket.leftover.empty();
+  if ((is_wary && made->is_deserted()) || (has_input && made->is_input_stale())) {
+    drop_after_freeze(*made);
+  }
   made->hand_out(socket.leftover);
 }
 

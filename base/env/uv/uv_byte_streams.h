@@ -17,7 +17,9 @@ namespace coterie {
 ///
 /// While the loop is frozen, clients may give up and repeat their requests at another node. If the
 /// first copies ran afterwards, they would undo later writes. So after a freeze, this class aborts
-/// the connections whose clients have hung up, and after a long freeze all connections.
+/// the connections whose clients have hung up, and after a long freeze all connections. A proxy
+/// keeps its connection open, so it also aborts those whose requests have waited for seconds,
+/// unless the loop was only busy.
 class UvByteStreams final : public ByteStreams {
  public:
   UvByteStreams(UvLoop& loop, Log& log);
@@ -51,6 +53,8 @@ class UvByteStreams final : public ByteStreams {
   Log& log_;
   TimerId pulse_;
   Instant awake_at_;          // a recent time at which the loop ran
+  Duration busy_time_;        // how long the thread had run or waited for a core, at the last pulse
+  Duration stopped_for_{};    // the part of the last freeze in which the thread was not busy
   Instant wary_until_;        // requests from the last freeze may arrive until this time
   Duration untold_freeze_{};  // the length of that freeze, until the log has told of it
   std::unordered_map<ConnectionId, std::shared_ptr<Socket>> sockets_;
