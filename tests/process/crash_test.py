@@ -1,5 +1,6 @@
 """Commit buckets keep every acknowledged write after kill -9, stops and power loss."""
 
+import json
 import signal
 import time
 import unittest
@@ -58,6 +59,26 @@ class Crashes(unittest.TestCase):
 
     def test_all_lose_power_at_once(self):
         self.crash_all(POWER_LOSS)
+
+    def test_a_node_that_stays_dead_after_a_power_loss_of_all_can_be_removed(self):
+        with Cluster(peers=4) as cluster:
+            cluster.start(POWER_LOSS)
+            *left, dead = cluster.peers
+            name = next(node["id"] for node in dead.get("/v1/status")["nodes"] if node["self"])
+            for peer in cluster.peers:
+                peer.kill()
+            for peer in left:
+                peer.start(POWER_LOSS)
+            for peer in left:
+                peer.wait_for_log("the machine restarted")
+            asked = ["--node", left[0].address("admin")]
+            wait_until(lambda: run([ADMIN, "remove", name, "--yes", *asked])[0] == 0, "a removal")
+            plan = json.loads(run([ADMIN, "plan", "--json", *asked])[1])["plan"]
+            code, out, errors = run([ADMIN, "commit", plan["hash"], *asked])
+            self.assertEqual(code, 0, out + errors)
+            code, out, errors = run([ADMIN, "transfers", "--wait", *asked])
+            self.assertEqual(code, 0, out + errors)
+            wait_until(lambda: run([ADMIN, "status", *asked])[0] == 0, "all is well")
 
     def test_what_an_interval_bucket_lost_with_power_is_not_taken_for_missing(self):
         """Two peers acknowledge writes, and one of them loses power. This peer and the third, which

@@ -41,10 +41,9 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
   }
   let_go(shard, shards);
   for (auto& [partition, copy] : copies_) {
-    // After a power loss, a copy is normally compared with the other copies first. A sole owner
-    // cannot do that, so it serves the records that it has.
-    const auto readers = epoch_->readers(partition);
-    if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
+    // After a power loss, a copy is normally compared with the other copies first. An owner
+    // that is the only one, or the last that is not removed, serves the records that it has.
+    if (copy.is_in_doubt() && replica::catch_up_sources(*epoch_, partition, self).empty())
       (void)doubt_.end(copy);
     if (copy.must_catch_up() && replica::catch_up_sources(*epoch_, partition, self).empty())
       (void)votes_.note_caught_up(copy);

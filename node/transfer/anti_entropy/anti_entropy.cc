@@ -70,8 +70,8 @@ AntiEntropy::~AntiEntropy() {
 void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive) {
   const Instant now = env_.clock.now();
   if (epoch_ != epoch) {
-    const bool is_start = std::exchange(epoch_, std::move(epoch)) == nullptr;
-    find_unchecked(is_start, now);
+    const auto before = std::exchange(epoch_, std::move(epoch));
+    find_unchecked(before == nullptr, now);
     for (auto& [node, peer] : peers_) peer.shared.clear();
     for (const auto partition : epoch_->partitions_held_by(options_.self)) {
       if (env_.copies.copy(partition) == nullptr) continue;
@@ -80,10 +80,14 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
         if (options_.self < other) peer.shared.push_back(partition);
       }
     }
-    std::erase_if(refills_, [this](const auto& refill) {
+    // A refill also begins again if an owner has been removed. It may have waited only for that
+    // one.
+    std::erase_if(refills_, [&](const auto& refill) {
       return !epoch_->holds(options_.self, refill.first) ||
              epoch_->configuration(refill.first) != refill.second.configuration ||
-             epoch_->readers(refill.first).size() == 1;
+             epoch_->readers(refill.first).size() == 1 ||
+             replica::catch_up_sources(*epoch_, refill.first, options_.self) !=
+                 replica::catch_up_sources(*before, refill.first, options_.self);
     });
     find_unsure(now);
     forget_verified();
@@ -167,6 +171,12 @@ RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
     out.groups.push_back({.others = {site.begin(), site.end()},
                           .needed = transition::meeting_majority(site.size())});
     std::erase(out.groups.back().others, options_.self);
+  }
+  // An owner that is removed as dead never answers. The change that removes it needs this copy.
+  if (const Change* change = epoch_->change(partition)) {
+    for (RefillQuorum::Group& group : out.groups) {
+      for (const NodeId node : change->removed) std::erase(group.others, node);
+    }
   }
   return out;
 }

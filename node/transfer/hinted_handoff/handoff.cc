@@ -662,11 +662,16 @@ std::vector<NodeId> Handoff::owners_ready(NodeId target, PartitionId partition) 
 /// Returns how many owners must still confirm a record, besides those in `held_by`. During a
 /// change, W of the old owners and W of the new ones must hold it. This node does not count, even
 /// if it has become an owner, because it holds the record only as a hint.
+///
+/// A change waits for the hints of its leaving nodes. So those do not wait for removed owners.
 std::size_t Handoff::lacking(const Bytes& hint, std::uint32_t w,
                              const std::vector<NodeId>& held_by) const {
+  const auto is_awaited = [this](NodeId owner) {
+    return owner != options_.self &&
+           !(transition::is_removed(*epoch_, owner) && epoch_->is_leaving(options_.self));
+  };
   const auto lacking_of = [&](std::span<const NodeId> group, std::uint32_t of_bucket) {
-    const auto others =
-        group.size() - static_cast<std::size_t>(std::ranges::count(group, options_.self));
+    const auto others = static_cast<std::size_t>(std::ranges::count_if(group, is_awaited));
     const auto holders = static_cast<std::size_t>(std::ranges::count_if(
         group, [&](NodeId owner) { return std::ranges::count(held_by, owner) != 0; }));
     const auto enough = std::min<std::size_t>(std::max(w, of_bucket), others);

@@ -2,12 +2,70 @@
 
 #include "base/limits.h"
 #include "node/transfer/anti_entropy/damaged_records.h"
+#include "ring/transition/entries.h"
 #include "tests/unit/transfer/anti_entropy/repair_world.h"
 
 namespace coterie::transfer {
 namespace {
 
 using namespace std::chrono_literals;
+
+/// Opens a change that gives the copies of side 2 to a new node.
+void replace_last_side(RepairWorld& world, std::vector<NodeId> removed) {
+  EpochContents next = transition::following(*world.epoch);
+  next.members.push_back({.id = node_id(4), .address = "127.0.0.1:7404"});
+  std::vector<Handover> handovers;
+  handovers.reserve(world_partitions);
+  for (std::uint32_t p = 0; p < world_partitions; ++p) {
+    handovers.push_back(
+        {.partition = PartitionId{p}, .new_owners = {node_id(1), node_id(2), node_id(4)}});
+  }
+  REQUIRE(transition::open_change(next, std::move(handovers), std::move(removed)));
+  world.adopt(std::move(next));
+}
+
+TEST_CASE("no refill waits for an owner that is removed as dead") {
+  RepairWorld world;
+  const Bytes missed = world.key(7);
+  const Bytes damaged = world.key(8);
+  world.add_side(0, {world.partition_of(missed)}, 5);
+  world.add_side(1, {}, 6);
+  world.put(1, missed, 1);
+  world.put_all(damaged, 1);
+  world.side(1).damage(damaged);
+  world.kill(2);
+  world.tell_views();
+  world.side(1).held.note_damaged(world.partition_of(damaged), damaged);
+  SUBCASE("by the change") {
+    replace_last_side(world, {node_id(3)});
+  }
+  SUBCASE("while the change runs") {
+    replace_last_side(world, {});
+    world.run(1min);
+    REQUIRE(world.side(0).held.copies_in_doubt() == world_partitions);
+    EpochContents next = transition::following(*world.epoch);
+    REQUIRE(transition::remove_from_changes(next, node_id(3)));
+    world.adopt(std::move(next));
+  }
+  world.run(2min);
+  for (std::size_t i = 0; i < 2; ++i) {
+    CHECK(world.side(i).held.copies_in_doubt() == 0);
+    CHECK(world.side(i).held.unsure_copies() == 0);
+    CHECK(world.side(i).record(missed) == RepairWorld::version(missed, 1));
+    CHECK(world.side(i).record(damaged) == RepairWorld::version(damaged, 1));
+  }
+}
+
+TEST_CASE("doubt ends at the last owner that is not removed") {
+  RepairWorld world;
+  world.add_side(0, {}, 5);
+  world.kill(1);
+  world.kill(2);
+  world.tell_views();
+  replace_last_side(world, {node_id(2), node_id(3)});
+  CHECK(world.side(0).held.copies_in_doubt() == 0);
+  CHECK(world.side(0).anti_entropy.status().refilling.empty());
+}
 
 TEST_CASE("a damaged record is made anew from the other owners, and its tree is true") {
   RepairWorld world;

@@ -5,6 +5,7 @@
 
 #include "node/transfer/hinted_handoff/handoff.h"
 #include "ring/plan/plan.h"
+#include "ring/transition/entries.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "tests/unit/node/changes.h"
@@ -116,6 +117,27 @@ TEST_CASE("while the target is away other owners take the record, if they are en
   REQUIRE(world.port.sent.size() == 1);
   CHECK(world.port.sent[0].to != target);
   world.port.answer();
+  CHECK(world.hints_left() == 0);
+}
+
+TEST_CASE("a leaving node keeps no hint for an owner that is removed as dead") {
+  FallbackWorld world;
+  const auto target = world.owners()[0];
+  world.port.reaches[target] = HandoffPort::Reach::away;
+  world.keep(target, 1, 3);
+  REQUIRE(world.port.sent.empty());
+  EpochContents next = transition::following(*world.epoch);
+  std::vector<Handover> handovers(world.epoch->partitions());
+  for (std::uint32_t p = 0; p < handovers.size(); ++p) {
+    handovers[p] = {.partition = PartitionId{p}, .new_owners = world.owners()};
+  }
+  REQUIRE(transition::open_change(next, std::move(handovers), {target}, {node_id(4)}));
+  world.handoff->on_view(std::make_shared<const Epoch>(Epoch::make(std::move(next)).value()));
+  world.timers.advance(10s);
+  for (int owner = 0; owner < 2; ++owner) {
+    REQUIRE(world.port.sent.size() == 1);
+    world.port.answer();
+  }
   CHECK(world.hints_left() == 0);
 }
 
