@@ -10,8 +10,7 @@ namespace {
 
 using transition::Step;
 
-/// Returns the next step that the change takes without an operator's order. Aborting a change
-/// always needs an order.
+/// Returns the step that follows if the change goes well.
 std::optional<Step> step_after(const Change& change) {
   switch (change.stage) {
     case Stage::open:
@@ -26,15 +25,23 @@ std::optional<Step> step_after(const Change& change) {
   return std::nullopt;
 }
 
-/// Advances `change` by one step in the epoch `next`. Returns false and leaves `next` unchanged if
+/// Advances `change` by one step in the epoch `next`. Fails and leaves `next` unchanged if
 /// the step cannot be combined with the steps of other changes.
-bool take_further(EpochContents& next, std::uint64_t change, Step step) {
+Result<void> take_further(EpochContents& next, std::uint64_t change, Step step) {
   EpochContents further = next;
   const auto leaving = std::ranges::find(next.changes, change, &Change::id)->leaving;
-  if (!transition::take_step(further, change, step)) return false;
-  if (step == Step::finish && !plan::settle_members(further, leaving)) return false;
-  next = std::move(further);
-  return true;
+  auto done = transition::take_step(further, change, step);
+  if (done && step == Step::finish) done = plan::settle_members(further, leaving);
+  if (done) next = std::move(further);
+  return done;
+}
+
+/// Says why a change does not take a step for which all its partitions are ready.
+std::string why_not_taken(const Epoch& epoch, std::uint64_t change, Step step) {
+  EpochContents next = transition::following(epoch);
+  const auto done = take_further(next, change, step);
+  return done ? "the voters have not decided its next stage; start those that are away"
+              : done.error().message;
 }
 
 std::string in_partitions(std::size_t count) {
@@ -137,21 +144,36 @@ std::vector<ChangeDriver::Question> ChangeDriver::questions() {
   return {out.begin(), out.end()};
 }
 
-std::shared_ptr<const Epoch> ChangeDriver::next() {
+/// Returns true if the change cannot reach its cut-over, because a new owner is removed as dead.
+bool ChangeDriver::waits_for_removed(std::uint64_t id) const {
+  const Change& change = *std::ranges::find(epoch_->changes(), id, &Change::id);
+  const Moving& moving = changes_.at(id);
+  if (moving.step != Step::cut_over || change.removed.empty()) return false;
+  return std::ranges::any_of(moving.waiting, [&](PartitionId partition) {
+    return std::ranges::any_of(
+        missing(change, Step::cut_over, partition).uncovered,
+        [&change](NodeId node) { return std::ranges::binary_search(change.removed, node); });
+  });
+}
+
+std::shared_ptr<const Epoch> ChangeDriver::next(Pace pace) {
   look();
   if (epoch_ == nullptr) return nullptr;
   EpochContents contents = transition::following(*epoch_);
   bool is_further = false;
   for (const auto& [id, moving] : changes_) {
-    if (!moving.step || !moving.waiting.empty() || !moving.bound.empty()) continue;
-    is_further = take_further(contents, id, *moving.step) || is_further;
+    if (pace == Pace::stalled && waits_for_removed(id)) {
+      is_further |= take_further(contents, id, Step::abort).has_value();
+    } else if (moving.step && moving.waiting.empty() && moving.bound.empty()) {
+      is_further |= take_further(contents, id, *moving.step).has_value();
+    }
   }
   if (!is_further) return nullptr;
   auto made = Epoch::make(std::move(contents));
   return made ? std::make_shared<const Epoch>(*std::move(made)) : nullptr;
 }
 
-std::vector<ChangeProgress> ChangeDriver::progress() const {
+std::vector<ChangeProgress> ChangeDriver::progress(Pace pace) const {
   std::vector<ChangeProgress> out;
   for (const auto& [id, moving] : changes_) {
     const Change& change = *std::ranges::find(epoch_->changes(), id, &Change::id);
@@ -160,7 +182,8 @@ std::vector<ChangeProgress> ChangeDriver::progress() const {
                        .is_paused = change.is_paused,
                        .partitions = change.handovers.size(),
                        .ready = change.handovers.size() - moving.waiting.size(),
-                       .missing = {}};
+                       .missing = {},
+                       .is_stalled = pace == Pace::stalled};
     std::map<NodeId, std::size_t> unfenced;
     std::map<NodeId, std::size_t> uncovered;
     // A paused change has no next step. Its status shows how many partitions are ready for the
@@ -190,6 +213,7 @@ std::vector<ChangeProgress> ChangeDriver::progress() const {
       one.missing.push_back(short_name(node) + " has not confirmed the new stage for " +
                             in_partitions(count));
     }
+    if (one.is_stalled && one.missing.empty()) one.missing = {why_not_taken(*epoch_, id, step)};
     out.push_back(std::move(one));
   }
   return out;

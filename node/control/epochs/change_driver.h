@@ -27,6 +27,7 @@ struct ChangeProgress {
   /// The reasons why the next stage cannot begin yet, one line of text each. Empty if the stage can
   /// begin.
   std::vector<std::string> missing;
+  bool is_stalled = false;  ///< see ChangeDriver::Pace
 };
 
 /// Decides when changes of owners enter their next stage (docs/architecture.md, Changes of owners).
@@ -38,6 +39,9 @@ struct ChangeProgress {
 /// any node. This class does no I/O.
 class ChangeDriver {
  public:
+  /// The changes are `stalled` if no owner has reported anything new for a while.
+  enum class Pace : std::uint8_t { moving, stalled };
+
   /// Switches to a newer epoch: starts tracking its changes of owners, and forgets the reports for
   /// changes that have ended. Call this with each newer epoch.
   void on_epoch(std::shared_ptr<const Epoch> epoch);
@@ -65,9 +69,10 @@ class ChangeDriver {
   [[nodiscard]] std::vector<Question> questions();
   /// Returns a new epoch that advances every ready change by one stage, or nullptr if no change is
   /// ready. If a change finishes, the epoch drops that change's leaving nodes from the members, and
-  /// the voters are selected again.
-  [[nodiscard]] std::shared_ptr<const Epoch> next();
-  [[nodiscard]] std::vector<ChangeProgress> progress() const;
+  /// the voters are selected again. A stalled change is aborted if a node that was removed as dead
+  /// has yet to receive data in it.
+  [[nodiscard]] std::shared_ptr<const Epoch> next(Pace pace = Pace::moving);
+  [[nodiscard]] std::vector<ChangeProgress> progress(Pace pace = Pace::moving) const;
 
  private:
   struct Known {
@@ -84,6 +89,7 @@ class ChangeDriver {
   };
 
   void look();
+  [[nodiscard]] bool waits_for_removed(std::uint64_t id) const;
   [[nodiscard]] transition::Evidence evidence(const Change& change, PartitionId partition) const;
   [[nodiscard]] transition::Missing missing(const Change& change, transition::Step step,
                                             PartitionId partition) const;

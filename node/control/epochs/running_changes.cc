@@ -12,6 +12,8 @@ namespace {
 /// Several nodes often report their progress in a change at about the same time. This short pause
 /// lets one new epoch take all these reports into account.
 constexpr auto gather_pause = std::chrono::milliseconds(5);
+/// The changes count as stalled after this long without news.
+constexpr auto changes_stalled_after = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -27,7 +29,7 @@ void RunningChanges::note(const ShardEvidence& evidence) {
 void RunningChanges::note_hints() {
   for (const Change& change : seams_.members.epoch()->changes()) {
     if (!holds_nothing_for_others(change.id)) continue;
-    if (driver_.note_free(seams_.members.self(), change.id)) drive_in(gather_pause);
+    if (driver_.note_free(seams_.members.self(), change.id)) on_news();
   }
 }
 
@@ -49,7 +51,17 @@ void RunningChanges::note_partition(const wire::PartitionEvidence& evidence) {
     held.covered_at = evidence.covered_at;
     held.covered = evidence.covered;
   }
-  if (driver_.note(seams_.members.self(), held)) drive_in(gather_pause);
+  if (driver_.note(seams_.members.self(), held)) on_news();
+}
+
+void RunningChanges::on_news() {
+  news_at_ = seams_.clock.now();
+  drive_in(gather_pause);
+}
+
+ChangeDriver::Pace RunningChanges::pace() const {
+  const bool is_stalled = seams_.clock.now() >= news_at_ + changes_stalled_after;
+  return is_stalled ? ChangeDriver::Pace::stalled : ChangeDriver::Pace::moving;
 }
 
 void RunningChanges::on_epoch() {
@@ -58,7 +70,7 @@ void RunningChanges::on_epoch() {
   note_hints();
   ready_since_.reset();
   failures_ = 0;
-  if (!driver_.is_idle()) drive_in(gather_pause);
+  if (!driver_.is_idle()) on_news();
 }
 
 void RunningChanges::drive_in(Duration pause) {
@@ -111,14 +123,14 @@ void RunningChanges::ask_for_evidence(const std::vector<NodeId>& alive) {
       for (const auto& one : message->partitions) {
         is_news = driver_.note(question.node, one) || is_news;
       }
-      if (is_news) drive_in(gather_pause);
+      if (is_news) on_news();
     });
   }
 }
 
 void RunningChanges::take_further(std::size_t rank) {
   const Instant now = seams_.clock.now();
-  auto next = driver_.next();
+  auto next = driver_.next(pace());
   if (next == nullptr) return ready_since_.reset();
   if (!ready_since_) ready_since_ = now;
   Duration pause = limits::change_take_over * static_cast<std::int64_t>(rank);

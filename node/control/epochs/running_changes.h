@@ -48,13 +48,15 @@ class RunningChanges {
   /// Records a local shard's report of its durable progress on the partitions that are changing
   /// owners.
   void note(const ShardEvidence& evidence);
-  [[nodiscard]] std::vector<ChangeProgress> progress() const { return driver_.progress(); }
+  [[nodiscard]] std::vector<ChangeProgress> progress() const { return driver_.progress(pace()); }
   /// Answers another node that asks what this node has stored durably for one change of owners.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope) const;
 
  private:
   void note_partition(const wire::PartitionEvidence& evidence);
   void note_hints();
+  void on_news();
+  [[nodiscard]] ChangeDriver::Pace pace() const;
   /// Returns true if this node has no hints with records left to hand off. Used while the node is
   /// leaving the cluster. Every shard must have reported this since `change` was opened.
   [[nodiscard]] bool holds_nothing_for_others(std::uint64_t change) const;
@@ -77,6 +79,7 @@ class RunningChanges {
   // When a change became ready for its next stage, or when proposing that stage last failed. This
   // node's delay before it proposes the stage is measured from this time.
   std::optional<Instant> ready_since_;
+  Instant news_at_;        // when the last epoch or the last new report arrived
   unsigned failures_ = 0;  // consecutive failed attempts to propose an epoch
   TimerId timer_;
   // When the timer will next try to advance the changes; nullopt if the timer is not set.

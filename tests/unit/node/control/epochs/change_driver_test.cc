@@ -109,6 +109,26 @@ TEST_CASE("one source that is not the owner displaced is not enough; two of the 
   CHECK(world.driver.next() != nullptr);
 }
 
+TEST_CASE("a stalled change is aborted only if its new owner is removed as dead") {
+  World world;
+  CHECK(world.driver.next(ChangeDriver::Pace::stalled) == nullptr);
+  EpochContents contents = transition::following(*world.open);
+  REQUIRE(transition::remove_from_changes(contents, world.to));
+  const auto removed = next_epoch(world.open, contents);
+  world.driver.on_epoch(removed);
+  CHECK(world.driver.next() == nullptr);
+  const auto next = world.driver.next(ChangeDriver::Pace::stalled);
+  REQUIRE(next != nullptr);
+  CHECK(next->stage(partition) == Stage::aborting);
+}
+
+TEST_CASE("a stalled change whose partitions are all ready says that it waits for the voters") {
+  World world;
+  CHECK(world.covered(world.to, {world.owners.front()}, world.open));
+  CHECK(world.driver.progress()[0].missing.empty());
+  CHECK(world.driver.progress(ChangeDriver::Pace::stalled)[0].missing.at(0).contains("voters"));
+}
+
 TEST_CASE("what is paused waits, and says so; an abort ends when enough have fenced it") {
   World world;
   (void)world.covered(world.to, {world.owners.front()}, world.open);
