@@ -24,6 +24,35 @@ constexpr std::uint64_t disk_page_bytes = 4096;
 /// to open instead of giving up its log.
 constexpr std::size_t bad_pages_a_segment = 16;
 
+/// The search for a flipped bit hashes a batch once for each of its bits, so the size is limited.
+constexpr std::size_t mended_batch_bytes = 4096;
+
+void flip(Bytes& bytes, std::size_t bit) {
+  bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ 1 << bit % 8);
+}
+
+/// Returns the batch at the beginning of `bytes` if one flipped bit in its header or payload is all
+/// that is wrong with it. The result has that bit corrected. Otherwise the result is empty.
+Bytes mended_batch(Bytes bytes, std::uint64_t log_id) {
+  const auto found = log_format::read_header(bytes, log_id);
+  if (bytes.size() < log_format::header_bytes) return {};
+  if (found &&
+      (!log_format::read_partitions(bytes, *found) || log_format::read_payload(bytes, *found))) {
+    return {};
+  }
+  const std::size_t from = found ? log_format::header_bytes : 0;
+  const std::size_t to = log_format::header_bytes + (found ? found->payload_bytes : 0);
+  for (std::size_t bit = 8 * from; bit < 8 * std::min(to, bytes.size()); ++bit) {
+    flip(bytes, bit);
+    const auto header = found ? found : log_format::read_header(bytes, log_id);
+    if (header && log_format::read_payload(bytes, *header)) {
+      return bytes.substr(0, header->batch_bytes());
+    }
+    flip(bytes, bit);
+  }
+  return {};
+}
+
 struct FoundSegment {
   LogSegment segment;
   std::uint64_t number = 0;
@@ -87,6 +116,7 @@ class Replayer {
     if (auto done = open_segments(); !done) return std::unexpected(std::move(done).error());
     if (auto done = follow_chain(); !done) return std::unexpected(std::move(done).error());
     if (auto done = find_later(); !done) return std::unexpected(std::move(done).error());
+    if (auto done = mend_end(); !done) return std::unexpected(std::move(done).error());
     LogReplay replay;
     for (const auto& found : found_) {
       for (const std::uint64_t page : found.bad_pages) {
@@ -160,17 +190,48 @@ class Replayer {
     last_ = LogPosition{segment->head->first.value - 1};
     previous_ = segment->head->previous;
     run_ = segment->head->run;
+    return replay_from(segment, {});
+  }
+
+  /// `mended` replaces the first batch of `segment` that is not replayed yet.
+  Result<void> replay_from(FoundSegment* segment, BytesView mended) {
     for (; segment != nullptr; segment = next_segment()) {
-      if (auto done = replay_segment(*segment); !done) return done;
+      const bool was_live = segment->is_live;
+      if (auto done = replay_segment(*segment, std::exchange(mended, {})); !done) return done;
       if (segment->replayed_bytes == 0) break;  // the segment has no complete batch
-      live_.push_back(segment);
+      if (!was_live) live_.push_back(segment);
     }
     return {};
   }
 
-  Result<void> replay_segment(FoundSegment& found) {
+  /// A damaged batch looks like a torn end if no later one calls it synced. But its writes may have
+  /// been acknowledged. So the replay goes on if only one bit is wrong. The batch then belongs to
+  /// the log's tail, which the writer writes again.
+  Result<void> mend_end() {
+    const auto shows_damage = [this](const LaterBatch& one) { return one.header.synced > last_; };
+    if (!has_chain_ || last_ < options_.table || std::ranges::any_of(later_, shows_damage))
+      return {};
+    for (FoundSegment& found : found_) {
+      if (found.is_live && &found != live_.back()) continue;
+      const std::uint64_t at = found.replayed_bytes;
+      auto bytes = found.read(at, mended_batch_bytes);
+      if (!bytes) return std::unexpected(std::move(bytes).error());
+      if (!found.is_readable(at, mended_batch_bytes)) continue;
+      const Bytes mended = mended_batch(*std::move(bytes), options_.log_id);
+      const auto header = log_format::read_header(mended, options_.log_id);
+      if (!header || !continues(*header)) continue;
+      if (at == 0) found.head = header;
+      if (auto done = replay_from(&found, mended); !done) return done;
+      later_.clear();
+      return find_later();
+    }
+    return {};
+  }
+
+  Result<void> replay_segment(FoundSegment& found, BytesView mended) {
     auto bytes = found.read(0, found.segment.size_bytes);
     if (!bytes) return std::unexpected(std::move(bytes).error());
+    bytes->replace(found.replayed_bytes, mended.size(), mended);
     while (found.replayed_bytes < bytes->size()) {
       const auto rest = BytesView(*bytes).substr(found.replayed_bytes);
       auto header = log_format::read_header(rest, options_.log_id);

@@ -43,7 +43,8 @@ struct LogReplay {
 
 using ReplayVisitor = std::function<Result<void>(LogPosition, std::vector<Write>)>;
 /// Replays the log: calls `apply` in order for every append that is not in the table yet, and stops
-/// at the first missing or invalid batch. Drops an incomplete last batch that was never synced.
+/// at the first missing or invalid batch. Drops an incomplete last batch that was never synced,
+/// and corrects one flipped bit in a small last batch.
 /// Syncs the replayed data, so that a later power loss cannot erase it. Errors:
 /// unsupported_version, io.
 [[nodiscard]] Result<LogReplay> replay_log(FileSystem& files, const LogReaderOptions& options,

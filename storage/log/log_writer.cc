@@ -320,6 +320,7 @@ Result<void> LogWriter::drop_odd_spares() {
 }
 
 Result<void> LogWriter::replenish() {
+  if (auto done = write_tail_again(); !done) return done;
   while (spares_.size() < reserve_segments) {
     // A spare must not take the last bytes, because deleting a bucket needs a small file.
     const std::uint64_t needed_bytes = options_.segment_bytes + options_.segment_bytes / 8;
@@ -360,7 +361,9 @@ Result<void> LogWriter::fill(std::size_t bytes) {
 }
 
 SegmentState LogWriter::state() const {
-  SegmentState state{.is_low = spares_.size() < reserve_segments,
+  const bool has_unwritten_tail =
+      std::ranges::any_of(full_, [](const LogSegment& segment) { return !segment.tail.empty(); });
+  SegmentState state{.is_low = spares_.size() < reserve_segments || has_unwritten_tail,
                      .wants_spare = spares_.size() < reserve_segments || wants_spare_for_values(),
                      .may_give_segments = spares_.size() >= spares_for_values - 1,
                      // Zeros in a segment that is used only once would double the bytes written.

@@ -43,8 +43,8 @@ struct LogEnd {
 
 /// The size of the log and the state of its spare segments, as reported to the event loop.
 struct SegmentState {
-  /// True if fewer than LogWriter::reserve_segments spare segments are left. Callers should then
-  /// write nothing but erasures.
+  /// True if fewer than LogWriter::reserve_segments spare segments are left, or if the disk had no
+  /// room to write the log's end again. Callers should then write nothing but erasures.
   bool is_low = false;
   bool wants_spare = false;  // the log should make another spare segment
   /// True if the log has enough spares to go on without its current segments, even on a full disk.
@@ -103,7 +103,8 @@ class LogWriter {
   /// value files. Keeps at most `most` spares and removes the rest. All appends up to and including
   /// `position` must already be in the table. Errors: io.
   [[nodiscard]] Result<void> recycle(LogPosition position, std::size_t most = spares_most);
-  /// Makes new spare segments until there are reserve_segments of them. Errors: read_only, io.
+  /// Writes the log's end again, if start() had no room for that. Then makes new spare segments
+  /// until there are reserve_segments of them. Errors: read_only, io.
   [[nodiscard]] Result<void> replenish();
 
   /// Writes up to `bytes` zeros to the never-written part of a spare segment, and syncs. If this

@@ -155,23 +155,34 @@ TEST_CASE("no flipped bit replaces anything silently; damage is told where the l
       const auto there = everything(*rig.store, Space::records);
       if (there == after(puts)) {
         // The damage hit padding, which nothing reads, or the opening batch, which holds nothing.
+        // Or it hit the last batch, and was corrected.
         CHECK(rig.store->status().damaged.empty());
       } else {
         CHECK(there == after(batch == 0 ? 0 : batch - 1));
-        if (batch < puts) {
-          for (auto lost = std::max<std::uint64_t>(batch, 1); lost <= puts; ++lost) {
-            CHECK(is_damaged(*rig.store, partition_of(lost % 4)));
-          }
-          CHECK(rig.store->last().value == puts);
-        } else {
-          CHECK(rig.store->status().damaged.empty());
+        for (auto lost = std::max<std::uint64_t>(batch, 1); lost <= puts; ++lost) {
+          CHECK(is_damaged(*rig.store, partition_of(lost % 4)));
         }
+        CHECK(rig.store->last().value == puts);
       }
       check_trees(*rig.store);
       rig.kill();
     }
   }
   rig.table = &rig.memory_table;
+}
+
+TEST_CASE("a bit that has flipped in the last batch is corrected on the disk") {
+  Rig rig;
+  const auto written = write_log(rig);
+  auto contents = written.contents;
+  contents.at(written.segment)[written.ends[puts - 1] + 100] ^= 1;
+  rig.disk.set_contents(contents);
+  rig.open();
+  Random random(1);
+  rig.lose_power(random, 0);
+  rig.open();
+  CHECK(everything(*rig.store, Space::records) == after(puts));
+  CHECK(rig.store->status().damaged.empty());
 }
 
 TEST_CASE("a log at rest tells of its last sync: what is lost of that is damage, not a torn end") {

@@ -88,6 +88,30 @@ TEST_CASE("a restart after a failed sync leaves no hole for a power loss to open
   for (const auto number : {1U, 2U, 3U}) CHECK(value_at(*rig.store, number) == "value");
 }
 
+TEST_CASE("after a failed sync, the log's end is written again as soon as there is room") {
+  Rig rig;
+  rig.open();
+  rig.put_synced(1, 1);
+  rig.disk.set_sync_fails(true);
+  rig.put(2, 1);
+  rig.store->request_sync();
+  rig.settle();
+  rig.kill();
+  rig.disk.set_sync_fails(false);
+  rig.disk.set_reserves_nothing(true);
+  rig.open();
+  CHECK(rig.state() == StoreState::read_only);
+  CHECK(value_at(*rig.store, 2) == "value");
+  rig.disk.set_reserves_nothing(false);
+  // No write follows, and no checkpoint saves the record.
+  rig.timers.advance(rig.options.full_retry);
+  while (rig.commit.run()) continue;
+  Random random(1);
+  rig.lose_power(random, 0);
+  rig.open();
+  CHECK(value_at(*rig.store, 2) == "value");
+}
+
 TEST_CASE("a segment that was only reserved is written through before it is used") {
   Rig rig;
   rig.options.fill_bytes = rig.options.segment_bytes / 4;
