@@ -5,7 +5,6 @@
 #include <system_error>
 
 #include "base/limits.h"
-#include "storage/runs/run_limits.h"
 
 namespace coterie {
 namespace {
@@ -22,10 +21,6 @@ std::uint64_t descriptors_kept(std::uint64_t most) {
 std::uint64_t value_files_kept_open(std::uint64_t most, std::uint64_t shards) {
   return std::clamp<std::uint64_t>(descriptors_kept(most) / 4 / shards, 1,
                                    limits::open_value_files);
-}
-
-std::uint64_t table_files_wanted(std::uint64_t most, std::uint64_t shards) {
-  return std::clamp<std::uint64_t>(most / 8 / shards, 8, limits::run_files);
 }
 
 bool is_short(const DescriptorUse& use) {

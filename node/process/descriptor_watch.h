@@ -15,8 +15,6 @@ namespace coterie {
 /// Returns how many value files each shard may keep open. Together they take at most a quarter of
 /// the reserved file descriptors, but each shard gets one.
 [[nodiscard]] std::uint64_t value_files_kept_open(std::uint64_t most, std::uint64_t shards);
-/// Returns how many files the table of a shard should have. Each of them stays open.
-[[nodiscard]] std::uint64_t table_files_wanted(std::uint64_t most, std::uint64_t shards);
 /// Returns true if so many file descriptors are open that new clients are refused, or soon will be.
 [[nodiscard]] bool is_short(const DescriptorUse& use);
 /// Returns a message for operators: how many file descriptors are in use and what to do.

@@ -1,11 +1,16 @@
 #include "node/process/drives.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <chrono>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "base/env/posix/system.h"
@@ -16,9 +21,19 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// A node's folder on a drive is named with this prefix and the node's id.
+constexpr std::string_view node_prefix = "coterie-";
+/// This file in a shard's folder says that the shard was given up.
+constexpr const char* given_up_name = "damaged";
+/// The files of such a shard go into a subfolder with this prefix.
+constexpr std::string_view set_aside_prefix = "damaged-";
+/// A disk that has damaged a shard this often gets no further try.
+constexpr std::size_t set_aside_most = 16;
+
 fs::path node_folder(const std::string& drive, NodeId node) {
   std::error_code unknown;
-  return (fs::absolute(drive, unknown) / ("coterie-" + to_hex(node))).lexically_normal();
+  return (fs::absolute(drive, unknown) / (std::string(node_prefix) + to_hex(node)))
+      .lexically_normal();
 }
 
 /// Returns the id of the file system that has the folder, or nullopt if there is no such folder.
@@ -33,18 +48,47 @@ bool is_same(const fs::path& one, const fs::path& other) {
   return fs::equivalent(one, other, unknown);
 }
 
+/// Returns the subfolders of `parent` whose names begin with `prefix`.
+std::vector<fs::path> folders_in(const fs::path& parent, std::string_view prefix) {
+  std::vector<fs::path> folders;
+  std::error_code unknown;
+  for (fs::directory_iterator at(parent, unknown), end; at != end; at.increment(unknown)) {
+    const bool is_meant = at->path().filename().string().starts_with(prefix);
+    if (is_meant && device_of(at->path())) folders.push_back(at->path());
+  }
+  std::ranges::sort(folders);
+  return folders;
+}
+
 /// Returns the folders of all shards that the drives have for this node.
 std::vector<fs::path> folders_on_drives(const Config& config, NodeId node) {
   std::vector<fs::path> folders;
   for (const std::string& drive : config.node.drives) {
-    std::error_code unknown;
-    for (fs::directory_iterator at(node_folder(drive, node), unknown), end; at != end;
-         at.increment(unknown)) {
-      const bool is_shard = at->path().filename().string().starts_with(shard_prefix);
-      if (is_shard && device_of(at->path())) folders.push_back(at->path());
-    }
+    std::ranges::copy(folders_in(node_folder(drive, node), shard_prefix),
+                      std::back_inserter(folders));
   }
   return folders;
+}
+
+/// Returns true if the folder of another node has shards, and that node does not run.
+bool is_abandoned(const fs::path& folder) {
+  if (folders_in(folder, shard_prefix).empty()) return false;
+  const FileDescriptor lock(::open((folder / "LOCK").c_str(), O_RDONLY | O_CLOEXEC));
+  return !lock.is_open() || ::flock(lock.get(), LOCK_SH | LOCK_NB) == 0;
+}
+
+/// Tries several times, because is_abandoned() of another node holds the lock for a moment.
+Result<DirectoryLock> lock_folder(const fs::path& folder) {
+  constexpr int retries = 10;
+  for (int retry = 0;; ++retry) {
+    auto taken = DirectoryLock::take(folder);
+    if (taken || taken.error().code != ErrorCode::refused || retry == retries) return taken;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+}
+
+bool is_of_other_node(const fs::path& unused) {
+  return unused.filename().string().starts_with(node_prefix);
 }
 
 /// Returns where a shard is. The folder is empty if the shard was not found.
@@ -137,18 +181,7 @@ void choose_folders(const Config& config, NodeId node, std::vector<ShardPlace>& 
   }
 }
 
-void warn_of_leftovers(const std::vector<fs::path>& folders, const std::vector<ShardPlace>& places,
-                       Log& log) {
-  for (const fs::path& folder : folders) {
-    const auto uses_it = [&](const ShardPlace& place) { return is_same(place.folder, folder); };
-    if (std::ranges::any_of(places, uses_it)) continue;
-    log.warn("node", "node.drives: this node does not use " + folder.string() +
-                         ", because the data directory has no link to it; you can delete it");
-  }
-}
-
-Result<std::vector<ShardPlace>> place_shards(const Config& config, const Identity& identity,
-                                             Log& log) {
+Result<std::vector<ShardPlace>> place_shards(const Config& config, const Identity& identity) {
   const auto folders = folders_on_drives(config, identity.node);
   std::vector<ShardPlace> places;
   for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
@@ -158,7 +191,6 @@ Result<std::vector<ShardPlace>> place_shards(const Config& config, const Identit
     if (!fit) return std::unexpected(std::move(fit).error());
   }
   choose_folders(config, identity.node, places);
-  warn_of_leftovers(folders, places, log);
   return places;
 }
 
@@ -184,24 +216,62 @@ Result<void> ShardPlace::make() const {
   return home ? (*home)->sync_directory("") : std::unexpected(home.error());
 }
 
+Result<void> ShardPlace::give_up() const {
+  const auto files = PosixFileSystem::open(folder);
+  if (!files) return std::unexpected(files.error());
+  const auto note = (*files)->open(on_drives::given_up_name, FileSystem::Mode::create);
+  return note ? (*files)->sync_directory("") : std::unexpected(note.error());
+}
+
+Result<std::filesystem::path> ShardPlace::set_aside() const {
+  if (on_drives::folders_in(folder, on_drives::set_aside_prefix).size() >=
+      on_drives::set_aside_most) {
+    return fail(ErrorCode::refused,
+                folder.string() +
+                    " was damaged too often; replace its disk, or delete its subfolders damaged-*");
+  }
+  const auto opened = PosixFileSystem::open(folder);
+  if (!opened) return std::unexpected(opened.error());
+  FileSystem& files = **opened;
+  const auto names = files.list("");
+  if (!names) return std::unexpected(names.error());
+  const std::string aside = std::string(on_drives::set_aside_prefix) + to_hex(random_bits());
+  // The reserve has only zeros, and the new shard needs its space.
+  (void)files.remove("lmdb/reserve");
+  auto done = files.make_directory(aside);
+  for (const std::string& name : *names) {
+    // An operator may have given the shard a file system of its own.
+    if (name.starts_with(on_drives::given_up_name) || name == "lost+found") continue;
+    if (done) done = files.rename(name, std::filesystem::path(aside) / name);
+  }
+  // The note goes last, so that a start after a crash moves the rest.
+  if (done) done = files.sync_directory("");
+  if (done) done = files.remove(on_drives::given_up_name);
+  if (done) done = files.sync_directory("");
+  if (!done) return std::unexpected(std::move(done).error());
+  return folder / aside;
+}
+
 Result<Drives> Drives::open(const Config& config, const Identity& identity, Log& log) {
   if (const auto missing = links_of_missing_shards(config, identity); !missing.empty()) {
     return on_drives::refuse_missing(missing);
   }
   if (auto fit = check_drives(config); !fit) return std::unexpected(std::move(fit).error());
   on_drives::warn_of_drives(config, identity, log);
-  auto places = on_drives::place_shards(config, identity, log);
+  auto places = on_drives::place_shards(config, identity);
   if (!places) return std::unexpected(std::move(places).error());
   Drives out;
   out.home_ = config.node.data_directory;
   out.places_ = *std::move(places);
+  out.unused_ = unused_shards(config, identity);
+  warn_of_unused_shards(out.unused_, log);
   std::set<std::filesystem::path> locked;
   for (const ShardPlace& place : out.places_) {
     const auto folder = place.folder.parent_path();
     if (place.folder == place.link || !locked.insert(folder).second) continue;
     // A copy of the data directory has the same links, so its lock does not guard the drives.
     const auto made = PosixFileSystem::open(folder);
-    auto lock = made ? DirectoryLock::take(folder) : std::unexpected(made.error());
+    auto lock = made ? on_drives::lock_folder(folder) : std::unexpected(made.error());
     if (!lock) return fail(lock.error().code, "node.drives: " + lock.error().message);
     out.locks_.push_back(*std::move(lock));
   }
@@ -237,6 +307,61 @@ std::filesystem::space_info Drives::space() const {
   if (!unknown && least && home.available < std::min(least->available, nearly_full_bytes))
     return home;
   return least.value_or(std::filesystem::space_info{});
+}
+
+std::vector<std::string> Drives::unused_folders() const {
+  std::vector<std::string> out;
+  for (const std::filesystem::path& folder : unused_) {
+    const bool is_of_other = on_drives::is_of_other_node(folder);
+    if (is_of_other ? on_drives::is_abandoned(folder) : on_drives::device_of(folder).has_value()) {
+      out.push_back(folder.string());
+    }
+  }
+  return out;
+}
+
+std::vector<ShardPlace> given_up_shards(const Config& config, const Identity& identity) {
+  std::vector<ShardPlace> places;
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    ShardPlace place = on_drives::find(config, identity.node, shard);
+    std::error_code unknown;
+    if (!place.folder.empty() &&
+        std::filesystem::exists(place.folder / on_drives::given_up_name, unknown)) {
+      places.push_back(std::move(place));
+    }
+  }
+  return places;
+}
+
+std::vector<std::filesystem::path> unused_shards(const Config& config, const Identity& identity) {
+  auto folders = on_drives::folders_on_drives(config, identity.node);
+  for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
+    const ShardPlace place = on_drives::find(config, identity.node, shard);
+    if (place.folder.empty()) continue;
+    std::erase_if(folders, [&](const auto& one) { return on_drives::is_same(place.folder, one); });
+    std::error_code unknown;
+    const auto whole_path = std::filesystem::absolute(place.folder, unknown);
+    std::ranges::copy(on_drives::folders_in(whole_path, on_drives::set_aside_prefix),
+                      std::back_inserter(folders));
+  }
+  // A machine that has come back under a new id still has the shards of its former one.
+  for (const std::string& drive : config.node.drives) {
+    const auto own = on_drives::node_folder(drive, identity.node);
+    for (const auto& other : on_drives::folders_in(own.parent_path(), on_drives::node_prefix)) {
+      if (other != own && on_drives::is_abandoned(other)) folders.push_back(other);
+    }
+  }
+  return folders;
+}
+
+void warn_of_unused_shards(const std::vector<std::filesystem::path>& folders, Log& log) {
+  for (const std::filesystem::path& folder : folders) {
+    // Its node may be just about to start. The status checks that again each time.
+    if (on_drives::is_of_other_node(folder)) continue;
+    log.warn("node", "this node does not use " + folder.string() +
+                         ", which holds an old shard; delete it to free its space, unless it has "
+                         "the last copy of any data");
+  }
 }
 
 Result<void> make_new_shards(const Config& config, const Identity& identity) {

@@ -25,6 +25,11 @@ struct ShardPlace {
 
   /// Makes the folder and the link durably, if they are missing.
   [[nodiscard]] Result<void> make() const;
+  /// Notes that the shard's table is beyond repair, so that the next start sets its files aside.
+  /// Errors: refused if that has happened too often; read_only, io.
+  [[nodiscard]] Result<void> give_up() const;
+  /// Moves the files of a shard that was given up into a subfolder, and returns that.
+  [[nodiscard]] Result<std::filesystem::path> set_aside() const;
 };
 
 /// Spreads the shards of a node over `node.drives`. A shard on a drive lies in
@@ -43,10 +48,13 @@ class Drives {
   /// evenly, so that shard is full first. Returns the space of the data directory if that is nearly
   /// full.
   [[nodiscard]] std::filesystem::space_info space() const;
+  /// Returns the folders of old shards that the node does not use, unless they have been deleted.
+  [[nodiscard]] std::vector<std::string> unused_folders() const;
 
  private:
   std::filesystem::path home_;  // the data directory
   std::vector<ShardPlace> places_;
+  std::vector<std::filesystem::path> unused_;
   std::vector<DirectoryLock> locks_;
 };
 
@@ -56,6 +64,16 @@ class Drives {
 
 /// Errors: not_found if one of `node.drives` is no folder.
 [[nodiscard]] Result<void> check_drives(const Config& config);
+
+/// Returns the places of the shards that were given up.
+[[nodiscard]] std::vector<ShardPlace> given_up_shards(const Config& config,
+                                                      const Identity& identity);
+
+/// Returns the folders of this node's shards that no link leads to, and those that were set aside.
+[[nodiscard]] std::vector<std::filesystem::path> unused_shards(const Config& config,
+                                                               const Identity& identity);
+/// Writes a warning for each of `folders` to the log.
+void warn_of_unused_shards(const std::vector<std::filesystem::path>& folders, Log& log);
 
 /// Returns the links of the shards that are on none of the drives.
 [[nodiscard]] std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,

@@ -113,6 +113,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   ShardLifecycle::Options out;
   out.partitions = epoch.partitions();
   out.has_lost_all = control_.recovery().has_value();
+  out.has_other_copies = std::min(epoch.replicas(), epoch.new_replicas()) > 1;
   out.store.encryption.keys = config.storage.keys;
   out.store.spread_checkpoints(hash64({}, options_.run.value + shard.value));
   out.shard.node = options_.identity.node;
@@ -138,6 +139,8 @@ void Lifecycle::on_shard_opened(ShardIndex shard, const Result<OwnLog>& result) 
   if (stage_ != Stage::opening || is_stopping_) return;
   if (!result) {
     parts_.log.error("node", result.error().message);
+    // The shard has given its table up, and the next start lets it begin anew.
+    if (result.error().code == ErrorCode::unsure) return restart();
     outcome_ = std::unexpected(result.error());
     stop();
     return;

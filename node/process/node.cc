@@ -16,6 +16,7 @@
 #include "node/process/node_memory.h"
 #include "node/process/node_tls.h"
 #include "node/process/private_files.h"
+#include "node/process/recover_command.h"
 #include "node/process/storage_keys.h"
 
 namespace coterie {
@@ -87,6 +88,9 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   if (!identity) return std::unexpected(identity.error());
   if (auto fits = check_memory(config, identity->shards); !fits)
     return std::unexpected(fits.error());
+  if (auto begun = refill_given_up_shards(config, *identity, **files, log); !begun) {
+    return std::unexpected(begun.error());
+  }
   auto drives = Drives::open(config, *identity, log);
   if (!drives) return std::unexpected(drives.error());
   const MemoryPlan memory = choose_memory_plan(config, identity->shards, log);
@@ -288,6 +292,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   const auto space = drives_.space();
   status->disk_free_bytes = space.available;
   status->disk_total_bytes = space.capacity;
+  status->unused_folders = drives_.unused_folders();
   status->started = started_wall_;
   status->process = activity::measure_process();
   if (const std::uint64_t stated = options.config.limits.memory_bytes; stated != 0) {

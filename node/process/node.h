@@ -67,6 +67,7 @@ struct NodeStatus {
   AccountStatus accounts = {};
   std::string obstacle = {};                          ///< see Node::delay_readiness_with()
   std::vector<autopilot::Hold> autopilot_holds = {};  ///< see Control::autopilot_holds()
+  std::vector<std::string> unused_folders = {};       ///< see Drives::unused_folders()
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.

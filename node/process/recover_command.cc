@@ -179,8 +179,24 @@ bool is_only_voter(NodeId node, FileSystem& files) {
          epochs.newest()->voters().front() == node;
 }
 
+/// A node that has lost shards begins a new life, because the others remember their logs.
+Result<void> begin_new_life(const Identity& identity, std::size_t lost_shards, FileSystem& files) {
+  const auto before = load_recovery(files);
+  if (!before) return std::unexpected(before.error());
+  Recovery next =
+      before->value_or(Recovery{.life = 0, .votes = Recovery::Votes::over, .through = {}});
+  // Without a kept log, the others cannot notice that the stored votes are an old copy. So the node
+  // abstains, unless no epoch could be decided without it.
+  if (lost_shards == identity.shards && !is_only_voter(identity.node, files)) {
+    next.votes = Recovery::Votes::unknown;
+  }
+  // In a stored recovery, 0 means that the node has yet to ask the others for its life.
+  if (!*before || next.life != 0) ++next.life;
+  return keep_recovery(files, next);
+}
+
 /// Lets the shards that are on none of the drives begin without data. The node keeps its other
-/// shards. It begins a new life, because the others remember the logs that it has lost.
+/// shards.
 Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   const auto identity = load_identity(files);
   if (!identity) return std::unexpected(identity.error());
@@ -195,29 +211,37 @@ Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
                 "--refill-shards: the data directory is an old copy; start the "
                 "node with --recover-as and --discard-data instead");
   }
-  const auto before = load_recovery(files);
-  if (!before) return std::unexpected(before.error());
-  Recovery next =
-      before->value_or(Recovery{.life = 0, .votes = Recovery::Votes::over, .through = {}});
-  // Without a kept log, the others cannot notice that the stored votes are an old copy. So the node
-  // abstains, unless no epoch could be decided without it.
-  if (missing.size() == (*identity)->shards && !is_only_voter((*identity)->node, files)) {
-    next.votes = Recovery::Votes::unknown;
-  }
-  // In a stored recovery, 0 means that the node has yet to ask the others for its life.
-  if (!*before || next.life != 0) ++next.life;
-  if (auto kept = keep_recovery(files, next); !kept) return kept;
+  if (auto begun = begin_new_life(**identity, missing.size(), files); !begun) return begun;
   for (const auto& link : missing) {
     log.warn("node", link.filename().string() +
                          " starts without data, and will copy its data from the other nodes");
     if (auto erased = erase(link); !erased) return erased;
   }
   if (auto synced = files.sync_directory(""); !synced) return synced;
-  return make_new_shards(config, **identity);
+  auto made = make_new_shards(config, **identity);
+  if (made) warn_of_unused_shards(unused_shards(config, **identity), log);
+  return made;
 }
 
 }  // namespace
 }  // namespace recovering
+
+Result<void> refill_given_up_shards(const Config& config, const Identity& identity,
+                                    FileSystem& files, Log& log) {
+  const auto places = given_up_shards(config, identity);
+  // A node with an old copy of its data directory is about to end.
+  if (places.empty() || read_file(files, restored_path).value_or(std::nullopt)) return {};
+  if (auto begun = recovering::begin_new_life(identity, places.size(), files); !begun) return begun;
+  for (const ShardPlace& place : places) {
+    const auto aside = place.set_aside();
+    if (!aside) return std::unexpected(aside.error());
+    log.warn("node", place.link.filename().string() +
+                         " has a damaged table, and will copy its data from the other nodes; its "
+                         "files are now in " +
+                         aside->string());
+  }
+  return {};
+}
 
 Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, Log& log) {
   const std::string& directory = config.node.data_directory;
@@ -239,6 +263,7 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   if (!begun) return std::unexpected(begun.error());
   if (const auto identity = load_identity(**files).value_or(std::nullopt)) {
     if (auto made = make_new_shards(config, *identity); !made) return made;
+    warn_of_unused_shards(unused_shards(config, *identity), log);
   }
   log.warn("node", *begun ? "this node starts without data as node " + *id +
                                 " and will copy its data from the others"

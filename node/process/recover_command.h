@@ -2,8 +2,10 @@
 
 #include <string>
 
+#include "base/env/file.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "node/common/identity.h"
 #include "node/config/config.h"
 
 namespace coterie {
@@ -28,5 +30,10 @@ struct RecoverOrder {
 /// if the cluster does not answer; `refused` if the directory is in use or holds data; io.
 [[nodiscard]] Result<void> prepare_recovery(const Config& config, const RecoverOrder& order,
                                             Log& log);
+
+/// Lets the shards whose tables are beyond repair begin without data (ShardPlace::give_up()). Call
+/// this at each start, with the data directory locked. Errors: read_only, io.
+[[nodiscard]] Result<void> refill_given_up_shards(const Config& config, const Identity& identity,
+                                                  FileSystem& files, Log& log);
 
 }  // namespace coterie

@@ -39,6 +39,16 @@ Error too_many_connections() {
           .retry_after_ms = 1000};
 }
 
+/// Returns the error of a shard that cannot open. If its table is beyond repair and other nodes can
+/// refill it, this notes that for the next start, and returns `unsure`.
+std::unexpected<Error> give_up_if(bool is_beyond_repair, const Error& why,
+                                  const ShardThread::Options& options) {
+  if (!is_beyond_repair || !options.shard.has_other_copies || !options.place.give_up()) {
+    return std::unexpected(why);
+  }
+  return fail(ErrorCode::unsure, options.place.link.filename().string() + ": " + why.message);
+}
+
 }  // namespace
 
 /// The objects that a running shard uses. They are declared in order of creation, so that they are
@@ -91,12 +101,12 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
       unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / place.sharers;
   out->sorted_files = std::make_unique<LmdbFiles>(place.folder);
   RunTable::Options of_table{.directory = "lmdb",
-                             .merges = {.files = options_.table_files},
                              .filter_bytes = options_.filter_bytes,
-                             .disk_free = disk_free(*out->files, loop_.clock())};
+                             .disk_free = disk_free(*out->files, loop_.clock()),
+                             .has_other_copies = options_.shard.has_other_copies};
   of_table.fit_to_disk(share);
   auto table = RunTable::open(*out->files, *out->sorted_files, std::move(of_table));
-  if (!table) return std::unexpected(table.error());
+  if (!table) return give_up_if(table.error().code == ErrorCode::corrupt, table.error(), options_);
   out->table = *std::move(table);
   out->commit = std::make_unique<UvWorker>(loop_, "commit " + name);
   out->checkpoint = std::make_unique<UvWorker>(loop_, "checkpoint " + name);
@@ -128,7 +138,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
        .log = log_,
        .connect = [this](Shard& serving) -> Transport& { return connect(serving); }},
       options_.shard, Random(random_bits()));
-  if (!life) return std::unexpected(life.error());
+  if (!life) return give_up_if(out->table->is_beyond_repair(), life.error(), options_);
   out->life = *std::move(life);
   out->flush = loop_.at_turn_end(UvLoop::TurnEnd::gather, [&store = out->life->store(), &shard] {
     store.flush();
@@ -169,6 +179,9 @@ void ShardThread::run(const ShardLoops::OnOpened& on_opened) {
   on_opened(running_->life->own_log());
   loop_.run();
   loop_.remove_hook(running_->flush);
+  if (running_->table->is_beyond_repair() && options_.shard.has_other_copies) {
+    if (auto noted = options_.place.give_up(); !noted) log_.error("shard", noted.error().message);
+  }
   running_->transport.reset();
   running_.reset();
 }

@@ -23,8 +23,6 @@ class ShardThread {
     ShardLifecycle::Options shard;
     /// The shard's folder is created if it does not exist.
     ShardPlace place;
-    /// The table makes its files larger if it would otherwise need more of them.
-    std::uint64_t table_files = 0;
     /// The memory for the filters of the table.
     std::uint64_t filter_bytes = 0;
     Ports ports = {};

@@ -9,7 +9,6 @@
 namespace coterie {
 
 void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
-  const std::uint64_t table_files = table_files_wanted(descriptor_use().most, options.shard.shards);
   const std::uint64_t filter_bytes = filter_memory_bytes(memory_) / options.shard.shards;
   apply_memory_plan(memory_, options);
   options.shard.coordinator.functions = functions_;
@@ -20,7 +19,6 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
       ShardThread::Options{
           .shard = std::move(options),
           .place = drives_.place(ShardIndex{static_cast<std::uint16_t>(threads_.size())}),
-          .table_files = table_files,
           .filter_bytes = filter_bytes,
           .ports = ports_,
           .prepare = prepare_,

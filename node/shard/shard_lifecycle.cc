@@ -16,7 +16,9 @@ Result<std::unique_ptr<ShardLifecycle>> ShardLifecycle::open(Parts parts, Option
 }
 
 Result<void> ShardLifecycle::open_store() {
-  if (auto fits = LogStore::check_key(parts_.table, options_.store); !fits) return fits;
+  // LogStore::open() mends a damaged table, and then checks the key again.
+  auto fits = LogStore::check_key(parts_.table, options_.store);
+  if (!fits && fits.error().code != ErrorCode::corrupt) return fits;
   const auto position = parts_.table.position();
   if (!position) return std::unexpected(position.error());
   const auto marker = read_file(parts_.files, options_.run_note);

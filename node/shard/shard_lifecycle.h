@@ -50,6 +50,7 @@ class ShardLifecycle {
     /// True if the shard's earlier data is gone, so that all its partitions count as damaged. See
     /// LogStoreOptions.
     bool has_lost_all = false;
+    bool has_other_copies = false;  ///< true if other nodes can refill a damaged table
     /// Receives this shard's reports of what it has stored durably, such as fences. A change of
     /// owners waits for these reports before it enters its next stage.
     ShardStreams::OnEvidence on_evidence;

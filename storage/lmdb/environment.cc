@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstring>
 
+#include "base/env/descriptor_shortage.h"
 #include "storage/lmdb/guard.h"
 
 namespace coterie::lmdb {
@@ -28,6 +30,7 @@ std::unexpected<Error> refuse(int code, const std::string& doing) {
   if (code == ENOSPC || code == EDQUOT || code == EROFS) {
     return fail(ErrorCode::read_only, words + "; free disk space");
   }
+  if (lacks_descriptors(code)) return fail(ErrorCode::read_only, words + descriptor_advice);
   // LMDB's own codes are negative, and mean that the file is damaged.
   return fail(code < 0 ? ErrorCode::corrupt : ErrorCode::io, words);
 }
@@ -69,6 +72,22 @@ int descriptor_of(MDB_env* environment) {
   int file = -1;
   mdb_env_get_fd(environment, &file);
   return file;
+}
+
+/// LMDB has no call for this. It would close the descriptor again with the environment, when the
+/// number may belong to another file. So this clears LMDB's own copy of it, which is the first
+/// field of the environment. If LMDB does not confirm that, nothing changes.
+void close_descriptor(MDB_env* environment) {
+  void* const field = environment;
+  const int file = descriptor_of(environment);
+  if (std::memcmp(field, &file, sizeof file) != 0) return;
+  const int none = -1;
+  std::memcpy(field, &none, sizeof none);
+  if (descriptor_of(environment) == none) {
+    ::close(file);
+  } else {
+    std::memcpy(field, &file, sizeof file);
+  }
 }
 
 }  // namespace coterie::lmdb

@@ -9,6 +9,8 @@ namespace {
 struct sigaction& earlier_action(int signal) {
   static struct sigaction of_bus {};
   static struct sigaction of_segv {};
+  static struct sigaction of_fpe {};
+  if (signal == SIGFPE) return of_fpe;
   return signal == SIGBUS ? of_bus : of_segv;
 }
 
@@ -29,7 +31,7 @@ extern "C" void on_failed_assertion(MDB_env* /*environment*/, const char* /*what
 void catch_faults() {
   static std::mutex mutex;
   const std::scoped_lock lock(mutex);
-  for (const int signal : {SIGBUS, SIGSEGV}) {
+  for (const int signal : {SIGBUS, SIGSEGV, SIGFPE}) {
     struct sigaction action {};
     ::sigaction(signal, nullptr, &action);
     if (action.sa_sigaction == on_memory_fault) continue;

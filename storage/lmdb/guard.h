@@ -13,8 +13,8 @@ namespace coterie::lmdb {
 /// Where a fault continues while this thread is in guarded().
 inline thread_local sigjmp_buf* fault_exit = nullptr;
 
-/// Installs handlers for SIGBUS and SIGSEGV. They pass a fault outside guarded() on to the handler
-/// that was there before.
+/// Installs handlers for SIGBUS, SIGSEGV and SIGFPE (LMDB divides by the stored page size). They
+/// pass a fault outside guarded() on to the handler that was there before.
 void catch_faults();
 /// Makes the assertions of an environment leave guarded().
 void catch_assertions(MDB_env* environment);

@@ -11,6 +11,7 @@
 #include "storage/lmdb/environment.h"
 #include "storage/lmdb/guard.h"
 #include "storage/lmdb/reader.h"
+#include "storage/lmdb/remains.h"
 
 namespace coterie {
 namespace lmdb {
@@ -108,6 +109,10 @@ Result<std::unique_ptr<runs::SortedWriter>> LmdbFiles::create(const std::string&
 
 Result<std::shared_ptr<const runs::SortedFile>> LmdbFiles::open(const std::string& path) {
   return lmdb::open_run(root_ + path);
+}
+
+Result<std::shared_ptr<const runs::SortedFile>> LmdbFiles::open_remains(const std::string& path) {
+  return lmdb::open_remains(root_ + path);
 }
 
 Result<runs::MainFile> LmdbFiles::open_main(const std::string& path) {

@@ -18,6 +18,8 @@ class LmdbFiles final : public runs::SortedFiles {
       const std::string& path, std::uint64_t expected_bytes) override;
   [[nodiscard]] Result<std::shared_ptr<const runs::SortedFile>> open(
       const std::string& path) override;
+  [[nodiscard]] Result<std::shared_ptr<const runs::SortedFile>> open_remains(
+      const std::string& path) override;
   [[nodiscard]] Result<runs::MainFile> open_main(const std::string& path) override;
   [[nodiscard]] Result<void> set_format(const std::string& path, std::uint16_t format) override;
 

@@ -180,6 +180,7 @@ class Opening {
     if (!environment_) return std::unexpected(environment_.error());
     if (code_ == 0) code_ = mdb_txn_commit(transaction_.release());
     if (code_ != 0) return refuse(code_, "cannot read " + path_);
+    close_descriptor(environment_->get());
     return std::shared_ptr<MDB_env>(*std::move(environment_));
   }
 
@@ -230,6 +231,8 @@ Result<std::shared_ptr<const runs::SortedFile>> open_run(const std::string& path
   filter.remove_prefix(std::min(filter.size(), filter_padding_bytes));
   auto environment = opening.finish();
   if (!environment) return std::unexpected(std::move(environment).error());
+  // The filter is written last. Without it, damage has made LMDB choose an unfinished state.
+  if (filter.empty()) return refuse(MDB_CORRUPTED, "cannot read " + path);
   return std::make_shared<const Database>(*std::move(environment), entries, filter);
 }
 

@@ -34,6 +34,22 @@ std::uint64_t head_of(const FileFacts& file, std::uint64_t key_hash, std::uint64
   return scrambled(sum) >> 40 << checksum_shift | low_bits;
 }
 
+class UnreadableFile final : public SortedFile {
+ public:
+  [[nodiscard]] std::unique_ptr<SortedCursor> cursor() const override {
+    return std::make_unique<Cursor>();
+  }
+  [[nodiscard]] bool read_filter(std::size_t /*offset*/, std::span<char> /*out*/) const override {
+    return false;
+  }
+
+ private:
+  struct Cursor final : SortedCursor {
+    Found seek(BytesView /*key*/, Item& /*item*/) override { return Found::damage; }
+    Found move(Move /*where*/, Item& /*item*/) override { return Found::damage; }
+  };
+};
+
 }  // namespace
 
 RunFile::RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
@@ -43,6 +59,11 @@ RunFile::RunFile(FileFacts facts, std::string path, std::shared_ptr<const Sorted
       file_(std::move(file)),
       filter_({.file = file_.get(), .number = facts_.number, .blocks = facts_.filter_blocks},
               std::move(memory)) {}
+
+RunFile::RunFile(FileFacts facts, std::string path)
+    : RunFile(std::move(facts), std::move(path), std::make_shared<UnreadableFile>()) {
+  is_damaged_ = true;
+}
 
 RunFile::~RunFile() {
   const std::unique_ptr<SortedCursor> idle(idle_cursor_.load());

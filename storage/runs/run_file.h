@@ -62,11 +62,13 @@ struct RunEntry {
   return Bytes(key) + '\0';
 }
 
-/// An open file. Any thread may call its methods.
+/// A file of a run. Any thread may call its methods.
 class RunFile {
  public:
   RunFile(FileFacts facts, std::string path, std::shared_ptr<const SortedFile> file,
           FilterMemory memory = nullptr);
+  /// Stands for a file that cannot be opened. It is damaged, and its filter rules no key out.
+  RunFile(FileFacts facts, std::string path);
   ~RunFile();
   RunFile(const RunFile&) = delete;
   RunFile& operator=(const RunFile&) = delete;

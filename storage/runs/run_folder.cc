@@ -24,6 +24,10 @@ std::uint64_t run_file_number(std::string_view name) {
   return number_in_name(run_prefix, name.substr(0, name.size() - run_suffix.size()));
 }
 
+bool has_run_files(const std::vector<std::string>& names) {
+  return std::ranges::any_of(names, [](const auto& name) { return run_file_number(name) != 0; });
+}
+
 /// Returns an upper bound for the number of records that older runs have in a file's range.
 std::uint64_t records_below(const FileFacts& facts, Runs older) {
   if (facts.space != Space::records) return 0;
@@ -67,15 +71,19 @@ Result<std::shared_ptr<const RunFile>> RunFolder::NewFile::finish(Runs older,
   if (!size) return std::unexpected(size.error());
   facts.file_bytes = *size;
   facts.dead_bytes = dead_bytes;
-  return folder_.open_file(facts, {});
+  const std::string path = folder_.path_of(facts);
+  auto file = folder_.sorted_.open(path);
+  if (!file) return std::unexpected(std::move(file).error());
+  return std::make_shared<const RunFile>(facts, path, *std::move(file), folder_.filter_memory_);
 }
 
 RunFolder::RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
-                     std::uint64_t filter_bytes)
+                     std::uint64_t filter_bytes, bool has_other_copies)
     : files_(files),
       sorted_(sorted),
       directory_(std::move(directory)),
       filter_memory_(std::make_shared<std::atomic<std::uint64_t>>(filter_bytes)),
+      has_other_copies_(has_other_copies),
       reserve_(files, path_of("reserve")) {}
 
 std::string RunFolder::path_of(std::string_view name) const {
@@ -98,7 +106,10 @@ Result<void> RunFolder::open() {
   const auto names = files_.list(directory_);
   if (!names) return std::unexpected(names.error());
   const bool has_main = std::ranges::count(*names, main_name) != 0;
-  const auto main = has_main ? sorted_.open_main(path_of(main_name)) : MainFile{};
+  auto main = has_main ? sorted_.open_main(path_of(main_name)) : MainFile{};
+  // Beside runs, the file usually has only its format, and the next commit replaces it. If it had
+  // data, load() misses that.
+  if (!main && main.error().code == ErrorCode::corrupt && has_run_files(*names)) main = MainFile{};
   if (!main) return std::unexpected(main.error());
   if (main->format > format) {
     return fail(ErrorCode::unsupported_version,
@@ -124,8 +135,7 @@ Result<void> RunFolder::open() {
 }
 
 Result<Version> RunFolder::load(const MainFile& main, const std::vector<std::string>& names) {
-  const bool has_runs =
-      std::ranges::any_of(names, [](const auto& name) { return run_file_number(name) != 0; });
+  const bool has_runs = has_run_files(names);
   // The format of `data.mdb` is raised before the first run is written. Until then, an earlier
   // release may still change that file, so a manifest does not count.
   if (main.format == 1 && has_runs) {
@@ -170,6 +180,32 @@ Result<std::shared_ptr<const RunFile>> RunFolder::open_file(const FileFacts& fac
     if (part == main.parts.end()) return damaged_folder("the data of " + path + " is missing");
     return std::make_shared<const RunFile>(facts, path, part->file);
   }
+  if (auto whole = check_size(facts); !whole) {
+    // Somebody may be able to bring the only copy back, so the table does not give it up.
+    if (whole.error().code != ErrorCode::corrupt || !has_other_copies_) {
+      return std::unexpected(std::move(whole).error());
+    }
+    return std::make_shared<const RunFile>(facts, path);
+  }
+  auto file = sorted_.open(path);
+  if (file) return std::make_shared<const RunFile>(facts, path, *std::move(file), filter_memory_);
+  // Damage can also look like an error of the system, such as a map that is too large.
+  const bool is_damaged =
+      file.error().code == ErrorCode::corrupt ||
+      (file.error().code == ErrorCode::io && sorted_.open_remains(path).value_or(nullptr));
+  if (!is_damaged) return std::unexpected(std::move(file).error());
+  return std::make_shared<const RunFile>(facts, path);
+}
+
+Result<std::unique_ptr<RunFile>> RunFolder::open_remains(const RunFile& damaged) {
+  auto remains = sorted_.open_remains(damaged.path());
+  if (!remains) return std::unexpected(std::move(remains).error());
+  if (*remains == nullptr) return nullptr;
+  return std::make_unique<RunFile>(damaged.facts(), damaged.path(), *std::move(remains));
+}
+
+Result<void> RunFolder::check_size(const FileFacts& facts) {
+  const std::string path = path_of(facts);
   const auto size = size_of(path);
   if (!size && size.error().code == ErrorCode::not_found) {
     return damaged_folder("the file " + path + " is missing");
@@ -179,10 +215,7 @@ Result<std::shared_ptr<const RunFile>> RunFolder::open_file(const FileFacts& fac
     return damaged_folder("the file " + path + " has " + std::to_string(*size) +
                           " bytes instead of " + std::to_string(facts.file_bytes));
   }
-  auto file = sorted_.open(path);
-  if (!file && file.error().code == ErrorCode::corrupt) return damaged_folder(file.error().message);
-  if (!file) return std::unexpected(std::move(file).error());
-  return std::make_shared<const RunFile>(facts, path, *std::move(file), filter_memory_);
+  return {};
 }
 
 void RunFolder::remove_leftovers(const std::vector<std::string>& names) {

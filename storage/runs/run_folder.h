@@ -41,14 +41,17 @@ class RunFolder {
   };
 
   RunFolder(FileSystem& files, SortedFiles& sorted, std::string directory,
-            std::uint64_t filter_bytes);
+            std::uint64_t filter_bytes, bool has_other_copies);
 
-  /// Reads the manifest and opens its files. Then removes the files that a crash has left. Errors:
-  /// corrupt, unsupported_version, io.
+  /// Reads the manifest and opens its files. Then removes the files that a crash has left. A file
+  /// that cannot be opened counts as damaged. Errors: corrupt, unsupported_version, io.
   [[nodiscard]] Result<void> open();
   /// Any thread may call these two. The number grows with each new version.
   [[nodiscard]] std::shared_ptr<const Version> current() const;
   [[nodiscard]] std::uint64_t version_number() const { return version_number_; }
+
+  /// See SortedFiles::open_remains().
+  [[nodiscard]] Result<std::unique_ptr<RunFile>> open_remains(const RunFile& damaged);
 
   /// Errors: read_only, io.
   [[nodiscard]] Result<std::unique_ptr<NewFile>> new_file(Space space, std::uint64_t entry_bytes);
@@ -78,6 +81,7 @@ class RunFolder {
   [[nodiscard]] Version adopt(const MainFile& main);
   [[nodiscard]] Result<std::shared_ptr<const RunFile>> open_file(const FileFacts& facts,
                                                                  const MainFile& main);
+  [[nodiscard]] Result<void> check_size(const FileFacts& facts);
   [[nodiscard]] Result<std::uint64_t> size_of(const std::string& path);
   void remove_leftovers(const std::vector<std::string>& names);
   [[nodiscard]] Result<void> begin_format();
@@ -90,6 +94,7 @@ class RunFolder {
   SortedFiles& sorted_;
   const std::string directory_;
   const FilterMemory filter_memory_;
+  const bool has_other_copies_;  // see RunTable::Options
   DiskReserve reserve_;
   mutable std::mutex mutex_;  // guards current_
   std::shared_ptr<const Version> current_;

@@ -49,14 +49,17 @@ void RunTable::Options::fit_to_disk(std::uint64_t disk_bytes) {
 RunTable::RunTable(FileSystem& files, runs::SortedFiles& sorted, Options options)
     : files_(files),
       options_(std::move(options)),
-      folder_(files, sorted, options_.directory, options_.filter_bytes),
+      folder_(files, sorted, options_.directory, options_.filter_bytes, options_.has_other_copies),
       merges_(folder_, options_.merges) {}
 
 Result<std::unique_ptr<RunTable>> RunTable::open(FileSystem& files, runs::SortedFiles& sorted,
                                                  Options options) {
   std::unique_ptr<RunTable> table(new RunTable(files, sorted, std::move(options)));
   if (auto done = table->folder_.open(); !done) return std::unexpected(std::move(done).error());
-  table->measure();
+  // Replace the files that could not be opened.
+  Result<bool> has_salvaged = true;
+  while (has_salvaged.value_or(false)) has_salvaged = table->salvage();
+  if (!has_salvaged) return std::unexpected(std::move(has_salvaged).error());
   table->follow();
   return table;
 }
@@ -66,8 +69,8 @@ Result<void> RunTable::commit(std::span<const Entry> entries, std::optional<LogP
   // already must not take room again, so unchanged entries are then left out.
   runs::NewRuns added(*folder_.current(), entries, is_repeating_);
   merges_.pay_for(added.file_bytes());
-  if (!merges_.lasting()) return merges_.lasting();
   measure();
+  if (!merges_.lasting()) return merges_.lasting();
   // Only merges free disk space, so a commit must leave them their room. A commit that mostly
   // deletes may use a third of that room.
   const std::uint64_t kept =
@@ -92,8 +95,9 @@ Result<void> RunTable::commit(std::span<const Entry> entries, std::optional<LogP
   return {};
 }
 
-/// Caches the sizes, so that the event loop can read them at any time.
+/// Caches the sizes and the state, so that the event loop can read them at any time.
 void RunTable::measure() {
+  is_beyond_repair_ = !merges_.lasting();
   const auto version = folder_.current();
   const runs::Run::Sizes all = version->sizes();
   const std::uint64_t used = all.live_bytes() - std::min(all.live_bytes(), all.dead_bytes);
@@ -150,7 +154,8 @@ Result<bool> RunTable::step() {
   const auto has_dropped = folder_.drop_converted_file();
   auto has_worked = merges_.step();
   if (!has_worked.value_or(true)) has_worked = has_dropped;
-  if (folder_.version_number() != before || has_dropped.value_or(false)) measure();
+  if (folder_.version_number() != before || has_dropped.value_or(false) || !merges_.lasting())
+    measure();
   if (has_worked.value_or(true) || folder_.has_removed_files()) wants_step_ = true;
   return has_worked;
 }
@@ -221,7 +226,7 @@ void RunTable::cancel_compaction() {
 
 bool RunTable::has_new_losses() const {
   follow();
-  return read_->losses.size() > taken_losses_;
+  return read_->losses.size() > taken_losses_ || (is_beyond_repair_ && options_.has_other_copies);
 }
 
 std::vector<Table::Loss> RunTable::take_losses() {

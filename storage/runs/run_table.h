@@ -27,6 +27,9 @@ class RunTable final : public Table {
     /// Returns the free bytes of the disk. The event loop calls it often, so it may cache them. If
     /// it is not set, the table asks the file system.
     std::function<std::uint64_t()> disk_free = nullptr;
+    /// True if other nodes can refill the table's records. It then gives up a file that is missing
+    /// or cut short, instead of refusing to open.
+    bool has_other_copies = false;
 
     /// Makes the files so small that a merge finds room. `disk_bytes` is this table's share of the
     /// disk's capacity.
@@ -67,6 +70,9 @@ class RunTable final : public Table {
   /// The last step needs an end_read() since the step before.
   [[nodiscard]] Result<double> compact_step() override;
   void cancel_compaction() override;
+
+  /// Returns true if the table has met damage that it cannot mend. Any thread may call this.
+  [[nodiscard]] bool is_beyond_repair() const { return is_beyond_repair_; }
 
   /// Returns the runs and their files, for tests.
   [[nodiscard]] std::shared_ptr<const runs::Version> version() const { return folder_.current(); }
@@ -111,6 +117,7 @@ class RunTable final : public Table {
   Sizes sizes_;
   std::atomic<std::uint64_t> used_bytes_ = 0;
   std::atomic<std::uint64_t> merge_room_bytes_ = 0;
+  std::atomic<bool> is_beyond_repair_ = false;
   mutable std::atomic<bool> wants_step_ = true;
 };
 

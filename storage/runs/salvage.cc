@@ -14,9 +14,12 @@ namespace {
 
 class Salvage {
  public:
-  Salvage(RunFolder& folder, const DamagedFile& damaged, std::uint64_t file_bytes)
+  /// `remains` has the entries that can still be read.
+  Salvage(RunFolder& folder, const DamagedFile& damaged, const RunFile& remains,
+          std::uint64_t file_bytes)
       : folder_(folder),
         file_(*damaged.file),
+        remains_(remains),
         space_(file_.facts().space),
         file_bytes_(file_bytes),
         before_(folder.current()),
@@ -29,7 +32,7 @@ class Salvage {
   }
 
   [[nodiscard]] Result<void> perform() {
-    auto done = file_.read_remains(
+    auto done = remains_.read_remains(
         [this](const RunEntry& entry) {
           const auto pieces = held_.pieces_from(entry.key);
           return pieces.empty() || entry.key < pieces.front().from ? Result<void>() : add(entry);
@@ -68,7 +71,7 @@ class Salvage {
       const auto& [key, value] = cursor.entry();
       if (cursor.is_hidden() || !value) continue;
       ++older_keys_;
-      if (!file_.may_hold(hash64(key))) continue;
+      if (!file_.may_hold(hash64(key)) || !remains_.may_hold(hash64(key))) continue;
       // An unreadable filter answers "maybe" for every key. Erasing them all would destroy far more
       // than the damage.
       if (++markers_ > 2 * file_.facts().entries + older_keys_ / 16) {
@@ -106,6 +109,7 @@ class Salvage {
 
   RunFolder& folder_;
   const RunFile& file_;
+  const RunFile& remains_;
   const Space space_;
   const std::uint64_t file_bytes_;
   const std::shared_ptr<const Version> before_;
@@ -123,7 +127,9 @@ class Salvage {
 }  // namespace
 
 Result<void> salvage(RunFolder& folder, const DamagedFile& damaged, std::uint64_t file_bytes) {
-  return Salvage(folder, damaged, file_bytes).perform();
+  const auto remains = folder.open_remains(*damaged.file);
+  if (!remains) return std::unexpected(remains.error());
+  return Salvage(folder, damaged, *remains ? **remains : *damaged.file, file_bytes).perform();
 }
 
 }  // namespace coterie::runs

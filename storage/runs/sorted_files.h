@@ -85,6 +85,12 @@ class SortedFiles {
       const std::string& path, std::uint64_t expected_bytes) = 0;
   /// Errors: corrupt, io.
   [[nodiscard]] virtual Result<std::shared_ptr<const SortedFile>> open(const std::string& path) = 0;
+  /// Opens what is left of a damaged file, without trusting its index. The cursors cannot seek, and
+  /// may show an item twice. Returns null if nothing is left. Errors: read_only, io.
+  [[nodiscard]] virtual Result<std::shared_ptr<const SortedFile>> open_remains(
+      const std::string& /*path*/) {
+    return nullptr;
+  }
   /// Errors: corrupt, io.
   [[nodiscard]] virtual Result<MainFile> open_main(const std::string& path) = 0;
   /// Sets the format of a main file durably, and creates an empty one if there is none.

@@ -69,7 +69,30 @@ class Damage(unittest.TestCase):
             self.assertEqual(sorted(cluster.coterie("export", "--r", "1").splitlines()), expected)
             self.assertEqual(victim.terminate(), 0)
 
-    def test_a_file_that_is_cut_short_is_named(self):
+    def test_a_node_starts_without_a_file_and_is_refilled(self):
+        """The oldest file costs its records. One with the shard's state costs the shard."""
+        keys = KEYS // 10
+        with TableCluster(shards=1) as cluster:
+            cluster.start()
+            victim = cluster.peers[-1]
+            cluster.fill(keys, "old")
+            cluster.stop_last()
+            cluster.start_last()
+            cluster.fill(keys // 5, "new")
+            expected = sorted(cluster.coterie("export").splitlines())
+            for text, words in ((b"old-7-", "must be copied again"), (b"store/log", "are now in")):
+                cluster.stop_last()
+                cluster.file_with(text).unlink()
+                cluster.start_last()
+                self.assertIn(words, victim.log_text())
+                self.assertEqual(victim.metric("coterie_store_records"), keys)
+            aside, = pathlib.Path(victim.data).glob("*/damaged-*")
+            self.assertIn(aside.name, cluster.admin("status")[1])
+            for peer in cluster.peers[:-1]:
+                peer.kill()
+            self.assertEqual(sorted(cluster.coterie("export", "--r", "1").splitlines()), expected)
+
+    def test_the_only_copy_of_a_file_that_is_cut_short_is_named(self):
         with TableCluster(peers=1, shards=1) as cluster:
             cluster.start()
             cluster.fill(KEYS, "old")

@@ -18,6 +18,7 @@
 #include <system_error>
 
 #include "base/check.h"
+#include "base/env/descriptor_shortage.h"
 
 namespace coterie {
 
@@ -27,8 +28,10 @@ std::unexpected<Error> refuse(int number, const std::string& what, const std::st
   ErrorCode code = ErrorCode::io;
   if (number == ENOENT) code = ErrorCode::not_found;
   if (number == ENOSPC || number == EDQUOT || number == EROFS) code = ErrorCode::read_only;
-  return fail(code,
-              "cannot " + what + " '" + path + "': " + std::generic_category().message(number));
+  std::string text =
+      "cannot " + what + " '" + path + "': " + std::generic_category().message(number);
+  if (!lacks_descriptors(number)) return fail(code, std::move(text));
+  return fail(ErrorCode::read_only, text + descriptor_advice);
 }
 
 /// Retries a system call for as long as it fails with EINTR.
@@ -99,10 +102,12 @@ class PosixFile final : public File {
   [[nodiscard]] Result<void> sync() override {
     // A failed sync is not retried, because the kernel may already have dropped the unwritten
     // pages.
-    if (uninterrupted([&] { return ::fdatasync(fd_.get()); }) < 0) {
-      return refuse(errno, "sync", path_);
-    }
-    return {};
+    if (uninterrupted([&] { return ::fdatasync(fd_.get()); }) == 0) return {};
+    const int number = errno;
+    // The kernel may also keep those pages, and call them clean. Evict them, so that the next run
+    // reads only what the disk has.
+    ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED);
+    return refuse(number, "sync", path_);
   }
 
   [[nodiscard]] Result<void> preallocate(std::uint64_t size) override {
@@ -172,6 +177,15 @@ const char* below_root(const std::string& path) {
 FileDescriptor open_at(int directory, const char* path, int flags) {
   return FileDescriptor(
       uninterrupted([&] { return ::openat(directory, path, flags | O_CLOEXEC, 0640); }));
+}
+
+/// Syncs a directory without opening it, by syncing its whole file system. Returns false if that
+/// fails, or if `root` lies on another file system.
+bool sync_file_system(int root, const char* directory) {
+  struct stat of_root {};
+  struct stat of_directory {};
+  return ::fstat(root, &of_root) == 0 && ::fstatat(root, directory, &of_directory, 0) == 0 &&
+         of_root.st_dev == of_directory.st_dev && ::syncfs(root) == 0;
 }
 
 /// Turns off btrfs copy-on-write for new files in this directory. With copy-on-write, every
@@ -294,10 +308,11 @@ Result<void> PosixFileSystem::link(const std::string& from, const std::string& t
 Result<void> PosixFileSystem::sync_directory(const std::string& path) {
   check_relative(path);
   FileDescriptor fd = open_at(directory_.get(), below_root(path), O_RDONLY | O_DIRECTORY);
-  if (!fd.is_open() || uninterrupted([&] { return ::fsync(fd.get()); }) < 0) {
-    return refuse(errno, "sync the directory", root_ + "/" + path);
-  }
-  return {};
+  if (fd.is_open() && uninterrupted([&] { return ::fsync(fd.get()); }) == 0) return {};
+  const int number = errno;
+  // Callers often cannot try again, because they have just renamed a file.
+  if (lacks_descriptors(number) && sync_file_system(directory_.get(), below_root(path))) return {};
+  return refuse(number, "sync the directory", root_ + "/" + path);
 }
 
 Result<std::uint64_t> PosixFileSystem::free_bytes() const {

@@ -30,7 +30,6 @@ struct Started {
     out.shard.shard.shards = 2;
     out.shard.partitions = 16;
     out.place.folder = out.place.link = directory + "/shard-" + std::to_string(index);
-    out.table_files = 8;
     out.connections = 8;
     return out;
   }

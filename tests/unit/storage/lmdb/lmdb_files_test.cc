@@ -1,11 +1,13 @@
 #include "storage/lmdb/lmdb_files.h"
 
 #include <lmdb.h>
+#include <sys/resource.h>
 
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 
+#include "base/env/posix/descriptors.h"
 #include "base/env/posix/posix_file.h"
 #include "storage/lmdb/environment.h"
 #include "tests/scale.h"
@@ -68,6 +70,25 @@ struct World : OnLmdb, TableWorld {
     REQUIRE(lmdb::commit(std::move(transaction)) == 0);
   }
 };
+
+/// Sets the process's limit of file descriptors while it exists.
+struct DescriptorLimit {
+  explicit DescriptorLimit(rlim_t most) {
+    REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+    const rlimit lower{.rlim_cur = most, .rlim_max = before.rlim_max};
+    REQUIRE(::setrlimit(RLIMIT_NOFILE, &lower) == 0);
+  }
+  ~DescriptorLimit() { ::setrlimit(RLIMIT_NOFILE, &before); }
+  DescriptorLimit(const DescriptorLimit&) = delete;
+  DescriptorLimit& operator=(const DescriptorLimit&) = delete;
+
+  rlimit before{};
+};
+
+void overwrite(const std::string& path, std::size_t at, const Bytes& bytes) {
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  file.seekp(static_cast<std::streamoff>(at)) << bytes;
+}
 
 }  // namespace
 
@@ -200,11 +221,160 @@ TEST_CASE("a damaged page of an LMDB file neither ends the process nor uncovers 
     std::fstream file(victim, std::ios::in | std::ios::out | std::ios::binary);
     file.seekp(static_cast<std::streamoff>((2 + trial % (pages - 2)) * page_bytes + at)) << bytes;
     file.close();
-    const auto opened = world.try_open();
-    if (opened) missing += check_damaged(world, keys);
-    if (!opened) CHECK(opened.error().code == ErrorCode::corrupt);
+    world.open();
+    missing += check_damaged(world, keys);
   }
   CHECK(missing > 0);
+}
+
+TEST_CASE("damage to the first pages of a file costs no entry") {
+  World world;
+  world.open();
+  write_three_runs(world, 300);
+  // This file has several transactions, large values, and a filter with pages of its own.
+  Changes changes{{{Space::meta, "own"}, "state"}};
+  for (std::uint64_t number = 300; number < 2000; ++number) {
+    changes[{Space::records, spread_key(number)}] = Bytes(number % 4 == 0 ? 6000 : 20, 'v');
+  }
+  world.commit(changes);
+  for (std::size_t page = 0; page < 3; ++page) {
+    CAPTURE(page);
+    world.table.reset();
+    const auto names = world.disk->list("table");
+    for (const std::string& name : *names) {
+      const std::string path = world.path_of("table/" + name);
+      // A later transaction uses page 2 again, so it may be a leaf of the large file.
+      if (!name.ends_with(".mdb") || (page == 2 && fs::file_size(path) > 1U << 20)) continue;
+      overwrite(path, page * page_bytes, Bytes(page_bytes, '\0'));
+    }
+    world.open();
+    CHECK_FALSE(world.table->has_new_losses());
+    world.check_contents();
+    world.check_no_leftovers();
+  }
+}
+
+TEST_CASE("no flipped bit in LMDB's description of a file costs an entry") {
+  constexpr std::size_t described_bytes = 152;
+  World world;
+  world.open();
+  world.commit({{{Space::meta, "own"}, "state"}});
+  for (std::size_t at = 0; at < 2 * described_bytes; at += test::is_small() ? 5U : 1U) {
+    CAPTURE(at);
+    const std::string path = world.table->version()->runs(Space::meta)[0].files()[0]->path();
+    world.table.reset();
+    const auto file = *world.disk->open(path, FileSystem::Mode::read_write);
+    const std::size_t offset = at / described_bytes * page_bytes + at % described_bytes;
+    Bytes byte = *file->read_at(offset, 1);
+    byte[0] ^= 16;  // in one place, this makes the page size 0
+    REQUIRE(file->write_at(offset, byte));
+    world.open();
+    world.compact();
+    world.check_contents();
+  }
+}
+
+TEST_CASE("a file that is missing or cut short is given up if other nodes have copies") {
+  constexpr std::uint64_t keys = 1500;
+  World world;
+  world.options.has_other_copies = true;
+  world.open();
+  write_three_runs(world, keys);
+  const std::string oldest = world.file_of_run(2);
+  const std::string victim = world.file_of_run(1);
+  world.table.reset();
+  std::size_t lost_most = keys;
+  SUBCASE("missing") {
+    fs::remove(oldest);
+  }
+  SUBCASE("empty") {
+    fs::resize_file(oldest, 0);
+  }
+  SUBCASE("without its last page") {
+    fs::resize_file(victim, fs::file_size(victim) - page_bytes);
+    lost_most = keys / 4;
+  }
+  world.open();
+  const auto losses = world.table->take_losses();
+  REQUIRE(!losses.empty());
+  std::size_t lost = 0;
+  for (std::uint64_t number = 0; number < keys; ++number) {
+    const Bytes key = spread_key(number);
+    const auto got = world.table->get(Space::records, key);
+    REQUIRE(got);
+    if (is_right_or_noticed(world, key, *got)) continue;
+    REQUIRE((!*got && losses.front().from <= key && key < losses.back().to));
+    ++lost;
+  }
+  CHECK(lost > 0);
+  CHECK(lost < lost_most);
+}
+
+TEST_CASE("a small file that is missing erases no older data, so it can be put back") {
+  World world;
+  world.options.has_other_copies = true;
+  world.open();
+  write_three_runs(world, 1500);
+  world.commit(world.draw(20, 1500, 0.5));
+  const std::string victim = world.file_of_run(0);
+  fs::rename(victim, world.path_of("away"));
+  const auto opened = world.try_open();
+  REQUIRE(!opened);
+  CHECK(opened.error().code == ErrorCode::corrupt);
+  fs::rename(world.path_of("away"), victim);
+  world.open();
+  world.check_contents();
+}
+
+TEST_CASE("a table that loses the shard's own state is beyond repair, and asks for a new start") {
+  World world;
+  world.options.has_other_copies = true;
+  world.open();
+  world.commit({{{Space::meta, "own"}, "state"}});
+  const std::string path = world.table->version()->runs(Space::meta)[0].files()[0]->path();
+  overwrite(world.path_of(path), 3 * page_bytes, Bytes(page_bytes, '\0'));
+  CHECK(!world.table->get(Space::meta, "own"));
+  CHECK(!world.table->step());
+  CHECK(world.table->is_beyond_repair());
+  CHECK(world.table->has_new_losses());
+}
+
+TEST_CASE("the files of a table take no descriptors") {
+  World world;
+  world.options.merges.file_bytes_most = 1000;
+  world.open();
+  const std::uint64_t before = descriptor_use().open;
+  world.commit(world.draw(1000, 1000, 0));
+  REQUIRE(world.disk->list("table")->size() > 30);
+  world.open();
+  CHECK(descriptor_use().open <= before);
+  world.check_contents();
+}
+
+TEST_CASE("without descriptors, a table refuses commits and merges, and goes on later") {
+  World world;
+  world.open();
+  // Each round leaves one more descriptor, so the lack strikes at another call.
+  for (std::size_t left = 0; left < 5; ++left) {
+    CAPTURE(left);
+    world.commit(world.draw(100, 300, 0.2));
+    const DescriptorLimit limit(descriptor_use().open + 16);
+    std::vector<std::unique_ptr<File>> taken;
+    while (auto file = world.disk->open("table/manifest", FileSystem::Mode::read)) {
+      taken.push_back(*std::move(file));
+    }
+    CHECK(world.disk->sync_directory("table"));
+    taken.resize(taken.size() - left);
+    const auto done = world.try_commit(world.draw(100, 300, 0.2));
+    const auto step = world.table->step();
+    taken.clear();
+    CHECK((done ? left > 0 : done.error().code == ErrorCode::read_only));
+    CHECK((done || done.error().message.contains("file descriptors")));
+    CHECK((step || step.error().code == ErrorCode::read_only));
+  }
+  world.compact();
+  world.open();
+  world.check_contents();
 }
 
 TEST_CASE("the only page of a small run costs its own keys, although it spans all others") {
