@@ -94,7 +94,23 @@ class Drives(unittest.TestCase):
             cluster.list_drives(peer, [away, first, second])
             cluster.start_again(peer)
             self.assertIn(f"does not use {away}", peer.log_text())
+            asked = ["--node", cluster.peers[0].address("admin")]
+            for command in ("status", "doctor"):
+                self.assertIn(str(away), run([ADMIN, command, *asked])[1])
+            for old in list(away.glob("*/shard-*")):
+                shutil.rmtree(old)
+            self.assertNotIn(str(away), run([ADMIN, "status", *asked])[1])
             self.assertEqual(cluster.lines_of(peer), lines)
+
+    def test_the_shards_of_a_former_node_are_named(self):
+        with DriveCluster(peers=1) as cluster:
+            peer, = cluster.peers
+            cluster.start()
+            self.assertEqual(peer.terminate(), 0)
+            former, = cluster.drives[peer.name][0].iterdir()
+            shutil.rmtree(peer.data)
+            cluster.start_again(peer)
+            self.assertIn(str(former), run([ADMIN, "status", "--node", peer.address("admin")])[1])
 
     def test_a_node_goes_on_without_a_lost_drive(self):
         with DriveCluster() as cluster:

@@ -83,7 +83,8 @@ void read_autopilot(const Json& pilot, Examination& out) {
 Examination read_status(const Json& status) {
   Examination out;
   for (const auto& problem : status.at("problems")) {
-    if (problem.at("level") == "ok") continue;
+    // An unused shard does no harm to the cluster, but its disk fills sooner.
+    if (problem.at("level") == "ok" && problem.at("code") != "shard_unused") continue;
     out.problems.push_back(
         {.code = text_at(problem, "code"),
          .severity = problem.at("level") == "critical" ? Severity::critical : Severity::warning,

@@ -1,5 +1,6 @@
 #include "node/admin/health/unfinished.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/wire/upgrade_hold.h"
@@ -72,20 +73,71 @@ void judge_held_upgrade(const Facts& facts, std::vector<Problem>& out) {
   }
 }
 
+/// Returns what holds the first held stream of a change, or an empty string if none is held.
+std::string stream_obstacle(const NodeStatus& status, std::uint64_t change) {
+  for (const ShardStatus& shard : status.shards) {
+    for (const transfer::StreamStatus& stream : shard.streams.streams) {
+      if (stream.change == change && stream.phase == transfer::StreamStatus::Phase::held) {
+        return stream.why;
+      }
+    }
+  }
+  return "";
+}
+
+void describe_stalled_changes(const NodeStatus& status, Unfinished& out) {
+  for (const ChangeProgress& change : status.changes) {
+    if (!change.is_stalled || change.is_paused || change.missing.empty()) continue;
+    const std::string which = "change " + std::to_string(change.change) + " of the ring";
+    std::string& text = out.waiting_changes.emplace_back(which + " waits because ");
+    for (const std::string& reason : change.missing) text.append(reason).append("; ");
+    text += "`cluster-admin transfers` shows more";
+    const std::string why = stream_obstacle(status, change.change);
+    if (!why.empty()) out.held_streams.emplace_back(which).append(" (").append(why).append(")");
+  }
+}
+
+void judge_waits(const Facts& facts, std::vector<Problem>& out) {
+  const std::string who = "node " + short_name(facts.self);
+  for (const std::string& text : facts.unfinished.waiting_changes) {
+    out.push_back({Level::ok, "change_waits", text, {}});
+  }
+  for (const std::string& change : facts.unfinished.held_streams) {
+    out.push_back({Level::ok, "stream_held",
+                   std::string(who).append(" waits for data in ").append(change), facts.self});
+  }
+  const bool is_full =
+      std::ranges::count(facts.shards, ShardFacts::Store::read_only, &ShardFacts::store) != 0;
+  for (const std::string& folder : facts.unfinished.unused_folders) {
+    std::string text = who;
+    text.append(" does not use the old shard in ").append(folder);
+    text +=
+        "; delete that folder to free its space, unless another node uses it or it has the last "
+        "copy of any data";
+    if (is_full) text += "; writes and refills of this node wait for room";
+    out.push_back(
+        {is_full ? Level::degraded : Level::ok, "shard_unused", std::move(text), facts.self});
+  }
+}
+
 }  // namespace
 
 Unfinished unfinished_of(const NodeStatus& status) {
-  return {.staged_changes = status.open_orders.staged_changes,
-          .is_rotating_keys = status.open_orders.is_rotating_keys,
-          .is_handoff_paused = handoff_of(status.shards).is_paused,
-          .is_repair_paused = anti_entropy_of(status.shards).is_paused,
-          .admin_address = announced(status.config).admin.text()};
+  Unfinished out{.staged_changes = status.open_orders.staged_changes,
+                 .is_rotating_keys = status.open_orders.is_rotating_keys,
+                 .is_handoff_paused = handoff_of(status.shards).is_paused,
+                 .is_repair_paused = anti_entropy_of(status.shards).is_paused,
+                 .admin_address = announced(status.config).admin.text(),
+                 .unused_folders = status.unused_folders};
+  describe_stalled_changes(status, out);
+  return out;
 }
 
 void judge_unfinished(const Facts& facts, std::vector<Problem>& out) {
   judge_restore(*facts.epoch, out);
   judge_ring_changes(*facts.epoch, out);
   judge_held_upgrade(facts, out);
+  judge_waits(facts, out);
   const Unfinished& work = facts.unfinished;
   const std::string who = "node " + short_name(facts.self);
   if (work.is_rotating_keys) {

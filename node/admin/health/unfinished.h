@@ -20,6 +20,11 @@ struct Unfinished {
   bool is_handoff_paused = false;
   bool is_repair_paused = false;
   std::string admin_address;  ///< where an operator reaches this node
+  /// For each stalled change of the ring, what it waits for.
+  std::vector<std::string> waiting_changes = {};
+  /// For each stalled change whose streams to this node are held, what holds them.
+  std::vector<std::string> held_streams = {};
+  std::vector<std::string> unused_folders = {};  ///< as in NodeStatus
 };
 
 [[nodiscard]] Unfinished unfinished_of(const NodeStatus& status);

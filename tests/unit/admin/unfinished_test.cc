@@ -41,6 +41,22 @@ void add_fourth(EpochContents& contents, RingView& view) {
 
 }  // namespace
 
+TEST_CASE("a stalled change says in the status what it waits for") {
+  NodeStatus status = status_of();
+  status.changes.push_back({.change = 7, .missing = {"a node has not received all data"}});
+  CHECK(judge(facts_of(status)).problems.empty());
+  status.changes[0].is_stalled = true;
+  expect(status, "change_waits", Level::ok, "change 7 of the ring waits because a node has not");
+  auto& stream = status.shards[0].streams.streams.emplace_back();
+  stream.change = 7;
+  stream.phase = transfer::StreamStatus::Phase::held;
+  stream.why = "its disk is full";
+  const Problem held = judge(facts_of(status)).problems.back();
+  CHECK(held.code == "stream_held");
+  CHECK(held.node == status.node);
+  CHECK(held.text.contains(stream.why));
+}
+
 TEST_CASE("work that was left at a node shows in its status, with what to do") {
   NodeStatus status = status_of();
   SUBCASE("staged changes") {
@@ -50,6 +66,15 @@ TEST_CASE("work that was left at a node shows in its status, with what to do") {
   SUBCASE("a rotation of keys") {
     status.open_orders.is_rotating_keys = true;
     expect(status, "key_rotation_unfinished", Level::degraded, "`cluster-admin keys rotate`");
+  }
+  SUBCASE("an old shard") {
+    status.unused_folders = {"/mnt/a/shard-0"};
+    expect(status, "shard_unused", Level::ok, "/mnt/a/shard-0; delete");
+    status.shards[0].store.state = StoreState::read_only;
+    const auto problems = judge(facts_of(status)).problems;
+    const auto found = std::ranges::find(problems, std::string("shard_unused"), &Problem::code);
+    REQUIRE((found != problems.end()));
+    CHECK(found->level == Level::degraded);
   }
   SUBCASE("paused handoff") {
     for (auto& shard : status.shards) shard.handoff.is_paused = true;
