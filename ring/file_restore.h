@@ -18,6 +18,13 @@ inline constexpr std::string_view block_mark = "restored block";
 /// and old versions.
 inline constexpr std::string_view needed_kinds = "acdeov";
 inline constexpr std::string_view head_key = "e";
+/// The sort keys of the other records that cluster-admin reads before a restore.
+inline constexpr std::string_view policy_key = "apolicy";
+inline constexpr std::string_view lifecycle_key = "c\1";
+inline constexpr std::string_view restoration_key = "r";
+/// The sort keys of current objects, and of all other versions, begin with these bytes.
+inline constexpr char object_mark = 'o';
+inline constexpr char version_mark = 'v';
 
 /// The steps of a restore, in their order. Each one is safe to repeat, also after later steps.
 /// Only a late `begin` has an effect: it makes a newer restore fail, and creates the bucket if that
@@ -45,7 +52,7 @@ enum class Step : std::uint8_t {
 /// The arguments of the function `restore` on the index of an S3 bucket.
 struct Request {
   Step step = Step::begin;
-  std::uint64_t run = 0;     ///< a random number that names this attempt
+  std::uint64_t run = 0;     ///< names this attempt
   std::uint64_t backup = 0;  ///< the hash of the backup's items
   bool replaces = false;     ///< if false, the restore erases no object
   BytesView data = {};

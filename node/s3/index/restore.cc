@@ -16,6 +16,13 @@ using file_restore::Step;
 using Phase = Restoration::Phase;
 
 static_assert(file_restore::head_key.front() == std::to_underlying(Kind::head));
+static_assert(file_restore::policy_key.front() == std::to_underlying(Kind::rules) &&
+              file_restore::policy_key.substr(1) == policy_name);
+static_assert(file_restore::lifecycle_key.front() == std::to_underlying(Kind::setting) &&
+              file_restore::lifecycle_key.back() == std::to_underlying(Setting::lifecycle));
+static_assert(file_restore::restoration_key.front() == std::to_underlying(Kind::restoration));
+static_assert(file_restore::object_mark == std::to_underlying(Kind::object));
+static_assert(file_restore::version_mark == std::to_underlying(Kind::version));
 
 /// The name of the record that says how far an interrupted restore has installed its objects.
 constexpr BytesView progress_name = "progress";
@@ -106,12 +113,9 @@ class RestoreStep {
 
   /// Refuses the restore if the backup has a public ACL or policy, and the bucket blocks those.
   Result<void> check_block() {
-    const auto backup = staged<Head>(Kind::head, {});
-    const Exposure wanted = backup.exposure();
-    AccessBlock block = index_.head().block();
-    // An interrupted run has already given the bucket the block of the backup.
-    if (resumes() && backup.block().refuses_acls) block.refuses_acls = false;
-    if (resumes() && backup.block().refuses_policy) block.refuses_policy = false;
+    if (state_.phase == Phase::installed) return {};
+    const Exposure wanted = staged<Head>(Kind::head, {}).exposure();
+    const AccessBlock block = index_.head().block();
     const bool is_by_acl =
         (wanted.by_acl || wanted.by_objects) && block.refuses_acls && !block.ignores_acls;
     const bool is_by_policy = wanted.by_policy && block.refuses_policy && !block.ignores_policy;
@@ -192,10 +196,9 @@ class RestoreStep {
     if (state_.phase < Phase::copying) {
       return fail(ErrorCode::invalid_argument, "the uploads of the restore are not open yet");
     }
+    if (auto fine = check_block(); !fine) return std::unexpected(fine.error());
     if (state_.phase == Phase::copying) {
-      auto fine = check_empty();
-      if (fine) fine = check_block();
-      if (!fine) return std::unexpected(fine.error());
+      if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
       state_.phase = Phase::installing;
       // Clients may have changed or deleted what the interrupted run has installed.
       if (resumes() && !is_empty()) {
@@ -234,13 +237,10 @@ class RestoreStep {
     head.format = std::max(head.format, wanted.format);
     head.is_public = head.is_public && wanted.is_public;
     head.features.is_writable = head.features.is_writable && wanted.features.is_writable;
-    if (wanted.features.block) {
-      const AccessBlock ours = head.block();
-      const AccessBlock theirs = wanted.block();
-      head.features.block = {ours.refuses_acls || theirs.refuses_acls,
-                             ours.ignores_acls || theirs.ignores_acls,
-                             ours.refuses_policy || theirs.refuses_policy,
-                             ours.ignores_policy || theirs.ignores_policy};
+    // The settings that refuse come last. So check_block() sees only those of the bucket itself,
+    // also if the restore is repeated.
+    if (const auto& block = wanted.features.block) {
+      add_to_block({.ignores_acls = block->ignores_acls, .ignores_policy = block->ignores_policy});
     }
     WritePolicy both = staged_policy();
     for (Statement& each : index_.get<std::vector<Statement>>(Kind::rules, policy_name)
@@ -257,6 +257,13 @@ class RestoreStep {
     }
   }
 
+  void add_to_block(const AccessBlock& theirs) {
+    const AccessBlock ours = index_.head().block();
+    index_.head().features.block = {
+        ours.refuses_acls || theirs.refuses_acls, ours.ignores_acls || theirs.ignores_acls,
+        ours.refuses_policy || theirs.refuses_policy, ours.ignores_policy || theirs.ignores_policy};
+  }
+
   WritePolicy staged_policy() {
     if (!staged<Head>(Kind::head, {}).features.has_policy) return {};
     return {staged<Bytes>(Kind::setting, encoded(Setting::policy)),
@@ -271,6 +278,7 @@ class RestoreStep {
     head.is_public = wanted.is_public;
     head.created_ms = wanted.created_ms;
     Features features = wanted.features;
+    if (features.block) add_to_block(*features.block);
     features.block = head.features.block;
     if (head.features.max_bytes != 0) features.max_bytes = head.features.max_bytes;
     if (head.features.locking) features.locking = head.features.locking;

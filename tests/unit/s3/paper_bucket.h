@@ -160,6 +160,10 @@ struct PaperRestore {
 
   /// Takes the steps that come before the blocks.
   void prepare() {
+    stage();
+    repeat(Step::open);
+  }
+  void stage() {
     Bytes records;
     backup.stored.round([&](Draft& draft) {
       for (std::size_t i = 0; i < draft.size(); ++i) {
@@ -171,7 +175,6 @@ struct PaperRestore {
     });
     REQUIRE((*this)(Step::begin).has_value());
     REQUIRE((*this)(Step::stage, records).has_value());
-    repeat(Step::open);
   }
   UploadId new_id(const UploadId& old) {
     return decoded<Bytes>((*this)(Step::translate, encoded(old)).value()).value();

@@ -367,6 +367,24 @@ TEST_CASE_FIXTURE(Versioned, "the block of a backup does not keep its restore fr
   CHECK((*this)(ReadBucket{}).value().first.block().refuses_acls);
 }
 
+TEST_CASE_FIXTURE(Versioned, "an interrupted restore does not pass the bucket's own block") {
+  const SetAccessBlock block{AccessBlock{.refuses_acls = true}};
+  Versioned backup;
+  for (int i = 0; i < 400; ++i) backup.put(std::to_string(i), 1);
+  REQUIRE(backup(SetPublic{.is_public = true}).has_value());
+  REQUIRE(backup(block).has_value());
+  PaperRestore restore{backup, *this, 1, false};
+  restore.prepare();
+  REQUIRE(restore(Step::install).value().empty());
+  REQUIRE((*this)(block).has_value());
+  CHECK(!restore(Step::install));
+  restore.run = 3;
+  restore.stage();
+  const auto opened = restore(Step::open);
+  REQUIRE(!opened);
+  CHECK(opened.error().message.contains("BlockPublicAcls"));
+}
+
 TEST_CASE_FIXTURE(Versioned, "an upload that began earlier does not pass the block") {
   REQUIRE((*this)(SetAccessBlock{}).has_value());
   const Multipart kind{.attributes = {.visibility = Visibility::shown}};
