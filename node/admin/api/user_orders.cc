@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/s3_limits.h"
 #include "base/text/base64.h"
 #include "base/text/name_rules.h"
 #include "base/text/text.h"
@@ -149,17 +150,42 @@ Result<UserTable> part_in(const Order& order) {
   return accounts::decode_user_table(from_base64(field(order, "accounts")).value_or(""));
 }
 
-Result<void> import_part(const Order& order, UserTable& table) {
+/// Returns why a user cannot get a key of a backup, or an empty text.
+std::string_view objection_to_key(const Order& order, const UserTable& table, const User& user,
+                                  bool is_new_user, const accounts::AccessKey& key) {
+  // An id names one key, so a key that exists stays with its present user.
+  if (owner_of_key(table, key.id) != nullptr) return "id_taken";
+  if (is_new_user) return {};
+  // A new password has ended the links of this key.
+  if (key.is_of_console()) return "console";
+  // The key may have been deleted because it was stolen.
+  if (!is_set(order, "add_keys")) return "user_exists";
+  return user.access_keys.size() < limits::access_keys_a_user ? "" : "too_many";
+}
+
+Result<ImportReport> merge_part(const Order& order, UserTable& table) {
   auto part = part_in(order);
   if (!part) return fail(ErrorCode::invalid_argument, part.error().message);
-  // An id names one key, so a key that exists stays with its present user.
-  const auto is_taken = [&table](const auto& key) {
-    return owner_of_key(table, key.id) != nullptr;
-  };
-  for (auto& entry : part->users) std::erase_if(entry.second.access_keys, is_taken);
-  table.users.merge(part->users);
+  ImportReport report;
+  for (auto& [name, restored] : part->users) {
+    const auto keys = std::exchange(restored.access_keys, {});
+    const auto [entry, is_new] = table.users.try_emplace(name, restored);
+    if (is_new) report.new_users.push_back(name);
+    User& user = entry->second;
+    for (const accounts::AccessKey& key : keys) {
+      if (std::ranges::count(user.access_keys, key) != 0) continue;
+      const std::string_view objection = objection_to_key(order, table, user, is_new, key);
+      report.keys.push_back({key.id, name, objection.empty() ? "added" : objection});
+      if (objection.empty()) user.access_keys.push_back(key);
+    }
+  }
   table.redis_buckets.merge(part->redis_buckets);
-  return {};
+  return report;
+}
+
+Result<void> import_part(const Order& order, UserTable& table) {
+  const auto report = merge_part(order, table);
+  return report ? Result<void>() : std::unexpected(report.error());
 }
 
 struct Action {
@@ -178,23 +204,14 @@ constexpr Action actions[] = {
     {"delete", delete_one, " name force "},
     {"create_key", create_key, " name id secret "},
     {"delete_key", on_one<delete_key>, " name id "},
-    {"import", import_part, " accounts "},
+    {"import", import_part, " accounts add_keys dry_run "},
 };
 
 }  // namespace
 }  // namespace on_users
 
-std::vector<std::string> keys_left_out(const Order& order, const accounts::UserTable& table) {
-  std::vector<std::string> ids;
-  const auto part = on_users::part_in(order);
-  if (!part) return ids;
-  for (const auto& [name, user] : part->users) {
-    if (table.users.contains(name)) continue;
-    for (const accounts::AccessKey& key : user.access_keys) {
-      if (on_users::owner_of_key(table, key.id) != nullptr) ids.push_back(key.id);
-    }
-  }
-  return ids;
+ImportReport report_import(const Order& order, accounts::UserTable table) {
+  return on_users::merge_part(order, table).value_or(ImportReport());
 }
 
 Result<accounts::Edit> user_edit(const Order& order) {
@@ -213,7 +230,8 @@ Result<accounts::Edit> user_edit(const Order& order) {
   if (stray != order.end()) {
     return fail(ErrorCode::invalid_argument, asked + " takes no \"" + stray->first + '"');
   }
-  for (const char* flag : {"no_password", "keep_old", "all_buckets", "channels", "force"}) {
+  for (const char* flag :
+       {"no_password", "keep_old", "all_buckets", "channels", "force", "add_keys", "dry_run"}) {
     if (const auto value = flag_in(order, flag); !value) return std::unexpected(value.error());
   }
   return accounts::Edit{.apply = std::bind_front(action->run, order),

@@ -58,6 +58,25 @@ Result<std::string> export_document(const accounts::UserTable* table) {
       {{"format", 1}, {"action", "export"}, {"users", parts.size()}, {"parts", parts}});
 }
 
+void add_import_report(Json& document, const ImportReport& report) {
+  Json keys = Json::array();
+  Json left_out = Json::array();
+  for (const ImportReport::Key& key : report.keys) {
+    keys.push_back({{"id", key.id}, {"user", key.user}, {"outcome", key.outcome}});
+    if (key.outcome != "added") left_out.push_back(key.id);
+  }
+  document["new_users"] = report.new_users;
+  document["keys"] = std::move(keys);
+  document["keys_left_out"] = std::move(left_out);
+}
+
+/// Applies an edit to a copy of the table, which it throws away.
+Result<void> try_edit(const accounts::UserTable* table, const accounts::Edit& edit) {
+  if (table == nullptr) return std::unexpected(accounts::users_unknown());
+  const auto result = accounts::edited(*table, edit);
+  return result ? Result<void>() : std::unexpected(result.error());
+}
+
 }  // namespace
 
 Result<void> change_users(const accounts::Accounts& accounts, accounts::Edit edit) {
@@ -106,7 +125,7 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   edit->apply = [apply = edit->apply, document, action,
                  asked = *order](accounts::UserTable& table) {
     const std::size_t before = table.users.size();
-    if (action == "import") (*document)["keys_left_out"] = keys_left_out(asked, table);
+    if (action == "import") add_import_report(*document, report_import(asked, table));
     auto done = apply(table);
     const accounts::User* user = table.find(field(asked, "name"));
     (*document)["added"] = std::max(table.users.size(), before) - before;
@@ -119,6 +138,10 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
     }
     return done;
   };
+  if (field(*order, "dry_run") == "true") {
+    const auto tried = try_edit(accounts.table().get(), *edit);
+    return tried ? Result<std::string>(users_text(*document)) : std::unexpected(tried.error());
+  }
   if (auto done = change_users(accounts, *std::move(edit)); !done)
     return std::unexpected(done.error());
   (*document)["unconfirmed"] = unconfirmed_json(accounts);
