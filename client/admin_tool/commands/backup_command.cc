@@ -35,34 +35,51 @@ struct BackupOptions {
   bool skips_snapshot = false;
 };
 
-/// Lists the live members that may still hold an undelivered write which they accepted as a
-/// fallback before `began_ms`. Returns an empty string if there are none.
+/// Takes a node's answer to /v1/handoff. Returns why the node may hold writes of at least this age
+/// as a fallback, or an empty string.
+std::string held_writes(const Json& handoff, std::int64_t age_s) {
+  if (handoff.value("silent_shards", 0) != 0) return "has shards that do not answer";
+  std::uint64_t writes = 0;
+  for (const Json& target : handoff.at("targets")) {
+    if (target.at("state") == "counting") return "has just started, and still counts its hints";
+    if (target.at("kind") == "record" && target.at("oldest_s") >= age_s)
+      writes += target.at("hints").get<std::uint64_t>();
+  }
+  if (writes == 0) return {};
+  return "has not delivered some writes to their owners (up to " + with_commas(writes) + ")";
+}
+
+/// Lists the members that may still hold an undelivered write which they accepted as a fallback
+/// before `began_ms`. Returns an empty string if there are none.
 std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
-  const auto is_older = [age_s](const Json& target) {
-    return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
-  };
-  // For each node id: whether the node may still hold undelivered writes. Use the id in the answer,
-  // not the id of the member that was asked. If that member advertises a loopback address, another
-  // node may have answered.
-  std::map<std::string, bool> holds_writes;
+  // The result of held_writes() for each node id. Use the id in the answer, not the id of the
+  // member that was asked. If that member advertises a loopback address, another node may have
+  // answered.
+  std::map<std::string, std::string> reasons;
   for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
     if (!answer || answer->status != 200) continue;
     const Json handoff = Json::parse(answer->body);
-    const Json& targets = handoff.at("targets");
-    holds_writes[handoff.at("node").get<std::string>()] =
-        std::any_of(targets.begin(), targets.end(), is_older);
+    reasons[handoff.at("node").get<std::string>()] = held_writes(handoff, age_s);
   }
-  std::string out;
   const Json status = Json::parse(members.status);
-  for (const auto& node : status.at("nodes")) {
-    const bool is_living = node.at("state") == "alive" || node.at("state") == "suspect";
-    if (node.at("member") != true || !is_living) continue;
+  const Json& nodes = status.at("nodes");
+  const auto keeps_data = [](const Json& node) {
+    return node.at("member") == true && !node.value("witness", false);
+  };
+  // If each member owns every partition, no member is a fallback.
+  const bool has_fallbacks = std::count_if(nodes.begin(), nodes.end(), keeps_data) >
+                             status.at("cluster").at("replicas").get<std::ptrdiff_t>();
+  std::string out;
+  for (const auto& node : nodes) {
+    if (!keeps_data(node)) continue;
     const auto id = node.at("id").get<std::string>();
-    if (!holds_writes.contains(id)) {
+    if (const auto found = reasons.find(id); found != reasons.end()) {
+      if (!found->second.empty()) out += "; node " + id.substr(0, 8) + " " + found->second;
+    } else if (node.at("state") == "alive" || node.at("state") == "suspect") {
       out += "; the admin port of node " + id.substr(0, 8) + " does not answer";
-    } else if (holds_writes.at(id)) {
-      out += "; node " + id.substr(0, 8) + " has not delivered some writes to their owners";
+    } else if (has_fallbacks) {
+      out += "; node " + id.substr(0, 8) + " is down or cut off, and may hold such writes";
     }
   }
   return out;
@@ -72,9 +89,11 @@ std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
 /// backup reads only from owners. Returns a warning on timeout, and otherwise an empty string.
 std::expected<std::string, int> wait_for_fallbacks(const Options& options,
                                                    const Json& description) {
-  const auto is_sloppy = [](const Json& bucket) { return bucket.at("sloppy") == true; };
-  const Json& buckets = description.at("buckets");
-  if (std::none_of(buckets.begin(), buckets.end(), is_sloppy)) return {};
+  std::string sloppy;
+  for (const Json& bucket : description.at("buckets")) {
+    if (bucket.at("sloppy") == true) sloppy += " " + bucket.at("name").get<std::string>();
+  }
+  if (sloppy.empty()) return {};
   const auto until = std::chrono::steady_clock::now() + limits::backup_hint_patience;
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
     const auto members = members_of(options);
@@ -82,7 +101,7 @@ std::expected<std::string, int> wait_for_fallbacks(const Options& options,
     const std::string reasons = undelivered_writes(*members, description.at("began_ms"));
     if (reasons.empty()) return {};
     if (std::chrono::steady_clock::now() > until) {
-      return "the backup may lack writes to sloppy buckets" + reasons;
+      return "the backup may lack writes to sloppy buckets:" + sloppy.append(reasons);
     }
   }
 }

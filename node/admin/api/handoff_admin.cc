@@ -91,6 +91,8 @@ std::string handoff_document(const NodeStatus& status, WallTime now) {
   const auto handoff = handoff_of(status.shards);
   Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
   out["paused"] = handoff.is_paused;
+  out["silent_shards"] =
+      std::max<std::size_t>(status.shards_total, status.shards.size()) - status.shards.size();
   out["targets"] = Json::array();
   for (const auto& target : handoff.targets) {
     const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - target.oldest);

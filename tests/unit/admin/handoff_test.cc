@@ -46,6 +46,10 @@ TEST_CASE("a target's hints are those of all shards, and what hinders one is sai
   const auto document = Json::parse(handoff_document(with_hints(), now));
   CHECK(document["format"] == 1);
   CHECK(document["needs_repair"] == 2);
+  NodeStatus hung = with_hints();
+  hung.shards_total = 3;
+  hung.shards.resize(2);
+  CHECK(Json::parse(handoff_document(hung, now))["silent_shards"] == 1);
   REQUIRE(document["targets"].size() == 2);
   const auto& first = document["targets"][0];
   CHECK(first["target"] == to_hex(node_id(2)));
