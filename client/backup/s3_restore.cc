@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/env/posix/system.h"
 #include "base/s3_limits.h"
 #include "base/text/text.h"
 #include "client/core/backup_request.h"
@@ -40,6 +39,41 @@ bool is_head_of_open_bucket(const Item& record) {
   return record.key == file_restore::head_key && reader.varint() != 0;
 }
 
+using RecordSink = std::function<Result<void>(BytesView key, BytesView value)>;
+
+/// Reads the records of a present index whose sort keys begin with `mark`.
+Result<void> scan_index(client::Client& client, const std::string& index, char mark,
+                        const RecordSink& sink) {
+  const client::Range range{.bucket = std::string(file_index_name),
+                            .partition_key = index,
+                            .sort_key_from = Bytes(1, mark),
+                            .sort_key_to = Bytes(1, static_cast<char>(mark + 1))};
+  for (client::Cursor cursor;;) {
+    auto page = patiently([&] { return client.scan(range, cursor); });
+    if (!page) return std::unexpected(page.error());
+    for (const client::ScanRecord& record : page->records) {
+      if (auto taken = sink(record.sort_key, record.siblings.at(0).value); !taken) return taken;
+    }
+    if (page->is_last) return {};
+    cursor = std::move(page->next);
+  }
+}
+
+Result<void> read_present_index(client::Client& client, const std::string& bucket,
+                                S3Comparison& comparison) {
+  const RecordSink add = [&](BytesView key, BytesView value) {
+    return comparison.add_present(bucket, key, value);
+  };
+  for (const BytesView key : {file_restore::policy_key, file_restore::lifecycle_key,
+                              file_restore::head_key, file_restore::restoration_key}) {
+    if (auto read = scan_index(client, bucket, key.front(), add); !read) return read;
+  }
+  if (!comparison.needs_objects(bucket)) return {};
+  // A version that a client replaces meanwhile moves to the old ones, so these come last.
+  if (auto read = scan_index(client, bucket, file_restore::object_mark, add); !read) return read;
+  return scan_index(client, bucket, file_restore::version_mark, add);
+}
+
 /// Sends the steps of ring/file_restore.h, and stores the blocks. The bucket's index keeps the
 /// state of each object, so this class needs no more memory for a larger bucket.
 class S3Restorer {
@@ -47,10 +81,12 @@ class S3Restorer {
   S3Restorer(const Chain& chain, S3Restore& restore) : chain_(chain), restore_(restore) {}
 
   Result<S3Restored> run() {
-    Result<void> done = without_reply(ask(Step::begin, restore_.bucket));
+    Result<void> done = restore_.check();
+    if (done) done = without_reply(ask(Step::begin, restore_.bucket));
     if (done) done = stage_index();
     if (done) done = open_uploads();
     if (done) done = copy_blocks();
+    if (done) done = restore_.check();
     const bool may_have_changed = done.has_value();
     if (done) done = without_reply(repeat(Step::install));
     // If this fails, the collector ends the restore later.
@@ -76,8 +112,8 @@ class S3Restorer {
         .bucket = std::string(file_index_name),
         .partition_key = restore_.bucket,
         .is_restore = true,
-        .arguments =
-            file_restore::encode({step, run_, chain_.summary.tally.hash, restore_.replaces, data})};
+        .arguments = file_restore::encode(
+            {step, restore_.run, chain_.summary.tally.hash, restore_.replaces, data})};
     Result<Bytes> reply;
     request.send(restore_.client, [&reply](const Result<Bytes>& result) { reply = result; });
     restore_.client.run_until_idle();
@@ -216,7 +252,6 @@ class S3Restorer {
 
   const Chain& chain_;
   S3Restore& restore_;
-  std::uint64_t run_ = random_bits();
   std::chrono::steady_clock::time_point renewal_;
   Bytes records_;              // not staged yet
   std::vector<Block> blocks_;  // not stored yet
@@ -243,6 +278,33 @@ Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
   }
   if (auto fine = items->status(); !fine) return std::unexpected(fine.error());
   return names;
+}
+
+Result<void> read_present_files(client::Client& client, const std::string& only,
+                                S3Comparison& comparison) {
+  if (std::ranges::count(client.buckets(), file_index_name) == 0) return {};
+  if (!only.empty()) return read_present_index(client, only, comparison);
+  return scan_index(client, std::string(catalog_key), catalog_entry_mark,
+                    [&](BytesView key, BytesView /*value*/) {
+                      return read_present_index(client, Bytes(key.substr(1)), comparison);
+                    });
+}
+
+Result<void> read_backup_files(const Chain& chain, FileStore ids, const std::string& only,
+                               S3Comparison& comparison) {
+  return patched(chain.patches)->drain([&](const Item& item) -> Result<void> {
+    const ItemKey key = split_key(item);
+    if (key.bucket != ids.index || key.partition_key == catalog_key) return {};
+    if (!only.empty() && key.partition_key != only) return {};
+    const auto records = register_records_in(item);
+    if (!records) return std::unexpected(records.error());
+    const Bytes bucket(key.partition_key);
+    for (const Item& record : *records) {
+      if (auto added = comparison.add_backup(bucket, record.key, record.value); !added)
+        return added;
+    }
+    return {};
+  });
 }
 
 Result<S3Restored> restore_s3_bucket(const Chain& chain, S3Restore restore) {

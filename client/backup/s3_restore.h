@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 
 #include "client/backup/directory.h"
 #include "client/backup/pace.h"
+#include "client/backup/s3_comparison.h"
 #include "client/client.h"
 #include "ring/file_store.h"
 
@@ -15,13 +17,24 @@ namespace coterie::backup {
 [[nodiscard]] Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
                                                             const std::string& wanted);
 
+/// Gives the comparison the cluster's S3 bucket `only`, or all of them if that is empty.
+[[nodiscard]] Result<void> read_present_files(client::Client& client, const std::string& only,
+                                              S3Comparison& comparison);
+/// Does the same with the S3 buckets of a backup.
+[[nodiscard]] Result<void> read_backup_files(const Chain& chain, FileStore ids,
+                                             const std::string& only, S3Comparison& comparison);
+
 struct S3Restore {
   client::Client& client;
   FileStore ids;  ///< as they are in the backup
   std::string bucket;
   bool replaces = false;
+  std::uint64_t run = 0;
   Pace pace;
   Progress progress;
+  /// Runs before the first step, and again before the first object changes. An error ends the
+  /// restore.
+  std::function<Result<void>()> check;
 };
 
 struct S3Restored {

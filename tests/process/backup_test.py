@@ -304,6 +304,47 @@ class Backups(unittest.TestCase):
             self.assertIn(hidden.get("/v1/handoff")["name"] + " does not answer",
                           made["warnings"][0])
 
+    def test_a_dead_node_may_hold_sloppy_writes_but_no_strict_ones(self):
+        with RedisCluster(peers=4, partitions=16) as cluster:
+            cluster.start()
+            admin(cluster, "bucket", "create", "carts", "--sloppy")
+            name = cluster.peers[3].get("/v1/handoff")["name"]
+            cluster.peers[3].kill()
+            wait_until(lambda: cluster.states()[3] == "dead", "the node is dead")
+            words = ["backup", cluster.path("backups"), "--max-pause=2000"]
+            made = json.loads(admin(cluster, *words, code=1))
+            self.assertIn(f"sloppy buckets: carts; node {name} is down", made["warnings"][0])
+            admin(cluster, "bucket", "delete", "carts", "--yes")
+            self.assertEqual(admin(cluster, *words)["warnings"], [])
+
+    def test_a_restore_leaves_another_one_alone_unless_that_has_ended(self):
+        with Guarded(1, mode="off") as cluster:
+            cluster.start()
+            directory = cluster.path("backups")
+            fill(connect(cluster), "hash", 2 * FIELDS)
+            admin(cluster, "backup", directory)
+            before = set(buckets(cluster))
+            second = ["restore", directory, "--bucket=default"]
+            with held(cluster, lambda: set(buckets(cluster)) != before, "restore", directory,
+                      "--replace") as process:
+                for more in ([], ["--take-over"]):
+                    self.assertIn(f"is running, as process {process.pid} ",
+                                  admin(cluster, *second, *more, code=1))
+                process.send_signal(signal.SIGCONT)
+                self.assertEqual(process.wait(), 0)
+            self.assertEqual(connect(cluster).hlen("hash"), 2 * FIELDS)
+
+            # This order has the effect of a restore on another machine.
+            order = {"action": "stage_bucket", "name": "0123456789abcdef-0", "revision_base": 0}
+            self.assertEqual(cluster.http("/v1/changes", order, user=None)[0], 200)
+            self.assertIn("--take-over", admin(cluster, *second, code=1))
+            admin(cluster, "bucket", "set", "default", "--time-to-live=1h")
+            changes = admin(cluster, *second, "--take-over", "--dry-run")["changes"]
+            self.assertRegex(changes[0], "default gets time_to_live_s = .* in place of 3600")
+            self.assertIn("restoring 0123456789abcdef-0", buckets(cluster))
+            admin(cluster, *second, "--take-over")
+            self.assertEqual(set(buckets(cluster)), before)
+
     def test_a_restore_that_fails_leaves_no_staging_bucket(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
@@ -375,6 +416,8 @@ class Backups(unittest.TestCase):
             self.assertRegex(admin(cluster, "restore", directory, code=1),
                              "Nothing was changed.*--no-accounts")
             self.assertEqual(cluster.admin("restore", directory, "--no-accounts")[0], 0)
+            self.assertRegex(cluster.admin("restore", directory, "--dry-run")[2],
+                             "these users come back.*: former\n")
             self.assertNotIn("former", cluster.admin("user", "list")[1])
             self.assertIn("passwords and rights: former\n", cluster.admin("restore", directory)[2])
 

@@ -170,6 +170,66 @@ class Restores(WithClusters):
         with contextlib.closing(new.client(key=key)) as restored:
             self.assertEqual(etags_of_contents(restored), files.etags)
 
+        # Both clusters have the user root, which gets its key only on request.
+        words = ["restore", old.path("backups"), "--only-accounts"]
+        made = new.admin(*words)
+        self.assertEqual(made["keys_left_out"], [old.key[0]])
+        self.assertRegex(made["changes"][0], f"{old.key[0]} is not restored.*root.*--add-keys")
+        spare = [new.make_key("root") for _ in range(3)]
+        self.assertIn("as many keys", new.admin(*words, "--add-keys")["changes"][0])
+        new.admin("user", "key", "delete", "root", spare[0][0])
+        self.assertEqual(new.admin(*words, "--add-keys")["keys_left_out"], [])
+        new.wait_for_outcome(old.key, 200)
+
+    def test_only_options_let_a_restore_open_a_bucket_or_break_a_lock(self):
+        cluster = S3Cluster(peers=1)
+        client, = self.start(cluster)
+        Files(client).put("name", 100)
+        client.put_bucket_acl(Bucket="files", ACL="public-read")
+        cluster.admin("backup", cluster.path("backups"))
+        client.put_bucket_acl(Bucket="files", ACL="private")
+        client.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
+        client.put_object(Bucket="vault", Key="deed", Body=b"mine", ObjectLockLegalHoldStatus="ON")
+        words = ["restore", cluster.path("backups"), "--replace"]
+        opens = "files gets a public ACL(?s:.*)--widen-access"
+        for more, reason in ((["--s3-bucket=files"], opens), (["--erase-locked"], opens),
+                             (["--widen-access"], '"deed", .* legal hold(?s:.*)--erase-locked')):
+            code, _, errors = cluster.try_admin(*words, *more)
+            self.assertEqual(code, 1, errors)
+            self.assertRegex(errors, reason)
+        self.assertEqual(cluster.request("GET", "/files/name").outcome, "AccessDenied")
+        self.assertEqual(cluster.signed("GET", "/vault/deed").outcome, 200)
+        changes = cluster.admin(*words, "--widen-access", "--erase-locked")["changes"]
+        self.assertIn("the S3 bucket vault is erased, because the backup lacks it", changes)
+        self.assertEqual(cluster.request("GET", "/files/name").outcome, 200)
+        self.assertEqual(cluster.signed("GET", "/vault/deed").outcome, "NoSuchBucket")
+
+    def test_a_running_restore_keeps_others_out_and_notices_a_new_protection(self):
+        cluster = S3Cluster(peers=1)
+        client, = self.start(cluster)
+        Files(client).put("large", 9 * MIB)
+        client.put_bucket_acl(Bucket="files", ACL="public-read")
+        cluster.admin("backup", cluster.path("backups"))
+        client.delete_object(Bucket="files", Key="large")
+        wait_until(lambda: blocks_in(cluster) == 0, "tombstones for the blocks of the backup")
+        words = ["restore", cluster.path("backups"), "--replace"]
+        for own, has_begun in ((["--s3-bucket=files"], lambda: blocks_in(cluster)),
+                               ([], lambda: "restoring" in cluster.try_admin("bucket")[1])):
+            client.put_bucket_acl(Bucket="files", ACL="public-read")
+            command = [ADMIN, *words, *own, "--rate=1", "--node", cluster.peers[0].address("admin")]
+            with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as restore:
+                try:
+                    wait_until(has_begun, "the restore has begun")
+                    restore.send_signal(signal.SIGSTOP)
+                    for other in (["--s3-bucket=files"], []):
+                        self.assertIn("is running", cluster.try_admin(*words, *other)[2])
+                    client.put_bucket_acl(Bucket="files", ACL="private")
+                    restore.send_signal(signal.SIGCONT)
+                    self.assertIn("--widen-access", restore.communicate(timeout=PATIENCE)[1])
+                finally:
+                    restore.kill()
+            self.assertEqual(cluster.request("GET", "/files/large").outcome, "AccessDenied")
+
 
 def state_of(client, bucket="files"):
     """Returns all that a client can see of the objects."""

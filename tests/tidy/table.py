@@ -151,7 +151,7 @@ ARROWS = {
     "client/feed": SDK,
     "client/core": SDK,
     "client/examples": (),  # they include the installed headers, as users do
-    "client/backup": (*SDK, "base/packing"),
+    "client/backup": (*SDK, "base/packing", "node/s3/index"),
     "client/cli": SDK,
     "client/tool": (*SDK, "client/cli", "client/tool/files"),
     "client/tool/bulk": (*SDK, "client/tool", "client/tool/files", "client/tool/moving"),
@@ -194,6 +194,8 @@ ONLY_HEADERS = {
     ("node/shard/copies", "node/coordinator/reads"): ("backup_page.h",),
     **{(folder, "node/http"): ("message.h", "text.h")
        for folder in ("node/rest/formats", "node/s3/formats")},
+    # A backup has the stored records of the S3 buckets, and a restore reads their protections.
+    ("client/backup", "node/s3/index"): ("fields.h", "records.h"),
     ("node/common", "storage/values"): ("cipher.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }

@@ -18,6 +18,9 @@ namespace coterie::admin_tool {
 /// The URL path of a short document with the cluster's id, number of replicas and buckets.
 inline constexpr const char* buckets_path = "/v1/ring?partition=0";
 
+inline constexpr const char* restore_again =
+    "No bucket was replaced. You can run the command again.";
+
 /// Prints the error, followed by the extra line `more` if it is not empty. Returns the exit code
 /// for the error.
 int backup_error(const Options& options, Error error, const std::string& more = {});

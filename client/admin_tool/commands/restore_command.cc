@@ -1,17 +1,17 @@
 #include <algorithm>
 #include <cstdio>
 #include <ranges>
-#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "base/env/posix/system.h"
 #include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/commands/bucket_command.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/restore_accounts.h"
+#include "client/admin_tool/commands/restore_checks.h"
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
 #include "client/backup/s3_restore.h"
@@ -31,10 +31,12 @@ struct RestoreOptions {
   std::string s3_bucket;
   bool replaces = false;
   bool skips_accounts = false;
+  bool skips_buckets = false;
+  bool adds_keys = false;
+  bool is_dry_run = false;
+  RestoreConsent consent;
   int rate = 32;
 };
-
-constexpr const char* restore_again = "No bucket was replaced. You can run the command again.";
 
 /// Returns a revision higher than any that the backed-up cluster has given to clients. That cluster
 /// may have kept running after the backup, and each purge there makes revisions jump. To be safe,
@@ -86,32 +88,30 @@ void announce_restore(const Options& options, const Backups& backups,
   complain(options, exit_well, words);
 }
 
-enum class Staged : std::uint8_t { by_this_run, by_other_runs };
-
-/// Deletes the staging buckets of this restore, or of all others. This restore's buckets have
-/// `run` in their names. Returns the exit code.
-int delete_staging_buckets(const Options& options, const std::string& run, Staged which) {
-  const auto asked = ask(options, buckets_path);
-  if (!asked) return asked.error();
-  const Json ring = Json::parse(asked->body);
-  for (const auto& bucket : ring.at("buckets")) {
+/// Returns the ids of the file store's buckets. They are 0 if the document lacks the buckets.
+FileStore store_in(const Json& document) {
+  FileStore ids{};
+  for (const auto& bucket : document.at("buckets")) {
     const auto name = bucket.at("name").get<std::string>();
-    const bool is_own = name.starts_with(std::string(staging_prefix) + run);
-    if (!name.starts_with(staging_prefix) || is_own != (which == Staged::by_this_run)) continue;
-    const Json order = {{"action", "delete_bucket"}, {"name", name}, {"confirmed", true}};
-    if (const auto answer = tell_changes(options, order.dump()); !answer) return answer.error();
+    if (name == file_index_name) ids.index = BucketId{bucket.at("id").get<std::uint32_t>()};
+    if (name == file_blocks_name) ids.blocks = BucketId{bucket.at("id").get<std::uint32_t>()};
   }
+  return ids;
+}
+
+/// Adds the field `changes` to the result of a restore, and prints it.
+int show_restore(const Options& options, const RestoreChecks& checks, Json document,
+                 const std::string& words) {
+  document["changes"] = checks.changes();
+  // The names of objects may be invalid UTF-8.
+  const std::string text = document.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::printf("%s\n", options.json ? text.c_str() : words.c_str());
   return exit_well;
 }
 
-/// Returns the names of the cluster's users, or an exit code on failure.
-std::expected<std::set<std::string>, int> present_users(const Options& options) {
-  const auto asked = ask(options, "/v1/users");
-  if (!asked) return std::unexpected(asked.error());
-  const Json document = Json::parse(asked->body);
-  std::set<std::string> out;
-  for (const auto& user : document.at("users")) out.insert(user.at("name").get<std::string>());
-  return out;
+int show_dry_run(const Options& options, const RestoreChecks& checks, std::uint64_t number) {
+  return show_restore(options, checks, {{"format", 1}, {"number", number}, {"dry_run", true}},
+                      "this was a dry run, so nothing was changed");
 }
 
 int verify_before_restore(const Options& options, const backup::Chain& chain) {
@@ -135,20 +135,27 @@ class RestoreSteps {
         pace_(pace),
         description_(Json::parse(chain_.summary.description)),
         revision_base_(std::max(least_revision, revisions_used(description_))),
-        adds_accounts_(!own.skips_accounts && own.buckets.empty() &&
-                       !description_.at("accounts").empty()) {}
+        accounts_(options,
+                  own.skips_accounts || !own.buckets.empty()
+                      ? std::vector<std::string>()
+                      : description_.at("accounts").get<std::vector<std::string>>(),
+                  own.adds_keys),
+        checks_(options, own.consent, chain_) {}
 
   int run() {
     using Self = RestoreSteps;
-    for (const auto step : {&Self::choose_buckets, &Self::check_accounts, &Self::warn_of_locks,
-                            &Self::verify, &Self::check_empty}) {
+    for (const auto step : {&Self::choose_buckets, &Self::check_alone, &Self::check_accounts,
+                            &Self::warn_of_locks, &Self::verify, &Self::check_empty,
+                            &Self::compare_settings, &Self::compare_files, &Self::announce}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
     }
-    // Check once more that the buckets to be replaced are empty. Clients may have written to them
+    if (own_.is_dry_run) return show_dry_run(options_, checks_, chain_.summary.number);
+    // Some checks run again. Clients may have written to the buckets, or protected their files,
     // while the staging buckets were being filled.
-    for (const auto step : {&Self::delete_leftovers, &Self::stage, &Self::warn_of_high_revisions,
-                            &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers,
-                            &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+    for (const auto step :
+         {&Self::delete_leftovers, &Self::stage, &Self::check_alone, &Self::warn_of_high_revisions,
+          &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers, &Self::check_empty,
+          &Self::compare_files_again, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
         return code;
@@ -162,7 +169,7 @@ class RestoreSteps {
     Options plain = options_;
     // The failed step has already printed a JSON document, so do not print a second one.
     plain.json = false;
-    if (delete_staging_buckets(plain, run_, Staged::by_this_run) == exit_well) return;
+    if (checks_.delete_own_staging(plain) == exit_well) return;
     complain(plain, exit_well,
              "staging buckets may be left. The next restore deletes them, and so does "
              "`cluster-admin bucket delete`");
@@ -174,6 +181,7 @@ class RestoreSteps {
   }
 
   int choose_buckets() {
+    if (own_.skips_buckets) return exit_well;
     std::string all;
     for (const auto& bucket : description_.at("buckets")) {
       const auto name = bucket.at("name").get<std::string>();
@@ -189,8 +197,10 @@ class RestoreSteps {
     }
     const auto whole = check_files_stay_together(names_);
     if (!whole) return usage_error(options_, whole.error().message);
-    return std::ranges::count(names_, file_index_name) == 0 ? exit_well : check_node_knows_files();
+    return has_files() ? check_node_knows_files() : exit_well;
   }
+
+  [[nodiscard]] bool has_files() const { return std::ranges::count(names_, file_index_name) != 0; }
 
   /// The asked node checks the other members when it finishes the restore. An older one would not.
   int check_node_knows_files() {
@@ -205,20 +215,50 @@ class RestoreSteps {
   /// Checks whether the backup's user accounts can be restored to this cluster, before the slow
   /// steps begin.
   int check_accounts() {
-    if (!adds_accounts_) return exit_well;
-    const auto asked = ask(options_, "/v1/whoami");
-    if (!asked) return asked.error();
-    const Json self = Json::parse(asked->body);
-    if (self.at("mode") == "off") {
-      adds_accounts_ = false;
-      return complain(options_, exit_well,
-                      "the backup's accounts are left out, because accounts.mode is \"off\"");
-    }
-    if (!self.at("user").is_null() && self.at("may_administer") == true) return exit_well;
-    return complain(options_, exit_degraded,
-                    "only an administrator may restore the backup's accounts\n"
-                    "Nothing was changed. Log in with --user, or add --no-accounts.");
+    const auto changes = accounts_.preview();
+    if (!changes) return changes.error();
+    for (const std::string& change : *changes) checks_.note(change);
+    return exit_well;
   }
+
+  int check_alone() { return checks_.check_alone(); }
+
+  /// Notes the settings of the present buckets that decide how safe their data is, and that differ
+  /// in the backup.
+  int compare_settings() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& present : ring.at("buckets")) {
+      const auto name = std::ranges::find(names_, present.at("name").get<std::string>());
+      if (name == names_.end()) continue;
+      const auto index = static_cast<std::size_t>(name - names_.begin());
+      Json restored = buckets_[index];
+      restored.update(staging_order(index, ring.at("cluster").at("replicas")));
+      for (const char* setting : {"kind", "r", "w", "sloppy", "durability", "resolver",
+                                  "time_to_live_s", "max_bytes", "evict"}) {
+        if (!present.contains(setting) || !restored.contains(setting)) continue;
+        if (present[setting] == restored[setting]) continue;
+        checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
+                     " in place of " + present[setting].dump());
+      }
+    }
+    return exit_well;
+  }
+
+  int compare_files() {
+    return has_files() ? checks_.compare_files(store_in(description_), {}) : exit_well;
+  }
+
+  int compare_files_again() {
+    if (!has_files()) return exit_well;
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    const auto fine = checks_.compare_files_again(*cluster);
+    return fine ? exit_well : backup_error(options_, fine.error(), restore_again);
+  }
+
+  int announce() { return checks_.announce(); }
 
   /// A lock is an ordinary record, so this command cannot tell whether somebody holds one. The
   /// warning comes before the slow steps, so that the user can still cancel.
@@ -265,7 +305,7 @@ class RestoreSteps {
 
   /// Deletes the staging buckets of interrupted restores. This runs twice, because the last order
   /// of a killed restore may still take effect after the first time.
-  int delete_leftovers() { return delete_staging_buckets(options_, run_, Staged::by_other_runs); }
+  int delete_leftovers() { return checks_.delete_leftovers(); }
 
   int stage() {
     const auto asked = ask(options_, buckets_path);
@@ -365,65 +405,33 @@ class RestoreSteps {
     return exit_well;
   }
 
-  /// Adds the backup's users that the cluster does not have. Prints their names, because an
-  /// operator may have deleted them on purpose.
-  int add_accounts() {
-    if (!adds_accounts_) return exit_well;
-    const auto before = present_users(options_);
-    if (!before) return before.error();
-    const int code = import_accounts();
-    Options listing = options_;
-    // The failed import has already printed a JSON document, so do not print a second one.
-    if (code != exit_well) listing.json = false;
-    const auto after = present_users(listing);
-    if (!after) return after.error();
-    std::string names;
-    for (const std::string& name : *after) {
-      if (!before->contains(name)) names += " " + added_users_.emplace_back(name);
-    }
-    if (names.empty()) return code;
-    complain(options_, exit_well,
-             "these users are back, with their old passwords and rights:" + names +
-                 "\nIf one was deleted on purpose: cluster-admin user delete NAME" +
-                 again(options_));
-    return code;
-  }
-
-  int import_accounts() {
-    for (const auto& account : description_.at("accounts")) {
-      const Json order = {{"action", "import"}, {"accounts", account}};
-      const auto answer =
-          tell_one(options_, *Address::parse(options_.node), "/v1/users", order.dump());
-      if (!answer) {
-        complain(options_, exit_well, restore_again);
-        return answer.error();
-      }
-      for (const Json& id : Json::parse(*answer).value("keys_left_out", Json::array())) {
-        complain(options_, exit_well,
-                 "the access key " + id.get<std::string>() +
-                     " is not restored, because another user has a key with this id");
-      }
-    }
-    return exit_well;
-  }
+  int add_accounts() { return accounts_.run(); }
 
   int finish() {
     std::string names;
     for (const std::string& name : names_) names += " " + name;
-    const int code = give_order({{"action", "finish_restore"},
-                                 {"prefix", std::string(staging_prefix) + run_},
-                                 {"names", names}});
-    if (code != exit_well) return code;
-    wait_for_others(options_);
-    const Json document = {
-        {"format", 1},         {"number", chain_.summary.number}, {"buckets", names_},
-        {"records", records_}, {"accounts", added_users_.size()}, {"users", added_users_}};
+    if (!own_.skips_buckets) {
+      const int code = give_order({{"action", "finish_restore"},
+                                   {"prefix", std::string(staging_prefix) + run_},
+                                   {"names", names}});
+      if (code != exit_well) return code;
+      wait_for_others(options_);
+    }
+    const std::vector<std::string>& users = accounts_.added_users();
+    const Json document = {{"format", 1},
+                           {"number", chain_.summary.number},
+                           {"buckets", names_},
+                           {"records", records_},
+                           {"accounts", users.size()},
+                           {"users", users},
+                           {"keys_left_out", accounts_.keys_left_out()}};
     std::string words = "backup " + std::to_string(chain_.summary.number) + " of " +
-                        utc_text(description_.at("began_ms")) + " is restored, with " +
-                        with_commas(records_) + " records in these buckets:" + names;
-    if (!added_users_.empty()) words += "\naccounts added: " + with_commas(added_users_.size());
-    std::printf("%s\n", options_.json ? document.dump().c_str() : words.c_str());
-    return exit_well;
+                        utc_text(description_.at("began_ms")) + " is restored, ";
+    words += own_.skips_buckets
+                 ? "without its buckets"
+                 : "with " + with_commas(records_) + " records in these buckets:" + names;
+    if (!users.empty()) words += "\naccounts added: " + with_commas(users.size());
+    return show_restore(options_, checks_, document, words);
   }
 
   const Options& options_;
@@ -432,14 +440,14 @@ class RestoreSteps {
   backup::Pace pace_;
   Json description_;
   std::uint64_t revision_base_;
-  bool adds_accounts_;
-  // A random string included in the names of the staging buckets, so that two restores never write
-  // to the same bucket.
-  std::string run_ = to_hex(random_bits()) + "-";
+  AccountRestore accounts_;
+  RestoreChecks checks_;
+  // The names of the staging buckets have this text, so that two restores never write to the same
+  // bucket.
+  std::string run_ = checks_.staging_name();
   std::vector<Json> buckets_;
   std::vector<std::string> names_;  // the final name of each bucket in buckets_
   std::uint64_t records_ = 0;
-  std::vector<std::string> added_users_;
 };
 
 /// The steps of a restore with --s3-bucket. They return exit codes, like those of RestoreSteps.
@@ -451,47 +459,33 @@ class S3RestoreSteps {
         own_(own),
         chain_(chain),
         pace_(pace),
-        description_(Json::parse(chain.summary.description)) {}
+        description_(Json::parse(chain.summary.description)),
+        checks_(options, own.consent, chain) {}
 
   int run() {
     using Self = S3RestoreSteps;
-    for (const auto step : {&Self::check_versions, &Self::find_bucket, &Self::verify,
-                            &Self::create_store, &Self::restore}) {
+    for (const auto step : {&Self::check_versions, &Self::find_bucket, &Self::check_alone,
+                            &Self::verify, &Self::compare_files, &Self::announce}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    if (own_.is_dry_run) return show_dry_run(options_, checks_, chain_.summary.number);
+    for (const auto step : {&Self::delete_leftovers, &Self::create_store, &Self::restore}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
     }
     return exit_well;
   }
 
  private:
-  /// Returns the ids of the file store's buckets. They are 0 if the document lacks the buckets.
-  static FileStore store_in(const Json& document) {
-    FileStore ids{};
-    for (const auto& bucket : document.at("buckets")) {
-      const auto name = bucket.at("name").get<std::string>();
-      if (name == file_index_name) ids.index = BucketId{bucket.at("id").get<std::uint32_t>()};
-      if (name == file_blocks_name) ids.blocks = BucketId{bucket.at("id").get<std::uint32_t>()};
-    }
-    return ids;
-  }
-
   /// A silent member of unknown version passes. If it is old and returns, the restore fails safely.
   int check_versions() {
-    const auto asked = ask(options_, "/v1/members");
-    if (!asked) return asked.error();
-    const Json members = Json::parse(asked->body);
-    std::string old;
-    for (const auto& node : members.at("nodes")) {
-      // An old node does not show the features of any member.
-      const Json features = node.value("features", node.at("self") == true ? Json(0) : Json());
-      if (features.is_null() || (node.at("member") != true && node.at("self") != true)) continue;
-      if ((features.get<std::uint64_t>() & wire::snapshots_feature) != 0) continue;
-      old += " " + node.at("name").get<std::string>();
-    }
-    if (old.empty()) return exit_well;
-    return complain(options_, exit_degraded,
-                    "these nodes are too old for --s3-bucket:" + old +
-                        "\nNothing was changed. Upgrade all nodes first.");
+    return check_members_have(options_, wire::snapshots_feature, "--s3-bucket");
   }
+
+  /// A restore with staging buckets may be about to replace all S3 buckets.
+  int check_alone() { return checks_.check_alone(); }
+  int compare_files() { return checks_.compare_files(store_in(description_), own_.s3_bucket); }
+  int announce() { return checks_.announce(); }
+  int delete_leftovers() { return checks_.delete_leftovers(); }
 
   int find_bucket() {
     const auto names = backup::find_s3_buckets(chain_, store_in(description_), own_.s3_bucket);
@@ -518,12 +512,15 @@ class S3RestoreSteps {
   int restore() {
     auto cluster = connect_client(options_);
     if (!cluster) return cluster.error();
-    const auto restored = backup::restore_s3_bucket(chain_, {.client = *cluster,
-                                                             .ids = store_in(description_),
-                                                             .bucket = own_.s3_bucket,
-                                                             .replaces = own_.replaces,
-                                                             .pace = pace_,
-                                                             .progress = progress_of("restoring")});
+    const auto restored = backup::restore_s3_bucket(
+        chain_, {.client = *cluster,
+                 .ids = store_in(description_),
+                 .bucket = own_.s3_bucket,
+                 .replaces = own_.replaces,
+                 .run = checks_.run(),
+                 .pace = pace_,
+                 .progress = progress_of("restoring"),
+                 .check = [&] { return checks_.compare_files_again(*cluster); }});
     if (!restored) return backup_error(options_, restored.error());
     const Json document = {{"format", 1},
                            {"number", chain_.summary.number},
@@ -538,8 +535,7 @@ class S3RestoreSteps {
                               utc_text(description_.at("began_ms")) + ", with " +
                               with_commas(restored->objects) +
                               (restored->objects == 1 ? " object" : " objects");
-    std::printf("%s\n", options_.json ? document.dump().c_str() : words.c_str());
-    return exit_well;
+    return show_restore(options_, checks_, document, words);
   }
 
   const Options& options_;
@@ -547,11 +543,18 @@ class S3RestoreSteps {
   const backup::Chain& chain_;
   backup::Pace pace_;
   Json description_;
+  RestoreChecks checks_;
 };
 
 int run_restore(const Options& options, const RestoreOptions& own) {
   if (!own.s3_bucket.empty() && !own.buckets.empty()) {
     return usage_error(options, "--s3-bucket and --bucket need separate commands");
+  }
+  const bool lacks_accounts = own.skips_accounts || !own.buckets.empty() || !own.s3_bucket.empty();
+  if (lacks_accounts && (own.skips_buckets || own.adds_keys)) {
+    return usage_error(options,
+                       "--only-accounts and --add-keys do not go with --no-accounts, --bucket or "
+                       "--s3-bucket, which restore no accounts");
   }
   if (own.number < 0) return usage_error(options, "--number cannot be negative");
   const auto pace = pace_of(options, own.rate);
@@ -584,7 +587,8 @@ Command restore_command() {
       {.name = "restore",
        .summary = "Put the buckets and accounts of a backup into a cluster of any size",
        .details =
-           "The backup is verified first. Clients see the restored buckets only when all are "
+           "The backup is verified first. The command then says which protections and accounts it "
+           "changes. Clients see the restored buckets only when all are "
            "complete, but the objects of --s3-bucket one by one. If the command is interrupted, "
            "run it again.",
        .examples = R"(
@@ -603,6 +607,19 @@ Command restore_command() {
                       "erase the data that the cluster has in buckets of the same names");
         list.add_flag("--no-accounts", own.skips_accounts,
                       "add no users; otherwise those deleted since the backup come back");
+        list.add_flag("--only-accounts", own.skips_buckets, "restore the users, and no buckets");
+        list.add_flag(
+            "--add-keys", own.adds_keys,
+            "give the users that exist their access keys of the backup, even deleted ones");
+        list.add_flag(
+            "--widen-access", own.consent.widens_access,
+            "go on even if the backup's ACLs or policies open an S3 bucket to more people");
+        list.add_flag("--erase-locked", own.consent.erases_locked,
+                      "go on even if versions under an object lock are erased or lose their lock");
+        list.add_flag("--take-over", own.consent.takes_over,
+                      "give up an unfinished restore that began on another machine");
+        list.add_flag("--dry-run", own.is_dry_run,
+                      "only say which protections and accounts the restore would change");
         add_key_option(list, own.key_file);
         add_rate_option(list, own.rate);
       },
