@@ -7,6 +7,7 @@
 
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/upgrade_hold.h"
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/commands/changes.h"
 #include "client/backup/s3_restore.h"
@@ -72,13 +73,14 @@ int check_members_have(const Options& options, std::uint64_t feature, const std:
     // An old node does not show the features of any member.
     const Json features = node.value("features", node.at("self") == true ? Json(0) : Json());
     if (features.is_null() || (node.at("member") != true && node.at("self") != true)) continue;
-    if ((features.get<std::uint64_t>() & feature) != 0) continue;
+    if ((wire::usable_features(features.get<std::uint64_t>()) & feature) != 0) continue;
     old += " " + node.at("name").get<std::string>();
   }
   if (old.empty()) return exit_well;
-  return complain(options, exit_degraded,
-                  "these nodes are too old for " + need + ":" + old +
-                      "\nNothing was changed. Upgrade all nodes first.");
+  return complain(
+      options, exit_degraded,
+      "these nodes are too old for " + need + ":" + old +
+          "\nNothing was changed. Upgrade all nodes first, and remove cluster.hold_upgrade.");
 }
 
 Result<void> RestoreChecks::check_has_ended(std::uint64_t run, const std::string& what) {
@@ -146,6 +148,8 @@ int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
   backup::S3Comparison comparison = empty_comparison();
   if (const auto read = backup::read_present_files(*cluster, only_, comparison); read) {
     present_hash_ = comparison.present_hash();
+  } else if (read.error().code == ErrorCode::forbidden) {
+    return backup_error(options_, read.error(), "No object was changed.");
   } else if (!consent_.widens_access || (only_.empty() && !consent_.erases_locked)) {
     return backup_error(
         options_, read.error(),
