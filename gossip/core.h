@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
@@ -38,6 +39,7 @@ struct Core {
   ProbeRound round;
   LocalHealth health;
   PeerClocks clocks;
+  std::optional<Duration> agreed_time;  ///< see Gossip::set_agreed_time()
   /// Members that joined or came back during the current call into Gossip. Before that call
   /// returns, this node pings them to measure their clock offsets. Gossip::set_epoch() adds the
   /// members that shall hear of a new epoch; the next call pings them.

@@ -53,6 +53,18 @@ std::uint64_t since_1970(WallTime wall) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, wall.time_since_epoch().count()));
 }
 
+ClockAgreed agreed_at(Instant now, Duration base) {
+  const auto time = std::chrono::floor<std::chrono::milliseconds>(base + now.time_since_epoch());
+  return {.wall_ms = since_1970(WallTime(time))};
+}
+
+std::optional<std::uint64_t> agreed_ms_in(const std::vector<Message>& messages) {
+  for (const Message& message : messages) {
+    if (const auto* agreed = std::get_if<ClockAgreed>(&message)) return agreed->wall_ms;
+  }
+  return std::nullopt;
+}
+
 /// The requests from one packet that this node will answer: at most one of each kind. Otherwise an
 /// attacker could pack many requests into a small packet and make this node send large amounts of
 /// data.
@@ -256,6 +268,10 @@ std::uint32_t Gossip::local_health_multiplier() const {
   return parts_->core.health.multiplier();
 }
 
+void Gossip::set_agreed_time(std::optional<Duration> base) {
+  parts_->core.agreed_time = base;
+}
+
 const PeerClocks& Gossip::clocks() const {
   return parts_->core.clocks;
 }
@@ -338,7 +354,8 @@ void Gossip::Parts::receive(Instant now, WallTime wall, const Address& from, con
     } else if (const auto* nack = std::get_if<Nack>(&message)) {
       detector.on_nack(*nack);
     } else if (const auto* shown = std::get_if<ClockShown>(&message)) {
-      core.clocks.heard(now, shown->sequence, header.sender, shown->wall_ms);
+      core.clocks.heard(now, shown->sequence, header.sender, shown->wall_ms,
+                        agreed_ms_in(messages));
     } else if (const auto* alive = std::get_if<AliveClaim>(&message)) {
       claims.hear(now, *alive, out);
     } else if (const auto* suspect = std::get_if<SuspectClaim>(&message)) {
@@ -353,10 +370,14 @@ void Gossip::Parts::receive(Instant now, WallTime wall, const Address& from, con
   // Ordinary rumours might reach it too late.
   const std::vector<NodeId> stale = claims.take_stale();
   if (asked.ping) {
-    sender.send_with(from, header.sender, stale,
-                     {Ack{.sequence = asked.ping->sequence, .subject = core.self_id},
-                      ClockShown{.sequence = asked.ping->sequence, .wall_ms = since_1970(wall)}},
-                     out);
+    const Ack ack{.sequence = asked.ping->sequence, .subject = core.self_id};
+    const ClockShown shown{.sequence = asked.ping->sequence, .wall_ms = since_1970(wall)};
+    if (core.agreed_time) {
+      sender.send_with(from, header.sender, stale, {ack, shown, agreed_at(now, *core.agreed_time)},
+                       out);
+    } else {
+      sender.send_with(from, header.sender, stale, {ack, shown}, out);
+    }
   } else if (!stale.empty()) {
     sender.send_with(from, header.sender, stale, {}, out);
   }

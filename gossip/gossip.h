@@ -102,6 +102,9 @@ class Gossip {
   /// Returns the factor by which this node multiplies its probe interval and probe timeout. It is
   /// normally 1, and higher while this node itself seems slow.
   [[nodiscard]] std::uint32_t local_health_multiplier() const;
+  /// Makes the answers to pings name the time on which most clocks have agreed. `base` is its
+  /// offset from the monotonic clock.
+  void set_agreed_time(std::optional<Duration> base);
   /// Returns what this node knows about the wall clocks of other nodes.
   [[nodiscard]] const PeerClocks& clocks() const;
   [[nodiscard]] const Counters& counters() const;

@@ -162,6 +162,15 @@ bool read(ByteReader& reader, ClockShown& shown) {
   return true;
 }
 
+void write(ByteWriter& writer, const ClockAgreed& agreed) {
+  writer.u64(agreed.wall_ms);
+}
+
+bool read(ByteReader& reader, ClockAgreed& agreed) {
+  agreed.wall_ms = reader.u64();
+  return true;
+}
+
 /// Reads one message. `kind` is the index of its type in the Message variant, plus one; these
 /// indexes never change. Returns false if the message is malformed.
 template <std::size_t at = 0>

@@ -107,8 +107,14 @@ struct ClockShown {
   std::uint64_t wall_ms = 0;
 };
 
+/// The time on which most clocks of the cluster have agreed, as far as the sender knows. It follows
+/// the ClockShown of the same moment. Older releases skip this message.
+struct ClockAgreed {
+  std::uint64_t wall_ms = 0;
+};
+
 using Message = std::variant<Ping, Ack, Nack, PingRequest, AliveClaim, SuspectClaim, DeadClaim,
-                             LeftClaim, ClockShown>;
+                             LeftClaim, ClockShown, ClockAgreed>;
 
 /// One entry in a member table that nodes exchange.
 struct TableEntry {

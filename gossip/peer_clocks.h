@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
@@ -17,6 +18,9 @@ struct ClockReading {
   NodeId node;
   Duration base{0};
   Duration error{0};
+  /// The time on which, as that node says, most clocks have agreed. An offset like `base`.
+  std::optional<Duration> agreed = {};
+  bool is_rough = false;  ///< true if `error` exceeds Settings::clock_error_most
 };
 
 /// Estimates the wall clocks of other nodes from their replies to pings (Cristian 1989,
@@ -24,7 +28,7 @@ struct ClockReading {
 /// and the reply, so a fresh reading is off by at most half the round-trip time.
 ///
 /// This error bound grows as the reading ages. Once it exceeds Settings::clock_error_most, the
-/// reading is ignored. If several readings of a clock agree, the most precise one is kept. A
+/// reading is only rough. If several readings of a clock agree, the most precise one is kept. A
 /// reading stays valid even if its node dies.
 class PeerClocks {
  public:
@@ -33,12 +37,15 @@ class PeerClocks {
   void asked(Instant now, std::uint32_t sequence, const NodeId& node);
   /// Records the wall-clock time from a reply to a ping. Ignores the reply if the ping is unknown,
   /// or if the time is after the year 2223.
-  void heard(Instant now, std::uint32_t sequence, const NodeId& node, std::uint64_t wall_ms);
+  void heard(Instant now, std::uint32_t sequence, const NodeId& node, std::uint64_t wall_ms,
+             std::optional<std::uint64_t> agreed_ms = {});
   void forget(const NodeId& node);
 
   /// Returns the readings of other nodes' clocks that are still precise enough, ordered by node id.
   /// Their error bounds are computed for `now`.
   [[nodiscard]] std::vector<ClockReading> readings(Instant now) const;
+  /// Like readings(), but includes the rough ones. They still show a clock that is far off.
+  [[nodiscard]] std::vector<ClockReading> all_readings(Instant now) const;
   /// Returns a number that changes whenever the stored reading of any node's clock changes.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
@@ -52,6 +59,7 @@ class PeerClocks {
     Duration base{0};
     Duration error{0};
     Instant when;
+    std::optional<Duration> agreed_ahead = {};  // the agreed time minus that node's clock
   };
   static Duration error_at(const Kept& kept, Instant now);
 

@@ -149,6 +149,10 @@ TEST_CASE("the bytes of version 1 are these") {
   CHECK(hex(sealed(body_of(one_of_each))) == expected);
 }
 
+TEST_CASE("the bytes of the agreed time are these") {
+  CHECK(hex(encode_message(ClockAgreed{.wall_ms = 37})) == "0a082500000000000000");
+}
+
 TEST_CASE("a packet cut short anywhere is refused") {
   const Bytes bytes = sealed(body_of(one_of_each));
   for (std::size_t size = 0; size < bytes.size(); ++size) {

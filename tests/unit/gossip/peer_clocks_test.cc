@@ -154,3 +154,31 @@ TEST_CASE("an ack shows this node's clock; a newcomer is asked for his at once")
   CHECK(shown[0].sequence == 9);
   CHECK(shown[0].wall_ms == static_cast<std::uint64_t>(bench.wall().time_since_epoch().count()));
 }
+
+TEST_CASE("a reading with a long round trip is rough") {
+  Asker asker;
+  asker.read(Instant{}, 2s, 5000);
+  const auto all = asker.clocks.all_readings(Instant{2s});
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].is_rough);
+  CHECK(all[0].base == 4s);
+}
+
+TEST_CASE("an ack names the agreed time once this node knows one") {
+  Bench bench;
+  bench.hear({alive(1)});
+  const auto pings = bench.sent<Ping>(other_address(1));
+  REQUIRE(pings.size() == 1);
+  bench.hear({ClockShown{.sequence = pings[0].sequence, .wall_ms = 5000}, ClockAgreed{3000}});
+  const auto readings = bench.gossip.clocks().readings(bench.now);
+  REQUIRE(readings.size() == 1);
+  CHECK(readings[0].agreed == readings[0].base - 2s);
+
+  bench.hear({Ping{.sequence = 9, .target = self_id}});
+  CHECK(bench.sent<ClockAgreed>(other_address(1)).empty());
+  bench.gossip.set_agreed_time(7s - bench.now.time_since_epoch());
+  bench.hear({Ping{.sequence = 10, .target = self_id}});
+  const auto agreed = bench.sent<ClockAgreed>(other_address(1));
+  REQUIRE(agreed.size() == 1);
+  CHECK(agreed[0].wall_ms == 7000);
+}
