@@ -2,10 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 
 #include "base/instant.h"
 
 namespace coterie {
+
+/// Says what a node's time rests on (docs/internals/replication.md, Clocks).
+enum class ClockTrust : std::uint8_t {
+  agreed,       ///< a majority of the members' clocks has agreed on it
+  provisional,  ///< no majority is known, so the node follows the earliest clock that may be right
+  unverified,   ///< no other clock is known; only the lower bound has certainly passed
+};
 
 /// The allowed range of the wall clock. The range advances with time: when the monotonic clock
 /// reads `t`, the wall time must be between `t + least` and `t + most`.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -14,7 +15,10 @@ class ClampedClock final : public Clock {
  public:
   explicit ClampedClock(const Clock& own) : own_(own) {}
 
-  void set_bounds(const std::optional<ClockBounds>& bounds) { bounds_ = bounds; }
+  void set_bounds(const std::optional<ClockBounds>& bounds, ClockTrust trust = ClockTrust::agreed) {
+    bounds_ = bounds;
+    trust_ = trust;
+  }
   [[nodiscard]] Instant now() const override {
     if (holders_ == 0) return own_.now();
     if (!held_) held_ = own_.now();
@@ -28,6 +32,14 @@ class ClampedClock final : public Clock {
     if (holders_ > 0) held_wall_ = wall;
     return wall;
   }
+  /// Returns the latest time by which anything may be erased. That is WallTime::max(), unless
+  /// wall_now() has not been compared with any other clock.
+  [[nodiscard]] WallTime trusted_until() const {
+    if (trust_ != ClockTrust::unverified) return WallTime::max();
+    return bounds_ ? bounds_->clamp(now(), WallTime()) : WallTime();
+  }
+  /// Returns a time that has certainly passed. Background work erases by this time.
+  [[nodiscard]] WallTime passed() const { return std::min(wall_now(), trusted_until()); }
   [[nodiscard]] std::uint64_t readings_clamped() const { return readings_clamped_; }
 
   /// Freezes the clock for the lifetime of this object. All code that handles one short event then
@@ -61,6 +73,7 @@ class ClampedClock final : public Clock {
   mutable std::optional<Instant> held_;
   mutable std::optional<WallTime> held_wall_;
   std::optional<ClockBounds> bounds_;
+  ClockTrust trust_ = ClockTrust::agreed;
   mutable std::uint64_t readings_clamped_ = 0;
 };
 

@@ -139,9 +139,10 @@ struct RingView {
   std::shared_ptr<const Epoch> epoch;
   // All members of the epoch, plus any other nodes known through gossip, sorted by node id.
   std::vector<PeerView> peers;
-  // The range in which this node's wall clock must lie to be considered correct. nullopt if no
-  // other node's clock is known.
+  // The range in which this node's wall clock must lie to be considered correct. nullopt if the
+  // node has nothing to compare its clock with.
   std::optional<ClockBounds> clock;
+  ClockTrust clock_trust = ClockTrust::agreed;
 
   /// Returns the member with this id, or null if it is unknown.
   [[nodiscard]] const PeerView* peer(NodeId node) const;

@@ -131,7 +131,11 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .calls = calls_,
                .keys = keys_,
                .on_event = [this](const auto& event) { on_gossip(event); },
-               .on_step = [this](bool has_events) { views_.on_step(has_events); }},
+               .on_step =
+                   [this](bool has_events) {
+                     views_.on_step(has_events);
+                     gossip_.note_agreed_time(views_.clock().time().agreed());
+                   }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
       names_({env_.files, env_.log, calls_, gossip_.gossip(), env_.worker}, own_name(options_)),
@@ -143,7 +147,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                       .contacts = contacts_of(options_.config),
                       .run = options_.run,
                       .is_bound_at_door = is_bound_at_door(options_.config)}),
-      views_(env_.clock, gossip_.gossip(), epochs_, std::move(on_view)),
+      views_({env_.clock, env_.files, env_.worker}, gossip_.gossip(), epochs_, std::move(on_view)),
       mark_keeper_({env_.files, env_.log, env_.worker, options_.mark_keepers > 0}),
       restore_(restore_seams(), {options_.identity, options_.run, env_.files, voting_},
                options_.mark_keepers),
@@ -258,6 +262,7 @@ Autopilot::Seams Control::autopilot_seams() {
 Result<void> Control::open() {
   keys_.open();
   names_.open();
+  views_.clock().open();
   if (auto opened = epochs_.open(); !opened) return opened;
   choose_times();
   if (auto opened = voting_.open(); !opened) return opened;

@@ -120,7 +120,9 @@ class Coordinator {
   /// because acknowledgements under the old configuration no longer count.
   void on_ring(const Now& now);
   /// Call this when the wall clock may have jumped.
-  void on_clock(const Now& now) { applies_.on_clock(now); }
+  void on_clock(const Now& now) { (void)is_clock_steady(now); }
+  /// Returns true if the wall clock tells how long the clients of registers have been silent.
+  [[nodiscard]] bool is_clock_steady(const Now& now) { return applies_.is_clock_steady(now); }
   /// Runs the requests that wait for a change again, so that those of a deleted bucket end at once.
   void on_bucket_deleted() { applies_.on_bucket_deleted(); }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.h"
+#include "node/coordinator/common/visible.h"
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
@@ -10,21 +12,56 @@
 #include "storage/counts/weight.h"
 
 namespace coterie::eviction {
+namespace {
+
+bool is_cache(const Epoch& epoch, const Bucket& bucket) {
+  // Nodes of older releases lack the function that a cleanup calls. In a merging bucket, this
+  // copy may have missed a later expiry time. Purges remove those keys, after comparing all
+  // copies.
+  return epoch.contents().has_large_changes && !bucket.is_merging() &&
+         (bucket.max_bytes != 0 || has_redis_heads(bucket));
+}
+
+/// Returns true if a read finds every acknowledged write, and so any later expiry of a merging key.
+/// The read must also do without one owner.
+bool reads_find_all_writes(const Epoch& epoch, const Bucket& bucket) {
+  const std::uint32_t w = bucket.least_w == 0 ? bucket.w : bucket.least_w;
+  return !bucket.sloppy && !bucket.is_local() && bucket.r + w > epoch.replicas() &&
+         bucket.r < epoch.replicas();
+}
+
+bool can_shrink(const Bucket& bucket, BytesView outline, WallTime now) {
+  if (bucket.is_merging()) return false;
+  const auto record = decode_checked_record(outline);
+  Bytes room;
+  return record &&
+         coordinator::visible(*record, bucket.resolver, now - limits::expired_before_purge, room)
+             .empty();
+}
+
+}  // namespace
 
 void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& partitions) {
   walk_.set_partitions(partitions);
-  const auto is_watched = [&epoch](const Bucket* bucket) {
-    // Nodes of older releases lack the function that a cleanup calls. In a merging bucket, this
-    // copy may have missed a later expiry time. Purges remove those keys, after comparing all
-    // copies.
-    return bucket != nullptr && epoch.contents().has_large_changes && !bucket->is_staging() &&
-           !bucket->is_merging() && (bucket->max_bytes != 0 || has_redis_heads(*bucket));
+  absent_.clear();
+  for (const Member& member : epoch.members()) {
+    const PeerView* peer = shard_.view().peer(member.id);
+    const bool is_alive = peer != nullptr && peer->liveness == wire::Liveness::alive;
+    if (!is_alive && !member.is_witness) absent_.push_back(member.id);
+  }
+  const auto is_watched = [&](const Bucket* bucket) {
+    if (bucket == nullptr || bucket->is_staging()) return false;
+    if (is_cache(epoch, *bucket)) return true;
+    // A purge tidies registers also while an owner is away.
+    return !absent_.empty() && !bucket->is_linearizable() &&
+           (!bucket->is_merging() || reads_find_all_writes(epoch, *bucket));
   };
   std::erase_if(buckets_, [&](const auto& each) { return !is_watched(epoch.bucket(each.first)); });
   const Instant now = shard_.clock().now();
   for (const Bucket& bucket : epoch.buckets()) {
     if (!is_watched(&bucket)) continue;
     Watched& watched = buckets_[bucket.id];
+    watched.is_cache = is_cache(epoch, bucket);
     if (std::exchange(watched.flushes, bucket.flushes) == bucket.flushes) continue;
     if (now > watched.last_flush + limits::cleanup_after_flush) watched.first_flush = now;
     watched.last_flush = now;
@@ -35,17 +72,18 @@ bool Cleanup::step(bool is_urgent) {
   if (buckets_.empty()) return false;
   const Instant now = shard_.clock().now();
   if (!is_urgent && now < rests_until_) return true;
-  now_ms_ = static_cast<std::uint64_t>(shard_.clock().wall_now().time_since_epoch().count());
+  now_ms_ = static_cast<std::uint64_t>(shard_.clock().passed().time_since_epoch().count());
   const std::size_t most = is_urgent ? limits::evictions_a_step : limits::cleanup_records_a_step;
   due_most_ = most - std::min(most, in_flight_);
   const std::size_t pages = is_urgent && was_rich_ ? limits::eviction_urgent_pages : 1;
   const std::size_t records = pages * limits::eviction_page_records / (remover_ == nullptr ? 2 : 1);
-  const std::size_t read = due_.size() < due_most_ ? walk_.step(records) : 0;
-  const std::size_t worth = std::min(read, due_.size() * limits::cleanup_records_a_find);
+  const std::size_t read = pending() < due_most_ ? walk_.step(records) : 0;
+  const std::size_t worth = std::min(read, pending() * limits::cleanup_records_a_find);
   rests_until_ = now + static_cast<std::int64_t>(read - worth) * limits::cleanup_rest_a_record;
-  was_rich_ = due_.size() >= limits::cleanup_records_a_step;
-  in_flight_ += due_.size();
+  was_rich_ = pending() >= limits::cleanup_records_a_step;
+  in_flight_ += pending();
   for (Remover::Removal& removal : std::exchange(due_, {})) remover_->start(std::move(removal));
+  for (const Bytes& key : std::exchange(to_shrink_, {})) shrink(key);
   return read > 0 || walk_.is_in_partition() || in_flight_ > 0;
 }
 
@@ -53,7 +91,29 @@ bool Cleanup::has_expired(const Weight& weight) const {
   return weight.first_expiry_ms != 0 && weight.first_expiry_ms <= now_ms_;
 }
 
+bool Cleanup::awaits_purge(const Weight& weight) const {
+  constexpr auto grace_ms = static_cast<std::uint64_t>(limits::expired_before_purge.count());
+  return is_blocked_ && has_expired(weight) && now_ms_ - weight.first_expiry_ms > grace_ms;
+}
+
+bool Cleanup::is_purge_blocked(PartitionId partition) const {
+  const Epoch& epoch = *shard_.view().epoch;
+  // With a sloppy bucket, a purge asks every member for its hints.
+  return std::ranges::any_of(absent_, [&](NodeId node) {
+    return epoch.holds(node, partition) || std::ranges::any_of(epoch.buckets(), &Bucket::sloppy);
+  });
+}
+
+void Cleanup::shrink(const Bytes& key) {
+  shard_.parked().when_at_hand({.key = key}, lifeline_.guard([this, kept = key] {
+    --in_flight_;
+    // The shard reports the errors of the store, and the scrub finds damaged records.
+    (void)shard_.purges().drop_expired_values(kept, shard_.clock().passed());
+  }));
+}
+
 bool Cleanup::enter(PartitionId partition) {
+  is_blocked_ = is_purge_blocked(partition);
   ShardCounts& counts = *shard_.store().counts();
   bool has_work = false;
   for (auto& [bucket, watched] : buckets_) {
@@ -63,7 +123,8 @@ bool Cleanup::enter(PartitionId partition) {
                                            watched.first_flush + limits::cleanup_after_flush_most);
     const bool has_leftovers =
         remover_ != nullptr && sum.leftovers.records + sum.leftovers.redis_keys != 0;
-    watched.is_visited = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
+    const bool is_due = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
+    watched.is_visited = watched.is_cache ? is_due : awaits_purge(sum.living);
     watched.first_expiry_ms = 0;
     if (watched.is_visited) counts.begin_expiry_search(partition, bucket);
     has_work = has_work || watched.is_visited;
@@ -80,15 +141,24 @@ bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) 
   Watched& watched = found->second;
   const Weight weight = weigh(key, record);
   watched.first_expiry_ms = earlier_expiry(watched.first_expiry_ms, weight.first_expiry_ms);
-  const bool is_flushed = weight.flushes < watched.flushes;
+  const bool is_flushed = watched.is_cache && weight.flushes < watched.flushes;
   if (!is_flushed && !has_expired(weight)) return true;
-  if (remover_ == nullptr || !remover_->is_in_reach(name.bucket, name.partition_key)) return true;
+  const Bucket* bucket = shard_.view().epoch->bucket(name.bucket);
+  if (bucket == nullptr || (!watched.is_cache && !awaits_purge(weight))) return true;
+  const bool deletes = (watched.is_cache || bucket->is_merging()) && remover_ != nullptr &&
+                       remover_->is_in_reach(name.bucket, name.partition_key);
+  if (!deletes) {
+    if (awaits_purge(weight) && can_shrink(*bucket, record, shard_.clock().passed())) {
+      to_shrink_.emplace_back(key);
+    }
+    return pending() < due_most_;
+  }
   const bool frees_all = !is_flushed && weight.counts.redis_keys <= 1;
   due_.push_back({.bucket = name.bucket,
                   .stored_key = Bytes(key),
                   .bytes = frees_all ? weight.counts.bytes : 0,
                   .done = [this](const Remover::Removal&, BytesView) { --in_flight_; }});
-  return due_.size() < due_most_;
+  return pending() < due_most_;
 }
 
 void Cleanup::leave(PartitionId partition, bool is_whole) {

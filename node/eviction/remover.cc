@@ -75,23 +75,41 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
     Bytes room;
     return coordinator::visible(*versions, bucket.resolver, time, room).empty();
   };
-  const bool has_expired = is_gone_at(shard_.clock().wall_now());
+  const bool has_expired = is_gone_at(shard_.clock().passed());
   // A key with siblings may be evicted as `volatile` only if all of them expire.
   const bool is_victim = !removal->sort_keys.empty() &&
                          (bucket.eviction == Eviction::lru || is_gone_at(WallTime::max()));
   if (weigh(key, record).is_empty() || !(has_expired || is_victim)) {
     return finish(*removal, all_with(Fate::absent, *removal));
   }
-  const KeyName name = name_in(key);
-  const Bytes context = Bytes(wire::exact_context_mark) + coordinator::context_of(key, *versions);
-  requests_->put(
-      {.key = {.bucket = bucket.id, .partition_key = name.partition_key, .sort_key = name.sort_key},
-       .context = context,
-       .is_delete = true},
-      [this, removal, has_expired](const Result<wire::PutReply>& reply) {
-        const Fate fate = has_expired ? Fate::absent : Fate::evicted;
-        finish(*removal, reply ? all_with(fate, *removal) : Bytes());
-      });
+  if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal);
+  delete_seen(removal, coordinator::context_of(key, *versions),
+              has_expired ? Fate::absent : Fate::evicted);
+}
+
+/// Another owner may know a later expiry of a merging key. So a quorum must find the key expired.
+void Remover::read_and_delete(const Running& removal) {
+  const KeyName name = name_in(removal->stored_key);
+  requests_->get({.key = {.bucket = removal->bucket,
+                          .partition_key = name.partition_key,
+                          .sort_key = name.sort_key}},
+                 [this, removal](const Result<wire::GetReply>& reply) {
+                   if (!reply || !reply->siblings.empty()) return finish(*removal, {});
+                   delete_seen(removal, reply->context, Fate::absent);
+                 });
+}
+
+void Remover::delete_seen(const Running& removal, BytesView context, Fate fate) {
+  const KeyName name = name_in(removal->stored_key);
+  const Bytes exact = Bytes(wire::exact_context_mark).append(context);
+  requests_->put({.key = {.bucket = removal->bucket,
+                          .partition_key = name.partition_key,
+                          .sort_key = name.sort_key},
+                  .context = exact,
+                  .is_delete = true},
+                 [this, removal, fate](const Result<wire::PutReply>& reply) {
+                   finish(*removal, reply ? all_with(fate, *removal) : Bytes());
+                 });
 }
 
 void Remover::finish(const Removal& removal, BytesView fates) {

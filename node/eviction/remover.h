@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/lifeline.h"
+#include "node/eviction/function.h"
 #include "node/service/local_client.h"
 #include "ring/bucket.h"
 
@@ -56,6 +57,8 @@ class Remover {
   void send(const Running& removal);
   void send_victims(const Running& removal, const Bucket& bucket, BytesView record);
   void send_delete(const Running& removal, const Bucket& bucket, BytesView record);
+  void read_and_delete(const Running& removal);
+  void delete_seen(const Running& removal, BytesView context, Fate fate);
   void finish(const Removal& removal, BytesView fates);
   void announce(const Removal& removal, BytesView fates);
 

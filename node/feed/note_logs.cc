@@ -312,7 +312,7 @@ Wanted NoteLogs::wanted_by_trim() const {
   return notes_from({next->second.id, next->second.head.dropped.number + 1}, limits::batch_writes);
 }
 
-Result<bool> NoteLogs::trim(std::uint64_t room_bytes) {
+Result<bool> NoteLogs::trim(std::uint64_t room_bytes, WallTime trusted_until) {
   if (!ended_.empty()) return erase_ended();
   const auto next = logs_.lower_bound(next_to_trim_);
   if (next == logs_.end()) {
@@ -325,7 +325,7 @@ Result<bool> NoteLogs::trim(std::uint64_t room_bytes) {
   const std::uint64_t excess = bytes() - std::min(bytes(), room_bytes);
   // Each log gets its turn. While one of them has more to drop, the next round follows at once.
   next_to_trim_ = BucketId{next->first.value + 1};
-  auto has_more = trim(log, is_largest ? excess : 0);
+  auto has_more = trim(log, is_largest ? excess : 0, std::min(clock_.wall_now(), trusted_until));
   if (!has_more) return has_more;
   is_behind_ = is_behind_ || *has_more || excess > 0;
   if (std::next(next) != logs_.end()) return true;
@@ -334,9 +334,9 @@ Result<bool> NoteLogs::trim(std::uint64_t room_bytes) {
 }
 
 /// Returns true if the batch was full.
-Result<bool> NoteLogs::trim(Log& log, std::uint64_t excess_bytes) {
+Result<bool> NoteLogs::trim(Log& log, std::uint64_t excess_bytes, WallTime now) {
   const std::chrono::seconds keep = epoch_->bucket(log.head.bucket)->feed.keep;
-  const std::uint64_t kept_from_ms = milliseconds_in(clock_.wall_now() - keep);
+  const std::uint64_t kept_from_ms = milliseconds_in(std::max<WallTime>(now - keep, WallTime()));
   LogHead head = log.head;
   std::uint64_t early = 0;
   std::vector<Write> writes;

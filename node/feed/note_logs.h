@@ -82,8 +82,10 @@ class NoteLogs {
   [[nodiscard]] Wanted wanted_by_trim() const;
   /// Drops one batch of notes from one log: those of a feed that has ended, those that are too old,
   /// or the oldest ones while all logs together exceed `room_bytes`. Returns false when it has
-  /// finished a round through all logs. Errors: those of the store.
-  [[nodiscard]] Result<bool> trim(std::uint64_t room_bytes);
+  /// finished a round through all logs. Notes age no further than `trusted_until`. Errors: those of
+  /// the store.
+  [[nodiscard]] Result<bool> trim(std::uint64_t room_bytes,
+                                  WallTime trusted_until = WallTime::max());
 
  private:
   struct Log {
@@ -103,7 +105,7 @@ class NoteLogs {
   [[nodiscard]] Mark start_of(const Log& log, const wire::Notes& asked,
                               wire::NotesReply& reply) const;
   [[nodiscard]] Result<bool> erase_ended();
-  [[nodiscard]] Result<bool> trim(Log& log, std::uint64_t excess_bytes);
+  [[nodiscard]] Result<bool> trim(Log& log, std::uint64_t excess_bytes, WallTime now);
 
   Store& store_;
   const Clock& clock_;

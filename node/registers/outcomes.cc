@@ -28,6 +28,7 @@ Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
 }
 
 void Outcomes::forget_silent_clients() {
+  if (keeps_silent_) return;
   constexpr std::uint64_t kept = std::chrono::milliseconds(limits::register_outcome_kept).count();
   const auto is_silent = [this](const RegisterClient& each) {
     return each.time_ms + kept < now_ms_;

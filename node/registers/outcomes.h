@@ -33,6 +33,8 @@ class Outcomes {
   /// including `answered_through`. The client has already received these answers.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
+  /// Makes forget_silent_clients() do nothing. Call this if the clock has jumped.
+  void keep_silent_clients() { keeps_silent_ = true; }
   /// Notes that `client` has ended, and that no attempt of its changes is under way. Its answers
   /// are discarded. Its id is kept for a while, but gives way to newer clients.
   void end(std::uint64_t client);
@@ -63,6 +65,7 @@ class Outcomes {
   std::size_t bytes_ = 0;  // the size of all remembered replies
   std::forward_list<Bytes> replies_;
   bool has_news_ = false;
+  bool keeps_silent_ = false;
 };
 
 }  // namespace coterie::registers

@@ -1,6 +1,7 @@
 #include "node/registers/proposer.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/codec.h"
@@ -137,6 +138,7 @@ Orders Proposer::decide(Basis basis, Register base) {
                                 .source = [this](const PageName& name) { return page(name); },
                                 .no_room = no_room ? &*no_room : nullptr,
                                 .flush = situation_.flush});
+  if (situation_.has_clock_jumped) draft.outcomes().keep_silent_clients();
   const Calls::Next next = calls_.run(draft);
   if (next == Calls::Next::again) return decide(basis);
   // Rivals wait until a ballot with a lead is accepted, so even a read uses it.
@@ -144,18 +146,23 @@ Orders Proposer::decide(Basis basis, Register base) {
   const bool must_propose =
       next == Calls::Next::propose || is_tidying_ || basis == Basis::promised || is_awaited;
   if (must_propose) draft.erase_dropped();
+  const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
     // Before fetching pages, check that this node has the newest version of the register. The pages
     // of an older version may no longer exist.
     if (may_be_old) return read(false);
     await(Phase::fetching);
-    const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
     return {.ask = Orders::Ask::fetch,
             .pages = fetch_.begin(key_, draft.pages().missing(), owners)};
   }
   if (!must_propose) return may_be_old && next == Calls::Next::confirm ? read(true) : finish();
   if (basis == Basis::guessed || basis == Basis::read) return prepare();
+  // Other owners answer, so this node is about to learn their time.
+  if (!situation_.is_clock_verified && std::popcount(owners) > 1) {
+    phase_ = Phase::idle;
+    return {.ask = Orders::Ask::rest};
+  }
   expired_ = draft.expired();
   const std::uint64_t now_ms = draft.now_ms();
   if (situation_.is_clock_steady) draft.outcomes().forget_silent_clients();

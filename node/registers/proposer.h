@@ -32,6 +32,10 @@ struct Situation {
   bool may_skip_promises = true;
   /// If false, `now` does not tell how long a client has been silent.
   bool is_clock_steady = true;
+  /// If true, no client is forgotten, not even to make room.
+  bool has_clock_jumped = false;
+  /// If false, `now` has not been compared with another clock. Nothing is proposed to other owners.
+  bool is_clock_verified = true;
   /// Returns the record that this node has stored under the key of a page, or empty bytes.
   std::function<Bytes(BytesView key)> stored_page;
   std::size_t page_bytes = limits::register_page_bytes;

@@ -1,5 +1,6 @@
 #include "node/replica/merging_mint.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/planted.h"
@@ -27,6 +28,25 @@ std::uint64_t asked_expiry_of(const MintRequest& request) {
   return now_ms_of(request) + request.time_to_live_ms;
 }
 
+/// Refuses to change a key that has expired only by a clock that may be wrong, because the change
+/// would erase the key's value. An expiry that this run has stamped rests on the same clock.
+Result<void> check_expiry(const PartitionCopy& copy, const Record& record,
+                          const MintRequest& request) {
+  if (request.trusted_until >= request.now) return {};
+  const std::uint64_t end_ms = merging::Draft(record).expires_ms();
+  const auto is_own = [&](const Sibling& sibling) {
+    return sibling.expires_ms == end_ms && sibling.dot.actor == copy.actor();
+  };
+  if (std::cmp_less_equal(end_ms, request.trusted_until.time_since_epoch().count()) ||
+      std::cmp_greater(end_ms, request.now.time_since_epoch().count()) ||
+      std::ranges::any_of(record.siblings, is_own)) {
+    return {};
+  }
+  return fail(ErrorCode::unavailable,
+              "this node has reached no other node since its start, so it cannot tell whether the "
+              "key has expired; use another node, or try again later");
+}
+
 }  // namespace
 
 Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& before,
@@ -40,6 +60,8 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
     return fail(ErrorCode::invalid_argument,
                 "this change cannot replace an earlier attempt; send it with is_retry instead");
   }
+  if (auto known = check_expiry(copy, before, request); !known)
+    return std::unexpected(known.error());
   const Dot first = copy.next_dot();
   if (auto fits = admits_remove(before, {}, first); !fits) return std::unexpected(fits.error());
   merging::Draft draft(before,

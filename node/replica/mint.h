@@ -36,6 +36,8 @@ struct MintRequest {
   std::uint64_t time_to_live_ms = 0;
   std::uint64_t default_time_to_live_ms = 0;
   std::uint64_t key_expires_ms = 0;  ///< if not 0, it counts instead of `time_to_live_ms`
+  /// A change is refused if it would erase a value that has expired after this time.
+  WallTime trusted_until = WallTime::max();
 };
 
 struct Minted {

@@ -12,8 +12,8 @@ namespace coterie::replica {
 namespace {
 
 std::uint64_t long_before(WallTime now) {
-  return static_cast<std::uint64_t>(
-      (now - limits::expired_before_purge).time_since_epoch().count());
+  const WallTime before = std::max(now - limits::expired_before_purge, WallTime());
+  return static_cast<std::uint64_t>(before.time_since_epoch().count());
 }
 
 bool is_merging_outline(const Record& record, Resolver resolver) {
@@ -52,6 +52,18 @@ std::optional<merging::Due> purge_for(const Record& record, Resolver resolver, W
   }
   if (!what) return std::nullopt;
   return merging::Due{.what = *what, .digest = digest(record)};
+}
+
+std::optional<Record> as_tombstone(Record record, Resolver resolver, WallTime now) {
+  if (resolver == Resolver::merge || purgeable(record, resolver, now) != wire::Purging::erase ||
+      std::ranges::all_of(record.siblings, &Sibling::is_delete)) {
+    return std::nullopt;
+  }
+  for (Sibling& sibling : record.siblings) {
+    sibling.is_delete = true;
+    sibling.value = {};
+  }
+  return record;
 }
 
 bool needs_values(const Record& record, Resolver resolver, WallTime now) {

@@ -28,6 +28,10 @@ namespace coterie::replica {
 /// finds the work of storage/merging/tidying.h, for which `record` must not be an outline.
 [[nodiscard]] std::optional<merging::Due> purge_for(const Record& record, Resolver resolver,
                                                     WallTime now);
+/// Returns the record without its values, if all of them expired long enough ago for a purge. The
+/// result keeps the dots, and so the digest. It therefore counts as equal to the record at any
+/// other owner, and each owner may store it on its own. Returns nullopt for a merging bucket.
+[[nodiscard]] std::optional<Record> as_tombstone(Record record, Resolver resolver, WallTime now);
 /// Returns true if `record` is an outline, and purge_for() may depend on its values.
 [[nodiscard]] bool needs_values(const Record& record, Resolver resolver, WallTime now);
 

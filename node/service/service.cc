@@ -790,7 +790,7 @@ void Service::measure(const Client& client, Ending ending) {
 }
 
 coordinator::Now Service::now() const {
-  return {.time = parts_.clock.now(), .wall = parts_.clock.wall_now()};
+  return {parts_.clock.now(), wall_now(), parts_.clock.trusted_until()};
 }
 
 }  // namespace coterie::service

@@ -246,7 +246,9 @@ FlushState CoordinatorPort::flush_state(BucketId bucket) const {
 }
 
 coordinator::Now CoordinatorPort::now() const {
-  return {.time = parts_.clock.now(), .wall = parts_.clock.wall_now()};
+  return {.time = parts_.clock.now(),
+          .wall = parts_.clock.wall_now(),
+          .trusted_until = parts_.clock.trusted_until()};
 }
 
 }  // namespace coterie

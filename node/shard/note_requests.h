@@ -6,6 +6,7 @@
 #include "base/wire/frame.h"
 #include "base/wire/messages_feed.h"
 #include "node/common/alarm.h"
+#include "node/common/clamped_clock.h"
 #include "node/feed/note_logs.h"
 #include "node/peers/connections.h"
 #include "node/service/parked_frames.h"
@@ -19,7 +20,7 @@ namespace coterie {
 class NoteRequests {
  public:
   struct Parts {
-    const Clock& clock;
+    const ClampedClock& clock;
     Timers& timers;
     Store& store;
     HeldCopies& held;

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/wire/feed_limits.h"
 #include "node/common/alarm.h"
+#include "node/common/clamped_clock.h"
 #include "node/feed/note_logs.h"
 #include "node/service/parked_frames.h"
 
@@ -17,7 +18,7 @@ namespace coterie {
 class NoteTrimmer {
  public:
   struct Parts {
-    const Clock& clock;
+    const ClampedClock& clock;
     Timers& timers;
     const Store& store;
     feed::NoteLogs& notes;
@@ -51,7 +52,7 @@ class NoteTrimmer {
     const std::uint64_t room = std::min(room_bytes_, room_on_full_disk_.value_or(UINT64_MAX));
     const LogPosition before = parts_.store.last();
     // The shard reports the errors of the store.
-    if (!parts_.notes.trim(room).value_or(false)) return wake();
+    if (!parts_.notes.trim(room, parts_.clock.trusted_until()).value_or(false)) return wake();
     // Logs without old notes must not slow the trimming of the others.
     wake(parts_.store.last() == before ? Duration() : Duration(limits::copy_tend_pause));
   }

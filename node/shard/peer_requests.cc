@@ -381,7 +381,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::RegisterPrepare& me
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::PurgeList& message,
                                                  const Envelope& envelope) {
-  const auto found = parts_.replicas.purges().list(message, parts_.clock.wall_now());
+  const auto found = parts_.replicas.purges().list(message, parts_.clock.passed());
   if (!found) return std::unexpected(found.error());
   const auto& listing = found->listing;
   wire::PurgeListReply reply{.reach = listing.reach,
@@ -405,7 +405,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::PurgeRaise& message
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::PurgeApply& message,
                                                  const Envelope& envelope) {
-  const auto done = parts_.replicas.purges().apply(message, parts_.clock.wall_now());
+  const auto done = parts_.replicas.purges().apply(message, parts_.clock.passed());
   if (!done) return std::unexpected(done.error());
   const wire::PurgeApplyReply reply{.purged = done->purged,
                                     .trimmed = done->trimmed,

@@ -82,6 +82,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       }) {
   replicas_.registers().set_change_handler(
       [this](BytesView key) { coordinator_.on_register_changed(key); });
+  purges().set_clock_check([this] { return coordinator_.is_clock_steady(now()); });
   copies().set_gain_handler(
       [this](PartitionId partition) { upkeep_.on_gained(partition, *view_->epoch); });
   set_view(std::move(view));
@@ -186,7 +187,7 @@ glances::Glances::Parts Shard::glances_parts() {
 }
 
 Upkeep::Parts Shard::upkeep_parts() {
-  return {.clock = env_.clock,
+  return {.clock = clock_,
           .timers = env_.timers,
           .store = env_.store,
           .log = env_.log,
@@ -269,7 +270,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   view_ = std::move(view);
   env_.store.set_packing(packing_rules(*view_));
-  clock_.set_bounds(view_->clock);
+  clock_.set_bounds(view_->clock, view_->clock_trust);
   coordinator_.on_clock(now());
   if (has_new_epoch) transport_.set_epoch(view_->epoch);
   const std::vector<SlowNode> slow_before = links_.slow_nodes();
@@ -531,7 +532,8 @@ void Shard::report_lost_links() {
 }
 
 coordinator::Now Shard::now() const {
-  return {.time = env_.clock.now(), .wall = env_.clock.wall_now()};
+  return {
+      .time = env_.clock.now(), .wall = clock_.wall_now(), .trusted_until = clock_.trusted_until()};
 }
 
 void Shard::drain(std::move_only_function<void()> done) {

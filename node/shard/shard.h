@@ -147,7 +147,8 @@ class Shard final : public TransportHandler {
   [[nodiscard]] ParkedFrames& parked() { return parked_; }
   [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }
-  [[nodiscard]] const Clock& clock() const { return clock_; }
+  [[nodiscard]] const ClampedClock& clock() const { return clock_; }
+  [[nodiscard]] CopyPurges& purges() { return replicas_.purges(); }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] PeerCalls& calls() { return calls_; }
   /// A callback that handles another node's request about Redis channels or scripts

@@ -57,6 +57,7 @@ foreach name, options : {
   'merging_tools': {'needs': merging_example},
   'monitoring': {},
   'moving': {},
+  'expiry': {'needs': wrong_clock},
   'field_expiry': {},
   'outages': {},
   'owners': {},

@@ -1,11 +1,25 @@
 #include "node/control/members/clock_watch.h"
 
+#include <algorithm>
+#include <chrono>
+#include <utility>
 #include <vector>
 
+#include "base/codec.h"
 #include "base/limits.h"
+#include "base/sealed_file.h"
+#include "node/common/identity.h"
 
 namespace coterie {
 namespace {
+
+constexpr const char* clock_path = "clock";
+constexpr SealedFile clock_file{.name = "the file `clock` in the data directory"};
+constexpr Duration clock_keep_interval = std::chrono::seconds(5);
+/// A much later time would overflow when it is converted to nanoseconds.
+constexpr std::uint64_t kept_time_most_ms = 8'000'000'000'000;
+/// The time in which a live member should have answered a ping.
+constexpr Duration clock_reading_timeout = std::chrono::seconds(3);
 
 /// Drops the clock readings of nodes that are not members, because a removed node's clock might no
 /// longer be synchronized. If there is no epoch yet, returns all readings.
@@ -20,24 +34,88 @@ std::vector<gossip::ClockReading> of_members(std::vector<gossip::ClockReading> r
 
 }  // namespace
 
+void ClockWatch::open() {
+  const auto stored = read_file(seams_.files, clock_path);
+  if (!stored || !*stored) return;
+  const auto content = clock_file.unseal(**stored);
+  if (!content) return;
+  ByteReader reader(*content);
+  const std::uint64_t agreed_ms = reader.u64();
+  if (!reader.finished() || agreed_ms > kept_time_most_ms) return;
+  cluster_clock_.recall(seams_.clock.now(), WallTime(std::chrono::milliseconds(agreed_ms)));
+}
+
+std::size_t ClockWatch::voting_clocks() const {
+  const auto& epoch = epochs_.newest();
+  if (epoch == nullptr) return 0;
+  return epoch->members().size() + (epoch->member(gossip_.self().id) == nullptr ? 1 : 0);
+}
+
 bool ClockWatch::judge() {
+  const Instant now = seams_.clock.now();
   const auto& clocks = gossip_.clocks();
-  if (clocks.revision() == judged_) return false;
-  judged_ = clocks.revision();
-  const Instant now = clock_.now();
-  return cluster_clock_.judge(now, clock_.wall_now(),
-                              of_members(clocks.readings(now), epochs_.newest().get()));
+  const std::size_t voting = voting_clocks();
+  bool has_changed = false;
+  if (clocks.revision() != judged_ || voting != judged_clocks_ || voting == 1) {
+    judged_ = clocks.revision();
+    judged_clocks_ = voting;
+    has_changed =
+        cluster_clock_.judge(now, seams_.clock.wall_now(),
+                             of_members(clocks.all_readings(now), epochs_.newest().get()), voting);
+  }
+  if (cluster_clock_.trust() == ClockTrust::unverified && lacks_answers(now)) {
+    cluster_clock_.give_up_check();
+    has_changed = true;
+  }
+  keep(now);
+  return has_changed;
+}
+
+/// Returns true if another member has been alive for a while without answering a ping. A firewall
+/// that blocks UDP does that, and the node must serve nevertheless.
+bool ClockWatch::lacks_answers(Instant now) {
+  const auto& epoch = epochs_.newest();
+  const auto is_other_alive = [this](const Member& member) {
+    const auto* known = gossip_.find(member.id);
+    return member.id != gossip_.self().id && known != nullptr &&
+           known->state == gossip::MemberState::alive;
+  };
+  if (epoch == nullptr || std::ranges::none_of(epoch->members(), is_other_alive)) {
+    unread_since_.reset();
+    return false;
+  }
+  if (!unread_since_) unread_since_ = now;
+  return now - *unread_since_ >= clock_reading_timeout;
+}
+
+void ClockWatch::keep(Instant now) {
+  const auto agreed = cluster_clock_.agreed();
+  if (!agreed || now < next_keep_ || judged_clocks_ < 2) return;
+  if (epochs_.newest()->member(gossip_.self().id) == nullptr) return;
+  Bytes content;
+  ByteWriter(content).u64(static_cast<std::uint64_t>((*agreed + now.time_since_epoch()) /
+                                                     std::chrono::milliseconds(1)));
+  next_keep_ = Instant::max();
+  // After an error, the older time in the file is still a lower bound.
+  auto write = [&files = seams_.files, bytes = clock_file.seal(content)] {
+    (void)replace_file(files, clock_path, bytes);
+  };
+  auto then = [this] { next_keep_ = seams_.clock.now() + clock_keep_interval; };
+  if (seams_.worker != nullptr) return seams_.worker->submit(std::move(write), then);
+  write();
+  then();
 }
 
 bool ClockWatch::is_settled() const {
   const auto& epoch = epochs_.newest();
   const bool is_alone = epoch != nullptr && epoch->members().size() <= 1;
-  return is_alone || cluster_clock_.bounds() || clock_.now() - started_ >= limits::clock_patience;
+  return is_alone || cluster_clock_.trust() == ClockTrust::agreed ||
+         seams_.clock.now() - started_ >= limits::clock_patience;
 }
 
 ClockStatus ClockWatch::status() const {
-  const Instant now = clock_.now();
-  return cluster_clock_.status(now, clock_.wall_now(),
+  const Instant now = seams_.clock.now();
+  return cluster_clock_.status(now, seams_.clock.wall_now(),
                                of_members(gossip_.clocks().readings(now), epochs_.newest().get()));
 }
 

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
 #include "base/clock_bounds.h"
 #include "base/env/clock.h"
+#include "base/env/file.h"
+#include "base/env/worker.h"
 #include "gossip/gossip.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/cluster_clock.h"
@@ -12,36 +15,47 @@
 namespace coterie {
 
 /// Compares this node's clock with the other members' clocks, using the readings that gossip
-/// collects.
+/// collects. Keeps the agreed time in the file "clock", as a lower bound for the next run.
 class ClockWatch {
  public:
-  ClockWatch(const Clock& clock, const gossip::Gossip& gossip, const EpochLog& epochs)
-      : clock_(clock), gossip_(gossip), epochs_(epochs) {}
+  struct Seams {
+    const Clock& clock;
+    FileSystem& files;
+    Worker* worker = nullptr;  ///< writes the file; if null, the caller's thread does
+  };
+  ClockWatch(const Seams& seams, const gossip::Gossip& gossip, const EpochLog& epochs)
+      : seams_(seams), gossip_(gossip), epochs_(epochs) {}
 
+  /// Reads the file. The node does without one that is missing or damaged.
+  void open();
   /// Starts the wait for other nodes' clock readings, which ends after limits::clock_patience. Call
   /// this when the node starts talking to other nodes.
-  void start() { started_ = clock_.now(); }
-  /// Compares this node's clock with the other members' clocks, if gossip has new readings of them.
-  /// Returns true if bounds() has changed.
+  void start() { started_ = seams_.clock.now(); }
+  /// Compares this node's clock with the other members' clocks, if gossip has new readings of them
+  /// or the members have changed. Returns true if the bounds or the trust have changed.
   bool judge();
 
-  /// Returns the range within which this node's clock is considered correct, or nullopt if no other
-  /// node's clock is known.
-  [[nodiscard]] std::optional<ClockBounds> bounds() const { return cluster_clock_.bounds(); }
-  /// Returns true once this node's clock has been compared with other clocks, or no node answered
-  /// within limits::clock_patience.
+  [[nodiscard]] const ClusterClock& time() const { return cluster_clock_; }
+  /// Returns true once this node knows an agreed time, or has waited for limits::clock_patience.
   [[nodiscard]] bool is_settled() const;
   [[nodiscard]] ClockStatus status() const;
 
  private:
-  const Clock& clock_;
+  [[nodiscard]] std::size_t voting_clocks() const;
+  [[nodiscard]] bool lacks_answers(Instant now);
+  void keep(Instant now);
+
+  Seams seams_;
   const gossip::Gossip& gossip_;
   const EpochLog& epochs_;
   ClusterClock cluster_clock_;
   // The value of gossip_.clocks().revision() when the clocks were last compared. While it stays the
   // same, there are no new readings to compare.
   std::uint64_t judged_ = 0;
+  std::size_t judged_clocks_ = 0;  // voting_clocks() at that time
   Instant started_;
+  std::optional<Instant> unread_since_;  // since when a member is alive, but no clock was read
+  Instant next_keep_ = Instant::min();   // Instant::max() while the file is being written
 };
 
 }  // namespace coterie

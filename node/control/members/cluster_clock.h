@@ -30,33 +30,46 @@ struct ClockStatus {
   std::vector<Peer> peers;
 };
 
-/// Compares this node's wall clock with those of its peers (docs/architecture.md, Clocks).
-///
-/// The clock counts as correct if it is within limits::max_clock_skew of the median of all clocks.
-/// The median includes this node's own clock, so three nodes agree on which clock is wrong. With an
-/// even number of clocks, the median is the whole range between the two middle ones.
-///
-/// bounds() is the resulting range of acceptable times. It is not updated in two cases:
-/// - The two middle clocks differ by more than limits::max_clock_skew, so there is no majority.
-/// - No other node is reachable.
+/// Decides which time this node follows (docs/internals/replication.md, Clocks). The first rule
+/// that applies counts:
+/// 1. A majority of the members' clocks agrees within limits::max_clock_skew: their median.
+/// 2. This node has known an agreed time since its start: that time, counted on.
+/// 3. A peer knows an agreed time: that time.
+/// 4. Other clocks are known: the earliest one that is not behind a time that has certainly passed.
+/// 5. Its own clock, which is then ClockTrust::unverified.
 ///
 /// The bounds advance with the monotonic clock, so a jump of the wall clock is noticed at once.
 /// This class does no I/O.
 class ClusterClock {
  public:
-  /// Recomputes the range within which the wall clock counts as correct, using this node's clock
-  /// and those of its peers. If the range has moved by at least limits::clock_step, updates
-  /// bounds() and returns true.
-  bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers);
-  /// Returns the range within which the wall clock counts as correct, or nullopt before the first
-  /// successful comparison with other clocks.
+  /// Notes the last agreed time of an earlier run. Call this before judge().
+  void recall(Instant now, WallTime agreed);
+  /// Recomputes the range within which the wall clock counts as correct. `members` is the number of
+  /// clocks that have a vote, including this node's; 0 if it is unknown. Returns true if trust()
+  /// has changed, or if bounds() has moved by at least limits::clock_step.
+  bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers,
+             std::size_t members = 0);
+  /// Ends ClockTrust::unverified without a reading. Call this if none can be expected.
+  void give_up_check();
+
+  /// Returns the range within which the wall clock counts as correct, or nullopt if there is
+  /// nothing to compare it with.
   [[nodiscard]] const std::optional<ClockBounds>& bounds() const { return bounds_; }
+  [[nodiscard]] ClockTrust trust() const { return trust_; }
+  /// Returns the agreed time as an offset from the monotonic clock, if this node knows one.
+  [[nodiscard]] std::optional<Duration> agreed() const { return agreed_; }
 
   [[nodiscard]] ClockStatus status(Instant now, WallTime wall,
                                    const std::vector<gossip::ClockReading>& peers) const;
 
  private:
+  bool follow(const ClockBounds& time, ClockTrust trust);
+
   std::optional<ClockBounds> bounds_;
+  ClockTrust trust_ = ClockTrust::unverified;
+  // Offsets from the monotonic clock.
+  std::optional<Duration> agreed_;
+  std::optional<Duration> passed_;  // a time that had certainly passed at the start
 };
 
 }  // namespace coterie

@@ -73,6 +73,7 @@ class GossipDriver {
   void note_disks(const DiskTrouble& disks);
   /// Announces MemberMeta::unconfirmed_since and MemberMeta::risk_gaps.
   void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps);
+  void note_agreed_time(std::optional<Duration> base) { gossip_.set_agreed_time(base); }
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
   [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }

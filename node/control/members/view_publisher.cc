@@ -36,7 +36,8 @@ std::shared_ptr<const RingView> ViewPublisher::look() const {
   const NodeId self = gossip_.self().id;
   auto view = std::make_shared<RingView>();
   view->epoch = epoch;
-  view->clock = clock_.bounds();
+  view->clock = clock_.time().bounds();
+  view->clock_trust = clock_.time().trust();
   for (const auto* member : gossip_.members()) {
     // Omit a stopped node from the view, unless the epoch still lists it as a member.
     const bool has_stopped =
@@ -78,10 +79,11 @@ void ViewPublisher::on_step(bool has_events) {
 }
 
 void ViewPublisher::publish() {
+  clock_.judge();  // a new epoch may have changed the members
   auto view = look();
   if (view == nullptr) return;
   if (view_ != nullptr && view_->epoch == view->epoch && view_->peers == view->peers &&
-      view_->clock == view->clock) {
+      view_->clock == view->clock && view_->clock_trust == view->clock_trust) {
     return;
   }
   view_ = std::move(view);

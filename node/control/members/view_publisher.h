@@ -17,8 +17,8 @@ namespace coterie {
 class ViewPublisher {
  public:
   using OnView = std::function<void(std::shared_ptr<const RingView>)>;
-  ViewPublisher(const Clock& clock, const gossip::Gossip& gossip, const EpochLog& epochs,
-                OnView on_view)
+  ViewPublisher(const ClockWatch::Seams& clock, const gossip::Gossip& gossip,
+                const EpochLog& epochs, OnView on_view)
       : gossip_(gossip),
         epochs_(epochs),
         on_view_(std::move(on_view)),

@@ -87,6 +87,7 @@ struct LocalPut {
   bool is_restore = false;  ///< true if the put restores a backup's value into a staging bucket
   std::uint64_t default_time_to_live_ms = 0;  ///< the bucket's; used only if it merges
   SeenRecord seen = {};                       ///< is merged into the local record first
+  WallTime trusted_until = WallTime::max();   ///< as in Now
 };
 
 /// The coordinator's interface to the copies on this node. Its implementations are in

@@ -16,6 +16,9 @@ namespace coterie::coordinator {
 struct Now {
   Instant time;
   WallTime wall;
+  WallTime trusted_until = WallTime::max();  ///< see ClampedClock::trusted_until()
+
+  [[nodiscard]] bool is_clock_verified() const { return trusted_until == WallTime::max(); }
 };
 
 /// An estimate of how likely an owner is to answer, based on gossip and connection state. The

@@ -45,7 +45,7 @@ class Applies {
   void on_peer_silent(NodeId peer, const Carried& carried, const Now& now);
   void on_timer(const TagParts& tag, const Now& now);
   void on_ring(const Now& now);
-  void on_clock(const Now& now) { (void)shared_.clock_jumps.is_steady(now); }
+  [[nodiscard]] bool is_clock_steady(const Now& now) { return shared_.clock_jumps.is_steady(now); }
   /// Handles the answer to Outbox::send_errand().
   void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
                  const Now& now);

@@ -18,13 +18,17 @@ class ClockJumps {
     constexpr Duration kept = limits::register_outcome_kept;
     if (!since_ ||
         std::chrono::abs((now.wall - since_->wall) - (now.time - since_->time)) > kept / 10) {
+      was_jump_ = since_.has_value();
       since_ = now;
     }
     return now.time - since_->time >= kept;
   }
+  /// Returns true if the clock is not steady because of a jump, and not because of the start.
+  [[nodiscard]] bool has_jumped(const Now& now) { return !is_steady(now) && was_jump_; }
 
  private:
   std::optional<Now> since_;
+  bool was_jump_ = false;
 };
 
 }  // namespace coterie::coordinator

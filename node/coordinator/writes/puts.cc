@@ -131,7 +131,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
        .owners = operations_.find(*id)->owners_needed,
        .is_restore = start.bucket.is_staging(),
        .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
-       .seen = start.seen},
+       .seen = start.seen,
+       .trusted_until = now.trusted_until},
       make_tag({.operation = *id, .kind = Kind::put, .owner = owners.self}));
   if (!minted) {
     operations_.release(*id);

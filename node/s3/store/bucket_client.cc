@@ -3,7 +3,7 @@
 namespace coterie::s3 {
 
 std::uint64_t confirmed_ms(const RingView& view, const Clock& clock) {
-  if (!view.clock && view.epoch->members().size() > 1) return 0;
+  if (view.clock_trust != ClockTrust::agreed) return 0;
   return static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count());
 }
 

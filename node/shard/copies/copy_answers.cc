@@ -92,7 +92,8 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .is_change = put.put.is_change,
           .time_to_live_ms = put.put.time_to_live_ms,
           .default_time_to_live_ms = put.default_time_to_live_ms,
-          .key_expires_ms = put.put.expires_ms == 0 ? 0 : put.expires_ms};
+          .key_expires_ms = put.put.expires_ms == 0 ? 0 : put.expires_ms,
+          .trusted_until = put.trusted_until};
 }
 
 Result<void> check_backlog(const Store& store) {

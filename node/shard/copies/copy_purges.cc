@@ -52,6 +52,7 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
       .rests = rests_on(copy, store_.last())};
   // The purge will raise this copy's generation to at least `next`.
   const Generation next{copy.generation().value + 1};
+  const WallTime register_now = time_for_registers(now);
   std::size_t seen = 0;
   std::vector<Bytes> large;  // keys of merging buckets whose outlines are not enough
   const auto consider = [&](BytesView key, const Record& record, Resolver resolver) {
@@ -67,9 +68,9 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     if (is_register(value)) {
       const auto contents = decode_register(key, value);
       const std::uint64_t digest = digest_of_encoded(value);
-      const auto what = contents && digest != 0
-                            ? replica::purgeable(*contents, next, now, revision_base_of(epoch, key))
-                            : std::nullopt;
+      const auto what = contents && digest != 0 ? replica::purgeable(*contents, next, register_now,
+                                                                     revision_base_of(epoch, key))
+                                                : std::nullopt;
       if (what) out.listing.entries.push_back({.key = Bytes(key), .digest = digest, .what = *what});
       if (contents && is_untidy(*contents, now)) out.untidy.emplace_back(key);
       return true;
@@ -117,9 +118,11 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
   for (const auto& entry : message.entries) {
     const auto stored = store_.get(Space::records, entry.key);
     if (!stored) return std::unexpected(stored.error());
-    auto done = replica::purge(entry, *stored ? std::optional<BytesView>(**stored) : std::nullopt,
-                               resolver_of(held_.epoch(), entry.key), now, message.scope.generation,
-                               revision_base_of(held_.epoch(), entry.key), message.may_fold);
+    const WallTime time = *stored && is_register(**stored) ? time_for_registers(now) : now;
+    auto done =
+        replica::purge(entry, *stored ? std::optional<BytesView>(**stored) : std::nullopt,
+                       resolver_of(held_.epoch(), entry.key), time, message.scope.generation,
+                       revision_base_of(held_.epoch(), entry.key), message.may_fold);
     if (!done || done->outcome == replica::PurgeOutcome::unchanged) continue;
     if (done->outcome == replica::PurgeOutcome::foldable) {
       out.compared.foldable.push_back(static_cast<std::uint16_t>(&entry - message.entries.data()));
@@ -144,6 +147,28 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
   counters_.trimmed_records += out.trimmed;
   out.rests = rests_on(copy, store_.last());
   return out;
+}
+
+Result<void> CopyPurges::drop_expired_values(BytesView key, WallTime now) {
+  const Bucket* bucket = bucket_of(held_.epoch(), key);
+  const auto stored = store_.get(Space::records, key);
+  if (!stored) return std::unexpected(stored.error());
+  if (bucket == nullptr || !*stored) return {};
+  auto record = decode_record(key, **stored);
+  if (!record) return std::unexpected(record.error());
+  const auto tombstone = replica::as_tombstone(*std::move(record), bucket->resolver, now);
+  if (!tombstone) return {};
+  const std::uint64_t leaf = leaf_hash(key, digest(*tombstone));
+  Write write{.space = Space::records,
+              .key = Bytes(key),
+              .value = encode_record(key, *tombstone),
+              .old_leaf_hash = leaf,
+              .new_leaf_hash = leaf,
+              .frees_room = true,
+              .old_weight = weight_of(key, {.value = *stored})};
+  const auto appended = held_.writer().write(std::span(&write, 1));
+  if (!appended) return std::unexpected(appended.error());
+  return {};
 }
 
 }  // namespace coterie

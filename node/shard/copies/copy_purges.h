@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -28,6 +30,9 @@ class CopyPurges {
       : held_(held), records_(records), store_(store) {}
 
   [[nodiscard]] const Counters& counters() const { return counters_; }
+  /// While `is_steady` returns false, no register is erased that remembers a client. After a jump
+  /// of the clocks, a client that is still repeating its change would look silent.
+  void set_clock_check(std::function<bool()> is_steady) { is_clock_steady_ = std::move(is_steady); }
 
   struct Listed {
     transfer::PurgeListing listing;
@@ -52,12 +57,20 @@ class CopyPurges {
   /// removing the actors that no longer have a value in it. A record of a merging bucket may be
   /// tidied instead, which counts as trimming.
   [[nodiscard]] Result<Applied> apply(const wire::PurgeApply& message, WallTime now);
+  /// Frees the space of a record whose values have all expired (replica::as_tombstone()). This
+  /// needs no other owner. Other records stay as they are.
+  [[nodiscard]] Result<void> drop_expired_values(BytesView key, WallTime now);
 
  private:
+  [[nodiscard]] WallTime time_for_registers(WallTime now) const {
+    return is_clock_steady_() ? now : WallTime();
+  }
+
   HeldCopies& held_;
   LocalCopies& records_;
   Store& store_;
   Counters counters_;
+  std::function<bool()> is_clock_steady_ = [] { return true; };
 };
 
 }  // namespace coterie

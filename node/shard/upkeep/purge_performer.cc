@@ -67,7 +67,7 @@ void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,
 void PurgePerformer::list_here(PartitionId partition, BytesView from,
                                Done<transfer::PurgeListing> done) {
   const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
-  auto found = parts_.replicas.purges().list(message, parts_.clock.wall_now());
+  auto found = parts_.replicas.purges().list(message, parts_.clock.passed());
   if (!found) return done(std::unexpected(found.error()));
   for (const Bytes& key : found->untidy) parts_.settle(partition, key);
   parts_.gate.call(found->rests.position,
@@ -97,7 +97,7 @@ void PurgePerformer::apply(NodeId owner, PartitionId partition, Generation gener
     message.entries.push_back({.key = entry.key, .digest = entry.digest, .what = entry.what});
   }
   if (owner != parts_.self) return ask(owner, message, std::move(done), applied_of);
-  const auto purged = parts_.replicas.purges().apply(message, parts_.clock.wall_now());
+  const auto purged = parts_.replicas.purges().apply(message, parts_.clock.passed());
   if (!purged) return done(std::unexpected(purged.error()));
   parts_.gate.call(purged->rests.position,
                    [compared = purged->compared, done = std::move(done)]() mutable {

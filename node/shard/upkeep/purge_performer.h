@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "base/env/clock.h"
+#include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
 #include "node/service/parked_frames.h"
@@ -18,7 +18,7 @@ class PurgePerformer final : public transfer::PurgePort {
  public:
   struct Parts {
     NodeId self;
-    const Clock& clock;
+    const ClampedClock& clock;
     LocalReplicas& replicas;
     DurableGate& gate;
     PeerCalls& calls;

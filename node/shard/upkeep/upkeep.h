@@ -7,6 +7,7 @@
 #include "base/env/timers.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/shard/copies/copy_tender.h"
 #include "node/shard/copies/local_replicas.h"
@@ -27,7 +28,7 @@ namespace coterie {
 class Upkeep {
  public:
   struct Parts {
-    const Clock& clock;
+    const ClampedClock& clock;
     Timers& timers;
     Store& store;
     Log& log;

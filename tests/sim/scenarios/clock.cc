@@ -1,13 +1,19 @@
 // Simulates a cluster in which one node's clock is wrong by up to an hour. The clock is set while
 // the node runs, or before it starts. The node's timestamps and expiry times must stay close to
 // those of the other nodes. No value may expire early or late because of this clock.
+//
+// In a second cluster, the wrong clock starts beside a dead node, so that no majority of the clocks
+// can outvote it. No value may be lost.
 
 #include <cstdio>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/limits.h"
+#include "base/wire/batch.h"
+#include "base/wire/codec.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "tests/sim/nodes/cluster.h"
@@ -182,6 +188,141 @@ class WrongClock {
   std::uint64_t written_ = 0;
 };
 
+/// Uses a linearizable bucket, in which even a read erases what has expired.
+class BesideDeadNode {
+ public:
+  explicit BesideDeadNode(std::uint64_t seed)
+      : random_(seed ^ 0x64656164), cluster_(seed, draw_cluster()) {}
+
+  void listen(const Story::Line& line) { cluster_.story().listen(line); }
+
+  [[nodiscard]] std::optional<Violation> run() {
+    if (!start_all()) return Violation{"progress", "the cluster is not whole"};
+    for (const auto& node : cluster_.nodes()) write(*node, long_life, kept_);
+    cluster_.world().run_for(draw(random_, 1s, 8s));
+
+    const std::size_t count = cluster_.nodes().size();
+    const auto first = static_cast<std::size_t>(random_.below(count));
+    SimNode& wrong = *cluster_.nodes()[first];
+    SimNode& right = *cluster_.nodes()[(first + 1) % count];
+    cluster_.nodes()[(first + 2) % count]->crash(Crash::process);
+    if (!restart(wrong, right)) return Violation{"progress", "a node does not start"};
+    if (auto bad = use(wrong, right)) return bad;
+
+    wrong.crash(Crash::process);
+    cluster_.world().faults(wrong.index()).wall_skew = 0s;
+    if (!start_all()) return Violation{"progress", "the cluster is not whole again"};
+    for (const std::string& key : kept_) {
+      if (is_present(right, key) != true)
+        return Violation{"a wrong clock destroys nothing", key + " is gone"};
+    }
+    return std::nullopt;
+  }
+
+ private:
+  static constexpr Duration long_life = 30min;
+  static constexpr Duration short_life = 2s;
+
+  [[nodiscard]] Cluster::Settings draw_cluster() {
+    Cluster::Settings settings;
+    settings.nodes = static_cast<std::size_t>(3 + random_.below(2));
+    settings.has_registers = true;
+    return settings;
+  }
+
+  bool start_all() {
+    for (const auto& node : cluster_.nodes()) {
+      if (!node->is_ready() && !node->start()) return false;
+    }
+    return cluster_.world().run_until([this] { return cluster_.is_whole(); }, whole_bound);
+  }
+
+  /// Restarts `wrong` with a wrong clock. Sometimes all other nodes restart after it, so that it is
+  /// alone at first, and no node remembers an agreed time.
+  bool restart(SimNode& wrong, SimNode& right) {
+    SimWorld& world = cluster_.world();
+    wrong.crash(Crash::process);
+    std::vector<SimNode*> later;
+    const bool restarts_all = random_.chance(0.5);
+    for (const auto& node : cluster_.nodes()) {
+      if (!restarts_all || !node->is_ready()) continue;
+      node->crash(Crash::process);
+      later.push_back(node.get());
+    }
+    const Duration off = draw(random_, long_life, 48h);
+    world.faults(wrong.index()).wall_skew = random_.chance(0.5) ? off : -off;
+    if (!wrong.start()) return false;
+    world.run_for(draw(random_, 0s, 6s));
+    for (SimNode* node : later) {
+      if (!node->start()) return false;
+    }
+    return world.run_until([&] { return wrong.is_ready() && right.is_ready(); }, whole_bound);
+  }
+
+  /// Reads and writes at both nodes. Expiry must go on working.
+  [[nodiscard]] std::optional<Violation> use(SimNode& wrong, SimNode& right) {
+    for (const std::string& key : kept_) (void)is_present(wrong, key);
+    cluster_.world().run_for(5s);
+    std::vector<std::string> fleeting;
+    for (SimNode* node : {&wrong, &right}) {
+      write(*node, long_life, kept_);
+      write(*node, short_life, fleeting);
+    }
+    if (fleeting.empty()) return Violation{"progress", "no write succeeds beside the dead node"};
+    cluster_.world().run_for(short_life + 2 * slack);
+    for (const std::string& key : fleeting) {
+      if (is_present(right, key) == true) return Violation{"has expired", key + " is still there"};
+    }
+    return std::nullopt;
+  }
+
+  /// Writes some new keys, and adds the acknowledged ones to `written`.
+  void write(const SimNode& node, Duration life, std::vector<std::string>& written) {
+    for (int i = 0; i < 4; ++i) {
+      const std::string key = "key-" + std::to_string(++writes_);
+      const wire::Step put{.action = wire::Action::put,
+                           .value = "v",
+                           .time_to_live_ms = static_cast<std::uint64_t>(life / 1ms)};
+      if (apply(node, key, put, {.high = 1, .low = writes_})) written.push_back(key);
+    }
+  }
+
+  /// Returns nullopt if the reads fail.
+  std::optional<bool> is_present(const SimNode& node, const std::string& key) {
+    for (int tries = 0; tries < 5; ++tries) {
+      if (const auto found = apply(node, key, {}, {})) return found;
+      cluster_.world().run_for(200ms);
+    }
+    return std::nullopt;
+  }
+
+  /// Returns whether the record exists after the step, or nullopt if the request fails.
+  std::optional<bool> apply(const SimNode& node, const std::string& key, const wire::Step& step,
+                            RequestId id) {
+    const Bytes batch = wire::encode(wire::Batch{.steps = {step}});
+    const wire::Apply request{
+        .id = id, .key = {register_bucket, key, {}}, .function = "batch", .arguments = batch};
+    bool is_done = false;
+    std::optional<bool> found;
+    cluster_.clients()[0]->call(
+        {.address = node.config().doors.client},
+        [&](const wire::Envelope& envelope) { return wire::encode(request, envelope); }, 3s, 1s,
+        [&](const Result<SimClient::Reply>& reply) {
+          is_done = true;
+          if (!reply || reply->header.kind == wire::Kind::error) return;
+          const auto applied = wire::decode<wire::ApplyReply>(reply->body).value();
+          found = wire::decode_batch_reply(applied.result).value().results.at(0).is_present;
+        });
+    cluster_.world().run_until([&is_done] { return is_done; }, whole_bound);
+    return found;
+  }
+
+  Random random_;
+  Cluster cluster_;
+  std::vector<std::string> kept_;
+  std::uint64_t writes_ = 0;
+};
+
 }  // namespace
 
 int run(const SeedArguments& arguments) {
@@ -193,7 +334,10 @@ int run(const SeedArguments& arguments) {
     auto violation = world.run();
     clamped += world.clamped();
     written += world.written();
-    return violation;
+    if (violation) return violation;
+    BesideDeadNode second(seed);
+    second.listen(listen);
+    return second.run();
   });
   std::printf("%llu seeds, %llu written, %llu readings clamped, %llu violations\n",
               static_cast<unsigned long long>(done.seeds), static_cast<unsigned long long>(written),

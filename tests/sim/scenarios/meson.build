@@ -33,6 +33,7 @@ foreach bug, arguments : {
   'unnoticed restore': 'changes --first 1601 --seeds 1000',
   'quorums of now': 'changes --beside --seeds 400',
   'lone clock': 'clock --seeds 40',
+  'disputed clock': 'clock --seeds 40',
   'lww loser': 'clock --seeds 40',
   'forgotten acceptance': 'epochs --seeds 16',
   'flush without confirmations': 'flushes --seeds 100',

@@ -223,6 +223,41 @@ TEST_CASE("a retry at another coordinator is executed once") {
   CHECK(reply_of(world.now_at(2, reading)).results.at(0).value == "6");
 }
 
+TEST_CASE("a coordinator with an unverified clock erases nothing as expired") {
+  World world;
+  (void)world.now_at(0, one({.action = Action::put, .value = "v", .time_to_live_ms = 60'000}), 1);
+  world.now.trusted_until = world.now.wall;
+  world.now.wall += 1h;
+  const ClientAnswer& read = world.soon_at(1, reading);
+  CHECK(read.times == 0);
+  world.now.wall -= 1h;
+  world.now.trusted_until = WallTime::max();
+  for (int i = 0; i < 50 && read.times == 0; ++i) {
+    world.pass(10ms);
+    world.deliver_all();
+  }
+  CHECK(reply_of(read).results.at(0).value == "v");
+}
+
+TEST_CASE("a register without room for answers forgets no client when the clock jumps") {
+  World world;
+  const Bytes large(limits::register_outcome_bytes / 4, 'v');
+  (void)world.now_at(0, one({.sort_key = "large", .action = Action::put, .value = large}), 1);
+  wire::Batch add_and_read = add(1);
+  add_and_read.steps.push_back({.sort_key = "large"});
+  const auto send = [&](std::uint64_t client) -> const ClientAnswer& {
+    const auto sent = world.apply(0, "k", add_and_read, {.id = {.high = client, .low = 1}});
+    world.deliver_all();
+    return world.answer(sent);
+  };
+  for (std::uint64_t client = 10; client < 14; ++client) REQUIRE_FALSE(send(client).error);
+  world.now.wall += 1h;
+  CHECK(send(14).code() == ErrorCode::overloaded);
+  CHECK(reply_of(send(10)).results.at(0).value == "1");
+  world.pass(limits::register_outcome_kept);
+  CHECK_FALSE(send(14).error);
+}
+
 TEST_CASE("a silent client is forgotten when its time is over, and not when the clock jumps") {
   for (const bool jumps : {true, false}) {
     World world;

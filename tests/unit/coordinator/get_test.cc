@@ -355,6 +355,20 @@ TEST_CASE("an expired value reads as absent, and stays in the records") {
   CHECK(cluster.nodes[1]->records == before);
 }
 
+TEST_CASE("a put does not replace a sibling that only an unverified clock has hidden") {
+  Cluster cluster(3, 2, 2);
+  cluster.put_now(0, key, "seen");
+  cluster.put_now(1, key, "hidden", {.time_to_live_ms = 60'000});
+  cluster.now.trusted_until = cluster.now.wall;
+  cluster.now.wall += 1h;
+  const ClientAnswer read = cluster.get_now(2, key);
+  CHECK(read.values == std::vector<Bytes>{"seen"});
+  cluster.now.wall -= 1h;
+  cluster.now.trusted_until = WallTime::max();
+  cluster.put_now(2, key, {}, {.context = read.context, .is_delete = true});
+  CHECK(cluster.get_now(0, key).values == std::vector<Bytes>{"hidden"});
+}
+
 TEST_CASE("a bucket's time to live holds where a put names none, and a century at most") {
   Cluster cluster(1, 1, 1);
   cluster.bucket.default_ttl = 10ms;

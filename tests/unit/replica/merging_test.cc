@@ -486,6 +486,21 @@ TEST_CASE("a counter that keeps expiring does not grow without purges, and they 
   }
 }
 
+TEST_CASE("a change erases no value that has expired only by an unverified clock") {
+  Owner owner;
+  REQUIRE(owner.change({add(5)}, {.time_to_live_ms = 1000}) == 5);
+  const WallTime written = owner.now;
+  owner.restart();
+  owner.now += 1h;
+  const auto refused = owner.change({add(1)}, {.trusted_until = written});
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == ErrorCode::unavailable);
+  CHECK(owner.change({add(1)}, {.time_to_live_ms = 1000, .trusted_until = written + 1s}) == 1);
+  // This run has stamped the new expiry itself.
+  owner.now += 1s;
+  CHECK(owner.change({add(1)}, {.trusted_until = written}) == 1);
+}
+
 TEST_CASE("additions to open chains do not change the digest of a fold") {
   Owner owner;
   REQUIRE(owner.change({add(5), remove_key, add(1)}));

@@ -29,6 +29,26 @@ Record with(std::initializer_list<Sibling> siblings, std::initializer_list<Dot> 
 
 }  // namespace
 
+TEST_CASE("an expired record gives up its values, and stays equal to the copies that have them") {
+  const Sibling expired{.dot = dot(1), .expires_ms = now_ms - grace_ms - 1, .value = "value"};
+  const Record whole = with({expired}, {dot(2)});
+  for (const Resolver resolver : {Resolver::siblings, Resolver::lww}) {
+    const auto small = as_tombstone(whole, resolver, now);
+    REQUIRE(small);
+    CHECK(small->siblings.front().value.empty());
+    CHECK(small->siblings.front().is_delete);
+    CHECK(descends(*small, whole));
+    CHECK(descends(whole, *small));
+    CHECK(purge_for(*small, resolver, now) == purge_for(whole, resolver, now));
+    CHECK_FALSE(as_tombstone(*small, resolver, now));
+    CHECK_FALSE(as_tombstone(whole, resolver, now - std::chrono::milliseconds(1)));
+    CHECK_FALSE(as_tombstone(whole, resolver, WallTime()));
+  }
+  CHECK_FALSE(as_tombstone(whole, Resolver::merge, now));
+  CHECK_FALSE(
+      as_tombstone(with({expired, {.dot = dot(2), .value = "v"}}), Resolver::siblings, now));
+}
+
 TEST_CASE("tombstones and what has long expired can be erased, nothing that anybody may see") {
   using wire::Purging;
   const auto siblings = Resolver::siblings;

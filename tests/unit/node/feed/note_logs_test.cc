@@ -144,6 +144,17 @@ TEST_CASE_FIXTURE(NoteWorld, "old notes are dropped, and only a reader behind th
   CHECK_FALSE(logs->unread(asking(reply.reached)).oldest);
 }
 
+TEST_CASE_FIXTURE(NoteWorld, "notes do not age by a clock that has not been verified") {
+  const wire::NotePlace first = end();
+  REQUIRE(put("young"));
+  const WallTime written = clock.time;
+  clock.time += 5h;
+  for (const WallTime trusted_until : {WallTime(), written}) {
+    while (*logs->trim(UINT64_MAX, trusted_until)) continue;
+    CHECK(read(first) == Keys{"young"});
+  }
+}
+
 TEST_CASE_FIXTURE(NoteWorld, "without room, the largest feed loses its oldest notes") {
   for (int i = 0; i < 2500; ++i) REQUIRE(put("key" + std::to_string(i)));
   REQUIRE(put("other", 2));

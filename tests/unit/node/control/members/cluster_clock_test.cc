@@ -80,10 +80,11 @@ TEST_CASE("of an even number the median is what lies between the middle two") {
   CHECK(clamped(-1h, {0ms, 0ms, 300ms}) == -500ms);
   CHECK(clamped(-1h, {0ms, 300ms, 300ms}) == -500ms);
   // If half of the clocks show another time than the rest, nobody can tell which half is wrong. So
-  // no clock is moved.
+  // the earlier time counts.
   CHECK(clamped(500ms, {0ms}) == 500ms);
-  CHECK(clamped(501ms, {0ms}) == 501ms);
-  CHECK(clamped(1h, {0ms, 0ms, 1h}) == 1h);
+  CHECK(clamped(502ms, {0ms}) == 501ms);
+  CHECK(clamped(1h, {0ms, 0ms, 1h}) == 501ms);
+  CHECK(clamped(0ms, {1h}) == 0ms);
   CHECK(clamped(1h, {0ms, 0ms, 0ms}) == 500ms);
 }
 
@@ -113,6 +114,96 @@ TEST_CASE("a clock that is set while the node runs is held at once, by what was 
   // Both clocks show the new time, so they were corrected.
   CHECK(clock.judge(later, true_time(later) + 1h, peers({1h})));
   CHECK(left_of(clock, later, 1h) == 1h);
+}
+
+TEST_CASE("beside a dead node, a starting node takes the time on which the others had agreed") {
+  for (const std::chrono::milliseconds wrong : {1h, -1h}) {
+    auto others = peers({0ms});
+    others[0].agreed = others[0].base;
+    ClusterClock clock;
+    CHECK(clock.judge(start, true_time(start) + wrong, others, 3));
+    CHECK(clock.trust() == ClockTrust::agreed);
+    CHECK(std::chrono::abs(left_of(clock, start, wrong)) == bound);
+    CHECK(clock.status(start, true_time(start) + wrong, others).ahead == wrong);
+  }
+}
+
+TEST_CASE("without a majority, the earliest clock counts that is not behind the last run") {
+  for (const std::chrono::milliseconds wrong : {1h, -1h}) {
+    ClusterClock at_wrong;
+    ClusterClock at_right;
+    at_wrong.recall(start, true_time(start) - 1min);
+    at_right.recall(start, true_time(start) - 1min);
+    CHECK(at_wrong.judge(start, true_time(start) + wrong, peers({0ms}), 3));
+    CHECK(at_right.judge(start, true_time(start), peers({wrong}), 3));
+    CHECK(std::chrono::abs(left_of(at_wrong, start, wrong)) == bound + 1ms);
+    CHECK(left_of(at_right, start, 0ms) == 0ms);
+    CHECK(at_wrong.trust() == ClockTrust::provisional);
+    CHECK_FALSE(at_wrong.agreed());
+  }
+}
+
+TEST_CASE("two wrong clocks of five members are no majority, also if two members are dead") {
+  ClusterClock starting;
+  starting.judge(start, true_time(start) + 1h, peers({1h, 0ms}), 5);
+  CHECK(left_of(starting, start, 1h) == bound + 1ms);
+  ClusterClock running;
+  CHECK(running.judge(start, true_time(start), peers({0ms, 0ms}), 5));
+  CHECK_FALSE(running.judge(start, true_time(start) + 1h, peers({1h, 0ms}), 5));
+  CHECK(running.judge(start, true_time(start) + 1h, peers({1h, 0ms, 1h}), 5));
+  CHECK(left_of(running, start, 1h) == 1h);
+}
+
+TEST_CASE("a rough reading holds a clock that is far ahead, but makes no majority") {
+  auto others = peers({0ms, 0ms});
+  for (auto& other : others) {
+    other.error = 2s;
+    other.is_rough = true;
+  }
+  ClusterClock clock;
+  clock.judge(start, true_time(start) + 1h, others, 3);
+  CHECK(clock.trust() == ClockTrust::provisional);
+  CHECK(left_of(clock, start, 1h) == 2s + bound);
+}
+
+TEST_CASE("the only member trusts its clock, and keeps its time when a wrong clock joins") {
+  ClusterClock clock;
+  CHECK(clock.judge(start, true_time(start), {}, 1));
+  CHECK(clock.trust() == ClockTrust::agreed);
+  CHECK_FALSE(clock.bounds());
+  CHECK(clock.judge(start, true_time(start), peers({-1h}), 2));
+  CHECK(left_of(clock, start, 0ms) == 0ms);
+}
+
+TEST_CASE("a node whose monotonic clock stood still catches up without a majority") {
+  ClusterClock clock;
+  clock.judge(start, true_time(start), peers({0ms, 0ms}), 5);
+  auto others = peers({1h});
+  others[0].agreed = others[0].base;
+  CHECK(clock.judge(start, true_time(start) + 1h, others, 5));
+  CHECK(left_of(clock, start, 1h) == 1h);
+}
+
+TEST_CASE("a node that is alone at its start erases only by a time that has certainly passed") {
+  SkewedClock own;
+  own.wrong_by = 1h;
+  ClampedClock clock(own);
+  ClusterClock judge;
+  judge.judge(start, own.wall_now(), {}, 3);
+  clock.set_bounds(judge.bounds(), judge.trust());
+  CHECK(clock.passed() == WallTime());
+
+  judge.recall(start, true_time(start) - 1min);
+  clock.set_bounds(judge.bounds(), judge.trust());
+  own.time += 10min;
+  CHECK(clock.wall_now() == true_time(own.time) + 1h);
+  CHECK(clock.passed() == true_time(own.time) - 1min - bound);
+  own.wrong_by = -1h;
+  CHECK(clock.wall_now() == clock.passed());
+
+  judge.judge(own.time, own.wall_now(), peers({0ms, 0ms}), 3);
+  clock.set_bounds(judge.bounds(), judge.trust());
+  CHECK(clock.trusted_until() == WallTime::max());
 }
 
 TEST_CASE("the shards hear of steps, not of every jitter") {

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "storage/records/record.h"
+#include "storage/records/register.h"
 #include "tests/unit/last_words.h"
 #include "tests/unit/node/shard/copies/copies_world.h"
 
@@ -49,6 +50,40 @@ TEST_CASE("a store that forgot a record is minted over no more, unless a purge t
           (void)world.store.append(std::span(&write, 1));
           (void)world.put(key, "lost", 4);
         }).find("reflects its own dots") != std::string::npos);
+}
+
+TEST_CASE("a full store drops expired values, and their absent owner does not bring them back") {
+  World world;
+  const Bytes key = world.key("a");
+  const Bytes value(1000, 'v');
+  const wire::Put put{.id = {.high = 1, .low = 1}, .value = value};
+  const Bytes whole(
+      world.copies
+          .mint(world.scope(key), {.key = key, .put = put, .expires_ms = 1, .now = now}, {})
+          ->record);
+  const auto stored = [&] { return world.store.get(Space::records, key).value().value(); };
+  world.store.set_state(StoreState::read_only, "the disk is full");
+  REQUIRE(world.purges.drop_expired_values(key, WallTime(std::chrono::hours(1))));
+  CHECK(stored().size() < 100);
+  CHECK(digest_of_encoded(stored()) == digest_of_encoded(whole));
+  world.store.set_state(StoreState::healthy, "");
+  REQUIRE(world.copies.write({.scope = world.scope(key), .key = key, .record = whole}));
+  CHECK(stored().size() < 100);
+}
+
+TEST_CASE("an empty register keeps its answers while the clock is not steady") {
+  World world;
+  const Bytes key = world.key("a");
+  Register empty;
+  empty.accepted = {
+      .configuration = world.scope(key).configuration, .counter = 1, .coordinator = RunId{1}};
+  empty.clients.push_back({.id = 7, .time_ms = 1});
+  Write write{.space = Space::records, .key = key, .value = encode_register(key, empty)};
+  REQUIRE(world.store.append(std::span(&write, 1)));
+  const WallTime later{std::chrono::hours(1)};
+  CHECK(world.purges.list({.scope = world.scope(key)}, later)->listing.entries.size() == 1);
+  world.purges.set_clock_check([] { return false; });
+  CHECK(world.purges.list({.scope = world.scope(key)}, later)->listing.entries.empty());
 }
 
 TEST_CASE("a full store takes deletes and purges, and no put") {
