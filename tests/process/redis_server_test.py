@@ -208,9 +208,11 @@ class Healthy(Served):
 
     def test_a_transaction_keeps_the_order_of_its_commands(self):
         for client in (self.client(), self.client(db=ATOMIC)):
-            client.set("old", 1)
+            client.set("older", 1)
+            self.assertEqual(client.pipeline().flushall().set("old", 1).get("older").execute(),
+                             [True, True, None])
             with self.assertRaisesRegex(redis.ResponseError, "before MULTI"):
-                client.pipeline().flushall().set("seed", 1).execute()
+                client.pipeline().set("a", 1).flushall().set("seed", 1).execute()
             self.assertEqual(client.keys(), ["old"])
             text = "redis.call('set','b',1) redis.call('del','old') return redis.call('keys','*')"
             sha = client.script_load(text)

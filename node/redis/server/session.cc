@@ -402,6 +402,11 @@ void Session::extend_transaction(const Command& command, Words words) {
 }
 
 void Session::continue_exec() {
+  if (transaction_->is_data_due()) {
+    const auto database = selected_database();
+    if (!database) return transaction_->give_up(database.error());
+    return transaction_->execute(*database, caller_.version, await());
+  }
   const auto words = transaction_->next_command();
   if (words.empty()) return answer(std::exchange(transaction_, nullptr)->answer());
   if (!run_without_keys(*find_command(words[0]), words)) {

@@ -64,7 +64,9 @@ std::vector<BytesView> Transaction::with_loaded_script(Words words) const {
 void Transaction::note_late(const Command& command, Words words) {
   if (!failure_.empty()) return;
   if (command.name == "flushall") {
-    late_.keys = true;
+    late_.keys = late_.keys || !watched_.empty() ||
+                 std::ranges::any_of(std::span(queued_).subspan(early_), &Queued::is_on_data);
+    if (!late_.keys) early_ = queued_.size() + 1;
   } else if (command.name == "config" && words.size() > 2 && is_word(words[1], "set")) {
     late_.events = late_.events || is_word(words[2], "notify-keyspace-events");
   } else if (command.name == "function") {
@@ -175,6 +177,7 @@ Bytes Transaction::refuse(BytesView error) {
 
 void Transaction::execute(const Database& database, Version version, Done done) {
   phase_ = Phase::executing;
+  is_data_due_ = false;
   if (first_key_ && context_.view().epoch->was_deleted(first_key_->first)) {
     // A restore has replaced the bucket, and so it has changed all watched keys.
     Reply aborted(version);
@@ -185,7 +188,7 @@ void Transaction::execute(const Database& database, Version version, Done done) 
     failure_ = error_reply(other_database);
   }
   const bool uses_data = !watched_.empty() || std::ranges::any_of(queued_, &Queued::is_on_data);
-  if (!failure_.empty() || !uses_data) return done({});
+  if (!failure_.empty() || !uses_data || next_ < early_) return done({});
   Request request{.version = version, .is_transaction = true, .only_reads = only_reads_};
   Bytes commands;
   for (const Queued& each : queued_) {
@@ -238,10 +241,26 @@ std::vector<BytesView> Transaction::next_command() {
 
 void Transaction::add_answer(Bytes answer) {
   bytes_ += answer.size();
+  if (next_ + 1 == early_ && answer.starts_with('-')) {
+    failure_ = std::move(answer);
+    return;
+  }
   queued_[next_++].reply = std::move(answer);
+  is_data_due_ = next_ == early_;
+}
+
+void Transaction::give_up(BytesView error) {
+  is_data_due_ = false;
+  failure_ = error_reply(error);
 }
 
 Bytes Transaction::answer() const {
+  if (early_ > 0 && next_ >= early_ && failure_.starts_with('-')) {
+    return error_reply(
+        Error{.code = ErrorCode::unknown_outcome,
+              .message = "FLUSHALL has run, but the commands after it have failed: " +
+                         failure_.substr(1, failure_.size() - 3)});
+  }
   if (!failure_.empty()) return failure_;
   Bytes out = '*' + std::to_string(queued_.size()) + "\r\n";
   for (const Queued& each : queued_) out += each.reply;

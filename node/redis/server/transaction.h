@@ -11,7 +11,8 @@ namespace coterie::redis {
 
 /// One Redis transaction, from the first WATCH or MULTI to the answer to EXEC. The commands that
 /// access data run atomically in one request. The connection executes the others, such as PUBLISH,
-/// afterwards. So a command on data is refused if it depends on an earlier one of those.
+/// afterwards. So a command on data is refused if it depends on an earlier one of those. Only a
+/// FLUSHALL before all commands on data runs first, unless keys are watched.
 class Transaction : public std::enable_shared_from_this<Transaction> {
  public:
   enum class Phase : std::uint8_t { watching, queueing, executing };
@@ -38,6 +39,10 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Executes the queued commands that access data. Then calls `done`, possibly before returning.
   /// `done` gets an empty reply; use answer() for the results.
   void execute(const Database& database, Version version, Done done);
+  /// Returns true if a leading FLUSHALL has ended, so that execute() must be called again.
+  [[nodiscard]] bool is_data_due() const { return is_data_due_; }
+  /// Lets EXEC fail with `error`, in place of that call.
+  void give_up(BytesView error);
   /// Returns the next queued command that does not access data, such as PUBLISH. The connection
   /// must execute that command itself. Returns an empty vector if none is left.
   [[nodiscard]] std::vector<BytesView> next_command();
@@ -80,8 +85,10 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   std::vector<std::pair<Bytes, std::uint64_t>> watched_;
   std::vector<Queued> queued_;
   LateChanges late_;
-  std::size_t next_ = 0;  // all commands before this index have a reply
+  std::size_t next_ = 0;   // all commands before this index have a reply
+  std::size_t early_ = 0;  // so many commands run before those on data; the last is FLUSHALL
   std::size_t bytes_ = 0;
+  bool is_data_due_ = false;
   bool only_reads_ = true;
   // The reply that EXEC returns if the transaction has failed as a whole. Empty otherwise.
   Bytes failure_;

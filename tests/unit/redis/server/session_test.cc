@@ -144,6 +144,13 @@ TEST_CASE("a transaction refuses a command that would overtake one on which it d
   }
 }
 
+TEST_CASE("no command on data runs behind a leading FLUSHALL that has failed") {
+  Rig rig;  // it has no extension that flushes
+  CHECK(rig("MULTI\nFLUSHALL\nSET a 1\nEXEC\n").starts_with("+OK +QUEUED +QUEUED -ERR"));
+  CHECK(rig.requests->sent == 0);
+  CHECK(rig("WATCH a\nMULTI\nFLUSHALL\nSET a 1\nEXEC\n").contains("before MULTI"));
+}
+
 TEST_CASE("a transaction answers each command in its place") {
   Rig rig;
   CHECK(rig("MULTI\nINCR a\nPING\nBLPOP {a}b 0\nUNWATCH\nINCR a\nEXEC\n")
