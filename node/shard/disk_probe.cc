@@ -11,8 +11,7 @@ constexpr unsigned probe_after_reports = 2;
 Result<void> write_and_sync(FileSystem& files, const std::string& path) {
   auto file = files.open(path, FileSystem::Mode::read_write);
   if (!file) file = files.open(path, FileSystem::Mode::create);
-  // The process may only lack a file descriptor, which says nothing about the disk.
-  if (!file) return {};
+  if (!file) return std::unexpected(file.error());
   if (auto wrote = (*file)->write_at(0, "probe\n"); !wrote) return wrote;
   return (*file)->sync();
 }

@@ -1,5 +1,6 @@
 // This library is preloaded into a node. While the folder COTERIE_DISK_FAULTS has a file "hangs",
-// no sync returns. While it has a file "fails", each sync fails.
+// no sync returns. While it has a file "fails", each sync fails. While it has a file
+// "read-only", each write fails as on a file system that the kernel has made read-only.
 
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -30,4 +31,10 @@ extern "C" int fdatasync(int fd) {
 
 extern "C" int fsync(int fd) {
   return sync_by(SYS_fsync, fd);
+}
+
+extern "C" ssize_t pwrite64(int fd, const void* from, size_t size, off64_t at) {
+  if (!has_fault("read-only")) return ::syscall(SYS_pwrite64, fd, from, size, at);
+  errno = EROFS;
+  return -1;
 }

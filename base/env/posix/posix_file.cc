@@ -27,7 +27,8 @@ namespace {
 std::unexpected<Error> refuse(int number, const std::string& what, const std::string& path) {
   ErrorCode code = ErrorCode::io;
   if (number == ENOENT) code = ErrorCode::not_found;
-  if (number == ENOSPC || number == EDQUOT || number == EROFS) code = ErrorCode::read_only;
+  // EROFS stays `io`: the kernel makes a file system read-only when its disk fails.
+  if (number == ENOSPC || number == EDQUOT) code = ErrorCode::read_only;
   std::string text =
       "cannot " + what + " '" + path + "': " + std::generic_category().message(number);
   if (!lacks_descriptors(number)) return fail(code, std::move(text));
