@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/limits.h"
+#include "node/common/copy_health.h"
 
 namespace coterie::service {
 
@@ -19,6 +20,14 @@ void Placements::set_view(std::shared_ptr<const RingView> view) {
 }
 
 bool Placements::owns(PartitionId partition, bool was_forwarded) const {
+  // An owner with a bad disk passes requests on, if another owner can serve them.
+  if (!was_forwarded && links_.is_slow(self_) &&
+      copy_health(*view_, self_, partition).has_bad_disk()) {
+    const auto can_serve = [&](NodeId node) {
+      return copy_health(*view_, node, partition).can_write;
+    };
+    if (std::ranges::any_of(view_->epoch->readers(partition), can_serve)) return false;
+  }
   return std::ranges::count(view_->epoch->readers(partition), self_) != 0 ||
          (was_forwarded && view_->epoch->owns(self_, partition));
 }
@@ -130,7 +139,8 @@ std::vector<PeerLinks::Target> Placements::others(const Asked& asked, bool prefe
     const auto target = links_.shard_of(node, asked.partition);
     if (!target || (asked.is_local && is_elsewhere(node))) continue;
     // A put may not be able to leave a silent owner, so a suspicion counts for it.
-    const bool is_risky = asked.is_put && !links_.is_alive(node) && links_.slow_nodes().empty();
+    const bool is_risky = asked.is_put && !links_.is_alive(node) &&
+                          (links_.slow_nodes().empty() || view_->slow_nodes().empty());
     (is_ready(node, asked.partition) && !is_risky ? near : far).push_back(*target);
   }
   if (!links_.slow_nodes().empty()) {

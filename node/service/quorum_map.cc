@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "node/common/copy_health.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::service {
@@ -13,7 +12,6 @@ bool QuorumMap::is_lost(NodeId node) const {
 
 /// A lost owner that still runs may answer another owner, which then coordinates the request.
 bool QuorumMap::may_answer(NodeId owner, PartitionId partition) const {
-  if (copy_health(view_, owner, partition).has_bad_disk()) return false;
   if (!is_lost(owner)) return true;
   if (view_.peer(owner)->liveness != wire::Liveness::alive) return false;
   return std::ranges::any_of(view_.epoch->readers(partition), [&](NodeId other) {
@@ -75,8 +73,7 @@ bool QuorumMap::may_be_removed() const {
 }
 
 bool QuorumMap::serves(const Bucket& bucket) const {
-  const auto is_bad = [](const PeerView& peer) { return has_bad_disk(peer.meta); };
-  if (lost_.empty() && std::ranges::none_of(view_.peers, is_bad)) return true;
+  if (lost_.empty()) return true;
   const Epoch& epoch = *view_.epoch;
   int surplus = 0;  // of reached members over lost ones
   for (const Member& member : epoch.members()) {

@@ -7,12 +7,24 @@
 #include "node/service/local_client_limits.h"
 
 namespace coterie::service {
+namespace {
+
+/// If the disks of all nodes stall together, it would not help clients to leave.
+bool do_others_serve_better(const RingView& view, NodeId self) {
+  return std::ranges::any_of(view.epoch->members(), [&](const Member& member) {
+    const PeerView* peer = view.peer(member.id);
+    return member.id != self && !member.is_witness && peer != nullptr &&
+           peer->liveness == wire::Liveness::alive && !has_bad_disk(peer->meta);
+  });
+}
+
+}  // namespace
 
 void QuorumWatch::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
   fresh_until_ = Instant::min();
   served_.clear();
-  has_bad_disk_ = has_bad_disk(*view_, self_);
+  has_bad_disk_ = has_bad_disk(*view_, self_) && do_others_serve_better(*view_, self_);
   if (has_met_quorum_) return;
   std::vector<NodeId> absent;
   for (const PeerView& peer : view_->peers) {
@@ -31,11 +43,11 @@ const std::vector<NodeId>& QuorumWatch::lost(Instant now) const {
 }
 
 Standing QuorumWatch::standing(Audience audience) const {
-  if (has_bad_disk_) return Standing::bad_disk;
   const auto& nodes = lost(clock_.now());
   const auto [served, is_new] = served_.try_emplace(audience);
   if (is_new) served->second = serves(audience, nodes);
   if (!served->second) return Standing::cut_off;
+  if (has_bad_disk_) return Standing::bad_disk;
   if (!has_met_quorum_) return Standing::starting;
   return is_stopping_ ? Standing::stopping : Standing::serving;
 }

@@ -50,6 +50,25 @@ class Healing(unittest.TestCase):
             lost.start()
             cluster.wait_for_members(cluster.peers)
 
+    def test_a_node_that_may_have_been_removed_serves_no_strict_read_alone(self):
+        with PilotedCluster(peers=4) as cluster:
+            cluster.start()
+            cluster.wait_well()
+            cluster.admin("bucket", "create", "prices", "--r", "1", "--w", "3")
+            lone, *others = cluster.peers
+            words = ["-b", "prices", "--deadline=2s", "--seed", lone.address("client")]
+            keys = [f"key{number}" for number in range(8)]
+            for key in keys:
+                wait_until(lambda: run([COTERIE, "put", key, "old", *words])[0] == 0, "the put")
+            # The node cannot tell whether the others are dead, or go on without it.
+            for peer in others:
+                peer.kill()
+            wait_until(lambda: cluster.states()[1:] == ["dead"] * 3, "the node is alone")
+            key = next(key for key in keys if run([COTERIE, "get", key, "--r=1", *words])[0] == 0)
+            code, _, errors = run([COTERIE, "get", key, *words])
+            self.assertNotEqual(code, 0)
+            self.assertIn("still a member", errors)
+
     def test_two_nodes_vanish_together_and_one_wakes_up_too_late(self):
         with PilotedCluster(peers=5) as cluster:
             *living, killed, frozen = cluster.peers

@@ -6,7 +6,8 @@ import time
 import unittest
 
 from cluster import BUILD, COTERIE, PATIENCE, SLOWNESS, Peer, run, wait_until
-from piloted_cluster import PilotedCluster, verdict, wait_for_verdict
+from piloted_cluster import PilotedCluster, redis_at, verdict, wait_for_verdict
+from redis_cluster import EVENTUAL
 
 
 class SickCluster(PilotedCluster):
@@ -73,12 +74,16 @@ class BadDisks(unittest.TestCase):
             self.assertIn("the cluster has removed it", sick.log_text())
             self.assertEqual(cluster.coterie("get", "key", "--r", "3"), "value")
 
-    def test_the_autopilot_replaces_a_node_with_a_failed_disk(self) -> None:
+    def test_the_autopilot_replaces_a_node_whose_disk_became_read_only(self) -> None:
         with SickCluster() as cluster:
-            cluster.begin()
+            sick = cluster.begin()
             cluster.set_policy("--replace-after", "1s")
-            cluster.fault("fails").touch()
+            cluster.fault("read-only").touch()
             cluster.wait_for_hold("no_spare")
+            with redis_at(sick, EVENTUAL) as client:
+                self.assertEqual(client.role()[0], b"slave")
+                self.assertTrue(client.set("passed on", "value"))
+                self.assertEqual(client.get("passed on"), b"value")
             spare = cluster.arrive(spare=True)
             cluster.wait_for_members([*cluster.peers[:2], spare])
             self.assertEqual(cluster.actions(), ["replace"])

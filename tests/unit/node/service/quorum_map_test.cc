@@ -51,15 +51,6 @@ TEST_CASE("a node may have been removed only if the lost members could do withou
   CHECK_FALSE(Outage(sample_epoch(4), 1, wire::Liveness::left).map.may_be_removed());
 }
 
-TEST_CASE("a copy on a bad disk is in no quorum, although its node answers") {
-  Outage outage(sample_epoch(3), 3);
-  for (const std::size_t other : {1U, 2U}) {
-    CHECK(outage.map.serves(linearizable));
-    outage.view.peers[other].meta = {.shards = 1, .disks = {.failed = 1}};
-  }
-  CHECK_FALSE(outage.map.serves(linearizable));
-}
-
 TEST_CASE("a lone node has only the quorums of one copy") {
   const Outage alone(sample_epoch(3), 1);
   const Bucket cheap_reads{.r = 1, .w = 3};
