@@ -226,10 +226,12 @@ struct S3Comparison::Compared {
     if (opened_objects++ == 0) first_opened = key.substr(1);
   }
 
-  void describe(const ChangeWriter& writer) const {
+  void describe(const ChangeWriter& writer, bool is_same_cluster) const {
     if (!now.head.is_open) {
-      if (after.head.is_open && after.head.exposure().is_public())
-        writer.say(Risk::none, "is created, and is public as it was in the backup");
+      if (after.head.is_open && after.head.exposure().is_public()) {
+        writer.say(is_same_cluster ? Risk::widens_access : Risk::none,
+                   "is created, and is public as it was in the backup");
+      }
       return;
     }
     if (after.head.is_open) {
@@ -322,9 +324,10 @@ Result<void> S3Comparison::add_backup(const std::string& bucket, BytesView key, 
   return added;
 }
 
-std::vector<ProtectionChange> S3Comparison::changes() const {
+std::vector<ProtectionChange> S3Comparison::changes(bool is_same_cluster) const {
   std::vector<ProtectionChange> out;
-  for (const auto& [name, both] : buckets_) both->describe({name, both->now, both->after, out});
+  for (const auto& [name, both] : buckets_)
+    both->describe({name, both->now, both->after, out}, is_same_cluster);
   return out;
 }
 

@@ -48,7 +48,9 @@ class S3Comparison {
 
   /// Errors: corrupt.
   [[nodiscard]] Result<void> add_backup(const std::string& bucket, BytesView key, BytesView value);
-  [[nodiscard]] std::vector<ProtectionChange> changes() const;
+  /// If the backup is of this cluster, somebody has deleted the buckets that the cluster lacks,
+  /// perhaps after a leak. A public one then counts as wider access.
+  [[nodiscard]] std::vector<ProtectionChange> changes(bool is_same_cluster) const;
   /// Returns true if the backup has an index that only nodes with file_versions_feature can read.
   [[nodiscard]] bool needs_file_versions() const;
 

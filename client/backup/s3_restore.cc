@@ -60,8 +60,9 @@ Result<void> scan_index(client::Client& client, const std::string& index, char m
 }
 
 Result<void> read_present_index(client::Client& client, const std::string& bucket,
-                                S3Comparison& comparison) {
+                                S3Comparison& comparison, const KeepAlive& keep_alive) {
   const RecordSink add = [&](BytesView key, BytesView value) {
+    if (auto alive = keep_alive ? keep_alive() : Result<void>(); !alive) return alive;
     return comparison.add_present(bucket, key, value);
   };
   for (const BytesView key : {file_restore::policy_key, file_restore::lifecycle_key,
@@ -81,12 +82,12 @@ class S3Restorer {
   S3Restorer(const Chain& chain, S3Restore& restore) : chain_(chain), restore_(restore) {}
 
   Result<S3Restored> run() {
-    Result<void> done = restore_.check();
+    Result<void> done = restore_.check({});
     if (done) done = without_reply(ask(Step::begin, restore_.bucket));
     if (done) done = stage_index();
     if (done) done = open_uploads();
     if (done) done = copy_blocks();
-    if (done) done = restore_.check();
+    if (done) done = restore_.check([this] { return keep_alive(); });
     const bool may_have_changed = done.has_value();
     if (done) done = without_reply(repeat(Step::install));
     // If this fails, the collector ends the restore later.
@@ -137,6 +138,11 @@ class S3Restorer {
   /// Returns true if it is time to send a step, because the nodes end a silent restore. Skipping
   /// the items of other buckets may take that long.
   [[nodiscard]] bool must_renew() const { return std::chrono::steady_clock::now() >= renewal_; }
+
+  /// A translation of no ids only shows that the restore is alive.
+  Result<void> keep_alive() {
+    return must_renew() ? without_reply(ask(Step::translate)) : Result<void>();
+  }
 
   Result<void> stage_index() {
     const auto items = patched(chain_.patches);
@@ -281,18 +287,20 @@ Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
 }
 
 Result<void> read_present_files(client::Client& client, const std::string& only,
-                                S3Comparison& comparison) {
+                                S3Comparison& comparison, const KeepAlive& keep_alive) {
   if (std::ranges::count(client.buckets(), file_index_name) == 0) return {};
-  if (!only.empty()) return read_present_index(client, only, comparison);
+  if (!only.empty()) return read_present_index(client, only, comparison, keep_alive);
   return scan_index(client, std::string(catalog_key), catalog_entry_mark,
                     [&](BytesView key, BytesView /*value*/) {
-                      return read_present_index(client, Bytes(key.substr(1)), comparison);
+                      return read_present_index(client, Bytes(key.substr(1)), comparison,
+                                                keep_alive);
                     });
 }
 
 Result<void> read_backup_files(const Chain& chain, FileStore ids, const std::string& only,
-                               S3Comparison& comparison) {
+                               S3Comparison& comparison, const KeepAlive& keep_alive) {
   return patched(chain.patches)->drain([&](const Item& item) -> Result<void> {
+    if (auto alive = keep_alive ? keep_alive() : Result<void>(); !alive) return alive;
     const ItemKey key = split_key(item);
     if (key.bucket != ids.index || key.partition_key == catalog_key) return {};
     if (!only.empty() && key.partition_key != only) return {};

@@ -17,12 +17,17 @@ namespace coterie::backup {
 [[nodiscard]] Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
                                                             const std::string& wanted);
 
+/// Long work calls this often, so that the nodes do not take a running restore for a silent one.
+using KeepAlive = std::function<Result<void>()>;
+
 /// Gives the comparison the cluster's S3 bucket `only`, or all of them if that is empty.
 [[nodiscard]] Result<void> read_present_files(client::Client& client, const std::string& only,
-                                              S3Comparison& comparison);
+                                              S3Comparison& comparison,
+                                              const KeepAlive& keep_alive = {});
 /// Does the same with the S3 buckets of a backup.
 [[nodiscard]] Result<void> read_backup_files(const Chain& chain, FileStore ids,
-                                             const std::string& only, S3Comparison& comparison);
+                                             const std::string& only, S3Comparison& comparison,
+                                             const KeepAlive& keep_alive = {});
 
 struct S3Restore {
   client::Client& client;
@@ -34,7 +39,7 @@ struct S3Restore {
   Progress progress;
   /// Runs before the first step, and again before the first object changes. An error ends the
   /// restore.
-  std::function<Result<void>()> check;
+  std::function<Result<void>(const KeepAlive&)> check;
 };
 
 struct S3Restored {

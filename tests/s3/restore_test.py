@@ -308,7 +308,8 @@ class OneBucket(WithClusters):
         for name in first:
             client.delete_object(Bucket="files", Key=name)
         client.delete_bucket(Bucket="files")
-        cluster.admin(*restore)
+        self.assert_fails(cluster.try_admin(*restore), 1, "files is created, and is public")
+        cluster.admin(*restore, "--widen-access")
         self.assertEqual((state_of(client), state_of(client, "files2")), (second, other))
         self.assertEqual(cluster.request("GET", "/files/file0").outcome, 200)
         self.assertEqual(len(client.list_buckets()["Buckets"]), 2)

@@ -64,9 +64,10 @@ std::expected<std::vector<std::string>, int> AccountRestore::preview() {
 
 std::expected<std::vector<std::string>, int> AccountRestore::ask_what_changes() const {
   const Address node = *Address::parse(options_.node);
-  const auto probe =
-      post_patiently(options_.access, node, "/v1/users", import_order(parts_.front(), true));
-  if (probe && probe->status == 400 && !adds_keys_) {
+  const auto users = ask(options_, "/v1/users");
+  if (!users) return std::unexpected(users.error());
+  // The nodes that lack this field also lack the dry run of an import.
+  if (!Json::parse(users->body).contains("unconfirmed") && !adds_keys_) {
     return std::vector<std::string>{
         "the users that the cluster lacks come back, and the others do not get their access keys. "
         "This node is too old to name them beforehand"};

@@ -10,7 +10,6 @@
 #include "base/wire/upgrade_hold.h"
 #include "client/admin_tool/commands/backup_parts.h"
 #include "client/admin_tool/commands/changes.h"
-#include "client/backup/s3_restore.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -44,10 +43,7 @@ int delete_staging(const Options& options, const std::string& name) {
 
 /// Returns the earlier of the times of this machine and the asked node. So one clock that is ahead
 /// ends no retention.
-std::expected<std::uint64_t, int> cautious_time_ms(const Options& options) {
-  const auto asked = ask(options, "/v1/status");
-  if (!asked) return std::unexpected(asked.error());
-  const Json status = Json::parse(asked->body);
+std::uint64_t cautious_time_ms(const Json& status) {
   auto time_ms = static_cast<std::uint64_t>(wall_clock_ms());
   for (const auto& node : status.at("nodes")) {
     if (node.at("self") != true) continue;
@@ -140,9 +136,12 @@ int RestoreChecks::delete_own_staging(const Options& options) const {
 int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
   ids_ = ids;
   only_ = only;
-  const auto now_ms = cautious_time_ms(options_);
-  if (!now_ms) return now_ms.error();
-  now_ms_ = *now_ms;
+  const auto asked = ask(options_, "/v1/status");
+  if (!asked) return asked.error();
+  const Json status = Json::parse(asked->body);
+  now_ms_ = cautious_time_ms(status);
+  is_same_cluster_ = status.at("cluster").at("id") ==
+                     Json::parse(chain_.summary.description).at("cluster").at("id");
   auto cluster = connect_client(options_);
   if (!cluster) return cluster.error();
   backup::S3Comparison comparison = empty_comparison();
@@ -163,7 +162,7 @@ int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
     return backup_error(options_, alone.error(), "Nothing was changed.");
   if (auto read = backup::read_backup_files(chain_, ids_, only_, comparison); !read)
     return backup_error(options_, read.error(), "Nothing was changed.");
-  for (auto& change : comparison.changes()) changes_.push_back(std::move(change));
+  for (auto& change : comparison.changes(is_same_cluster_)) changes_.push_back(std::move(change));
   if (!comparison.needs_file_versions()) return exit_well;
   return check_members_have(options_, wire::file_versions_feature,
                             "the policies, versions or locks of the backup's S3 buckets");
@@ -174,14 +173,17 @@ backup::S3Comparison RestoreChecks::empty_comparison() const {
   return {only_.empty() ? Scope::whole_store : Scope::one_bucket, now_ms_};
 }
 
-Result<void> RestoreChecks::compare_files_again(client::Client& cluster) {
+Result<void> RestoreChecks::compare_files_again(client::Client& cluster,
+                                                const backup::KeepAlive& keep_alive) {
   if (!present_hash_) return {};
   backup::S3Comparison comparison = empty_comparison();
-  if (auto read = backup::read_present_files(cluster, only_, comparison); !read) return read;
+  if (auto read = backup::read_present_files(cluster, only_, comparison, keep_alive); !read)
+    return read;
   if (auto alone = check_s3_restores(comparison); !alone) return alone;
   if (comparison.present_hash() == *present_hash_) return {};
-  if (auto read = backup::read_backup_files(chain_, ids_, only_, comparison); !read) return read;
-  const auto changes = comparison.changes();
+  if (auto read = backup::read_backup_files(chain_, ids_, only_, comparison, keep_alive); !read)
+    return read;
+  const auto changes = comparison.changes(is_same_cluster_);
   const std::string text =
       "the protections of the S3 buckets have changed meanwhile. Now the restore changes this:" +
       lines_of(changes);

@@ -10,7 +10,7 @@
 #include "client/admin_tool/session.h"
 #include "client/backup/directory.h"
 #include "client/backup/run_id.h"
-#include "client/backup/s3_comparison.h"
+#include "client/backup/s3_restore.h"
 #include "client/client.h"
 #include "ring/file_store.h"
 
@@ -50,7 +50,8 @@ class RestoreChecks {
   [[nodiscard]] int compare_files(FileStore ids, const std::string& only);
   /// Refuses if the S3 buckets have got protections since compare_files() that the restore would
   /// take away, or if another restore of one has begun.
-  [[nodiscard]] Result<void> compare_files_again(client::Client& cluster);
+  [[nodiscard]] Result<void> compare_files_again(client::Client& cluster,
+                                                 const backup::KeepAlive& keep_alive = {});
 
   void note(std::string change) { changes_.push_back({.text = std::move(change)}); }
   /// Prints the noted changes, and refuses if one of them needs an option that is missing.
@@ -74,6 +75,7 @@ class RestoreChecks {
   FileStore ids_{};
   std::string only_;
   std::uint64_t now_ms_ = 0;
+  bool is_same_cluster_ = false;
   std::optional<std::uint64_t> present_hash_;  // nullopt if no files were compared
 };
 

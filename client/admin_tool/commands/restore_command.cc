@@ -171,7 +171,8 @@ class RestoreSteps {
     plain.json = false;
     if (checks_.delete_own_staging(plain) == exit_well) return;
     complain(plain, exit_well,
-             "staging buckets may be left. The next restore deletes them, and so does "
+             "staging buckets may be left. The next restore deletes them, on another machine with "
+             "--take-over. So does "
              "`cluster-admin bucket delete`");
   }
 
@@ -520,7 +521,9 @@ class S3RestoreSteps {
                  .run = checks_.run(),
                  .pace = pace_,
                  .progress = progress_of("restoring"),
-                 .check = [&] { return checks_.compare_files_again(*cluster); }});
+                 .check = [&](const backup::KeepAlive& keep_alive) {
+                   return checks_.compare_files_again(*cluster, keep_alive);
+                 }});
     if (!restored) return backup_error(options_, restored.error());
     const Json document = {{"format", 1},
                            {"number", chain_.summary.number},
@@ -590,7 +593,8 @@ Command restore_command() {
            "The backup is verified first. The command then says which protections and accounts it "
            "changes. Clients see the restored buckets only when all are "
            "complete, but the objects of --s3-bucket one by one. If the command is interrupted, "
-           "run it again.",
+           "run it again; on another machine, in a new container or after a reboot, add "
+           "--take-over.",
        .examples = R"(
   cluster-admin restore /var/backups/coterie  the newest backup
   cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace

@@ -56,7 +56,7 @@ struct TwoStates {
     saved.each_record(
         [&](BytesView key, BytesView value) { REQUIRE(comparison.add_backup("b", key, value)); });
     std::string out;
-    for (const auto& change : comparison.changes()) {
+    for (const auto& change : comparison.changes(true)) {
       if (change.risk == risk) out += change.text;
     }
     return out;
@@ -103,6 +103,13 @@ TEST_CASE_FIXTURE(TwoStates, "a comparison finds each way in which a backup make
   CHECK(said(Risk::widens_access, Scope::one_bucket).empty());
   CHECK(!opens().empty());
   CHECK(said(Risk::none).contains("loses settings of the block"));
+}
+
+TEST_CASE("a public bucket that is missing counts as opened only in the backup's own cluster") {
+  S3Comparison comparison(Scope::one_bucket, today_ms);
+  REQUIRE(comparison.add_backup("b", "e", encoded(Head{.is_open = true, .is_public = true})));
+  CHECK(comparison.changes(true).at(0).risk == Risk::widens_access);
+  CHECK(comparison.changes(false).at(0).risk == Risk::none);
 }
 
 TEST_CASE_FIXTURE(TwoStates, "a comparison finds policies that let more users in") {
@@ -156,7 +163,7 @@ TEST_CASE_FIXTURE(TwoStates, "a comparison finds locked versions that a backup l
     CHECK(said(Risk::erases_locked).contains("1 locked version"));
   }
   SUBCASE("a bucket that the backup lacks") {
-    const auto changes = present().changes();
+    const auto changes = present().changes(true);
     REQUIRE(changes.size() == 2);
     CHECK(changes[0].text.contains("is erased"));
     CHECK(changes[1].risk == Risk::erases_locked);
