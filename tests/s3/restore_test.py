@@ -204,14 +204,16 @@ class Restores(WithClusters):
         self.assertEqual(cluster.request("GET", "/files/name").outcome, 200)
         self.assertEqual(cluster.signed("GET", "/vault/deed").outcome, "NoSuchBucket")
 
-    def test_versions_are_not_restored_beside_a_node_that_lacks_them(self):
-        new, mixed = S3Cluster(peers=1), S3Cluster()
-        mixed.peers[2].program = node_of(LAST_OF_0_2)
-        client, _ = self.start(new, mixed)
+    def test_versions_are_not_restored_while_a_member_cannot_use_them(self):
+        new, held = S3Cluster(peers=1), S3Cluster(peers=1)
+        config = pathlib.Path(held.peers[0].config)
+        text = config.read_text(encoding="utf-8")
+        config.write_text(text.replace("[cluster]", '[cluster]\nhold_upgrade = "0.2.0"'), "utf-8")
+        client, _ = self.start(new, held)
         client.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
         new.admin("backup", new.path("backups"))
         self.assertIn("too old for the policies, versions or locks",
-                      mixed.try_admin("restore", new.path("backups"))[2])
+                      held.try_admin("restore", new.path("backups"))[2])
 
     def test_a_running_restore_keeps_others_out_and_notices_a_new_protection(self):
         cluster = S3Cluster(peers=1)
