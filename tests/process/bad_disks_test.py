@@ -47,8 +47,9 @@ class BadDisks(unittest.TestCase):
             # The control loop has stored all that a start gives it to store.
             time.sleep(2 * SLOWNESS)
             cluster.fault("hangs").touch()
-            wait_until(lambda: "the disk hangs" in sick.log_text(), "the log", 10 * SLOWNESS)
-            wait_for_verdict(first, "no sync returns")
+            sick.wait_for_log("the disk hangs")
+            for peer in cluster.peers:
+                wait_for_verdict(peer, "no sync returns")
             self.assertIsNone(sick.get("/readyz"))
             self.assertEqual(first.get("/v1/status")["may_fail"]["nodes"], 0)
             self.assert_refused(cluster, "bad disk", "drain", "peer1")
@@ -62,7 +63,8 @@ class BadDisks(unittest.TestCase):
         with SickCluster(shards=2) as cluster:
             sick, first = cluster.begin(), cluster.peers[0]
             cluster.fault("fails").touch()
-            wait_for_verdict(first, "has failed")
+            for peer in cluster.peers[:2]:
+                wait_for_verdict(peer, "has failed")
             self.assertIn("`cluster-admin replace ", verdict(first))
             self.assert_refused(cluster, "bad disk", "drain", "peer1")
             self.assert_refused(cluster, "cluster-admin replace", "leave", "peer2")
