@@ -151,7 +151,7 @@ TEST_CASE("a member with a bad disk is given up like a dead one, although it ans
   REQUIRE(step);
   CHECK(step->action.why.ends_with(" had a bad disk for 30m, so it is removed"));
   Observation seen = with_bad_disk(30min);
-  seen.members[3].absences.clear();
+  std::ranges::find(seen.members, node(2), &MemberReport::node)->absences.clear();
   CHECK(outcome(decide(world.epoch, seen)) == "still_heard");
   world.kill(3);
   CHECK(outcome(decide(world.epoch, with_bad_disk(30min))) == "several_away");
