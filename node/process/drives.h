@@ -26,9 +26,10 @@ struct ShardPlace {
   /// Makes the folder and the link durably, if they are missing.
   [[nodiscard]] Result<void> make() const;
   /// Notes that the shard's table is beyond repair, so that the next start sets its files aside.
-  /// Errors: refused if that has happened too often; read_only, io.
+  /// Errors: read_only, io.
   [[nodiscard]] Result<void> give_up() const;
   /// Moves the files of a shard that was given up into a subfolder, and returns that.
+  /// Errors: refused if that has happened too often; read_only, io.
   [[nodiscard]] Result<std::filesystem::path> set_aside() const;
 };
 
