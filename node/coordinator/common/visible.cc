@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "storage/merging/values.h"
 #include "storage/records/versions.h"
@@ -50,6 +51,23 @@ wire::SiblingViews backed_up(const Record& record, Resolver resolver, WallTime n
 
 Bytes context_of(BytesView key, const Record& record) {
   return encode_context(key, {.seen = record.context, .greatest = greatest_timestamp(record)});
+}
+
+Bytes context_of_read(BytesView key, const Record& record, Resolver resolver, const Now& now) {
+  if (now.is_clock_verified() || resolver != Resolver::siblings) return context_of(key, record);
+  ClientContext out{.seen = {}, .greatest = greatest_timestamp(record)};
+  for (const auto& [actor, sequence] : record.context.entries()) {
+    Dot last{.actor = actor, .sequence = sequence};
+    for (const Sibling& sibling : record.siblings) {
+      const bool is_hidden =
+          std::cmp_greater(sibling.expires_ms, now.trusted_until.time_since_epoch().count()) &&
+          std::cmp_less_equal(sibling.expires_ms, now.wall.time_since_epoch().count());
+      if (is_hidden && sibling.dot.actor == last.actor)
+        last.sequence = std::min(last.sequence, sibling.dot.sequence - 1);
+    }
+    if (last.sequence != 0) out.seen.add(last);
+  }
+  return encode_context(key, out);
 }
 
 }  // namespace coterie::coordinator

@@ -5,6 +5,7 @@
 #include "base/instant.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
+#include "node/coordinator/common/placement.h"
 #include "storage/records/record.h"
 
 namespace coterie::coordinator {
@@ -23,5 +24,9 @@ namespace coterie::coordinator {
 /// Returns the context that a client gets with a record. With it, the client's next put replaces
 /// what the client has seen.
 [[nodiscard]] Bytes context_of(BytesView key, const Record& record);
+/// Like context_of(), but leaves out the values that only an unverified clock hides as expired. The
+/// reader has not seen them, so its next put must not replace them.
+[[nodiscard]] Bytes context_of_read(BytesView key, const Record& record, Resolver resolver,
+                                    const Now& now);
 
 }  // namespace coterie::coordinator

@@ -22,24 +22,6 @@ Error request_error(ErrorCode code, std::string message, std::uint32_t retry_aft
   return {.code = code, .message = std::move(message), .retry_after_ms = retry_after_ms};
 }
 
-/// Returns a context that leaves out the values which only an unverified clock hides as expired.
-/// The reader has not seen them, so its next put must not replace them.
-Bytes context_without_hidden(BytesView key, const Record& record, const Now& now) {
-  ClientContext out{.seen = {}, .greatest = greatest_timestamp(record)};
-  for (const auto& [actor, sequence] : record.context.entries()) {
-    Dot last{.actor = actor, .sequence = sequence};
-    for (const Sibling& sibling : record.siblings) {
-      const bool is_hidden =
-          std::cmp_greater(sibling.expires_ms, now.trusted_until.time_since_epoch().count()) &&
-          std::cmp_less_equal(sibling.expires_ms, now.wall.time_since_epoch().count());
-      if (is_hidden && sibling.dot.actor == last.actor)
-        last.sequence = std::min(last.sequence, sibling.dot.sequence - 1);
-    }
-    if (last.sequence != 0) out.seen.add(last);
-  }
-  return encode_context(key, out);
-}
-
 }  // namespace
 
 void Gets::Operation::reset() {
@@ -420,10 +402,7 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
     Result<Record> decoded = decode_checked_record(operation.result.record);
     if (!decoded) return fail(id, operation, ErrorCode::internal, decoded.error().message);
     record = std::move(*decoded);
-    const bool may_hide_values =
-        !now.is_clock_verified() && operation.resolver == Resolver::siblings;
-    context = may_hide_values ? context_without_hidden(operation.key, record, now)
-                              : context_of(operation.key, record);
+    context = context_of_read(operation.key, record, operation.resolver, now);
     reply.context = context;
     reply.siblings = visible(record, operation.resolver, now.wall, shown);
   }

@@ -573,7 +573,8 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
     entry.siblings = {};
   } else {
     if (entry.siblings.empty()) return true;
-    entry.context = merged.contexts.emplace_back(context_of(merged.last, record));
+    entry.context =
+        merged.contexts.emplace_back(context_of_read(merged.last, record, operation.resolver, now));
   }
   merged.entries.push_back(std::move(entry));
   return true;

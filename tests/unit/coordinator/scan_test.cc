@@ -73,6 +73,21 @@ TEST_CASE("a scan gives a partition key's records in order, whatever the pages")
   CHECK(scan_all(cluster, 2, scan_of("nobody")).empty());
 }
 
+TEST_CASE("a row's context leaves out a sibling that only an unverified clock has hidden") {
+  Cluster cluster(3, 2, 2);
+  const Bytes key = Cluster::key("k", "a");
+  cluster.put_now(0, key, "seen");
+  cluster.put_now(1, key, "hidden", {.time_to_live_ms = 60'000});
+  cluster.now.trusted_until = cluster.now.wall;
+  cluster.now.wall += 1h;
+  const ScanRow row = scan_all(cluster, 2, scan_of("k")).at(0);
+  CHECK(row.values == std::vector<Bytes>{"seen"});
+  cluster.now.wall -= 1h;
+  cluster.now.trusted_until = WallTime::max();
+  cluster.put_now(2, key, {}, {.context = row.context, .is_delete = true});
+  CHECK(cluster.get_now(0, key).values == std::vector<Bytes>{"hidden"});
+}
+
 TEST_CASE("a bucket's scan passes over other buckets' records") {
   Cluster cluster(3, 2, 2);
   fill(cluster);
