@@ -182,12 +182,9 @@ ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
   if (!first_review_) first_review_ = accounts_.now();
   const bool may_wait =
       accounts_.now() - *first_review_ < (others.is_fetching ? live_modes_timeout : modes_timeout);
-  if (accounts_.now() - *first_review_ >= live_modes_timeout) is_empty_node_ = false;
   if (others.must_require(is_empty_node_)) return begin_to_require(node);
-  if (others.unknown.empty() || !may_wait) {
-    is_empty_node_ = false;
-    return ViewVerdict::serve;
-  }
+  if (others.unknown.empty()) is_empty_node_ = false;
+  if (others.unknown.empty() || !may_wait) return ViewVerdict::serve;
   return view.epoch->bucket(system_bucket_name) != nullptr ? ViewVerdict::wait : ViewVerdict::serve;
 }
 
