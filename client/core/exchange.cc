@@ -121,7 +121,7 @@ wire::Step wire_step(const Change& step) {
           .expected = step.condition.expected,
           .action = step.action,
           .value = step.value,
-          .amount = step.amount,
+          .amount = step.action == wire::Action::put ? 0 : step.amount,  // there it is an expiry
           .time_to_live_ms = static_cast<std::uint64_t>(step.time_to_live.count())};
 }
 
