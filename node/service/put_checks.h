@@ -9,6 +9,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/merging.h"
 #include "base/wire/messages.h"
+#include "base/wire/messages_registers.h"
 #include "node/registers/flush.h"
 #include "ring/bucket.h"
 
