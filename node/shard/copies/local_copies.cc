@@ -11,6 +11,7 @@
 #include "node/replica/read.h"
 #include "node/replica/register_votes.h"
 #include "node/shard/copies/key_bucket.h"
+#include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 
@@ -51,7 +52,9 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
       return std::unexpected(appended.error());
     }
     position = *appended;
-    minted_keys_.note(put.key, {.actor = copy.actor(), .sequence = minted->dot.sequence});
+    // The dots of restores and of repeated writes belong to other actors.
+    if (is_alias_of(copy.actor(), minted->dot.actor))
+      minted_keys_.note(put.key, {.actor = copy.actor(), .sequence = minted->dot.sequence});
     ++counters_.minted;
     if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
     if (is_planted("lone dot")) {
