@@ -6,7 +6,6 @@
 #include "node/s3/index/locks.h"
 #include "node/s3/index/serve.h"
 #include "node/s3/index/versions.h"
-#include "node/s3/rights/policy.h"
 
 namespace coterie::s3 {
 namespace {
@@ -123,7 +122,7 @@ Outcome<void> check_public_acl(Index& index, BytesView name) {
   const auto& asker = index.asker();
   if (!asker) return {};
   Sender sender = asker->sender;
-  add_acl(sender.facts, Acl::public_read);
+  sender.facts.emplace(sender.facts.begin(), "s3:x-amz-acl", "public-read");
   const bool is_of_object = facts_of(asker->action).resource == Resource::object;
   for (const Action action :
        {asker->action, is_of_object ? Action::put_object_acl : Action::none}) {
