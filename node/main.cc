@@ -107,7 +107,7 @@ int recover(const Config& config, const std::string& config_path,
   return user ? prepare(config, order, *user) : complain(user.error());
 }
 
-void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery, bool& only_prepares) {
+void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery) {
   app.add_option("--recover-as", recovery.node,
                  "begin anew as this node, whose data directory is lost or an old copy: its name "
                  "or its id, as `cluster-admin members` shows them");
@@ -116,7 +116,7 @@ void add_recovery_options(CLI::App& app, coterie::RecoverOrder& recovery, bool& 
   app.add_flag("--refill-shards", recovery.refills_shards,
                "give up the shards that are on none of node.drives, and copy their data from the "
                "other nodes");
-  app.add_flag("--prepare-only", only_prepares,
+  app.add_flag("--prepare-only", recovery.only_prepares,
                "with --recover-as or --refill-shards: prepare the data directory and exit; the "
                "next start, for example of the service, refills the node");
 }
@@ -329,8 +329,7 @@ int main(int argc, char** argv) {
   app.add_option("--url-file", url_file, "write the URL of the admin port to this file");
   app.add_option("--check-ready", url_file, "exit with 0 if the node with this URL file is ready");
   coterie::RecoverOrder recovery;
-  bool only_prepares = false;
-  add_recovery_options(app, recovery, only_prepares);
+  add_recovery_options(app, recovery);
   app.set_version_flag("--version", coterie::version_line("coterie-node"));
   try {
     app.parse(argc, argv);
@@ -368,7 +367,7 @@ int main(int argc, char** argv) {
     if (const int code = recover(*config, config_path, recovery); code != 0) return code;
   }
   tell_url(url_file, *config);
-  if (only_prepares) {
+  if (recovery.only_prepares) {
     std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
     return 0;
   }

@@ -197,7 +197,7 @@ Result<void> begin_new_life(const Identity& identity, std::size_t lost_shards, F
 
 /// Lets the shards that are on none of the drives begin without data. The node keeps its other
 /// shards.
-Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
+Result<void> refill_shards(const Config& config, bool only_prepares, FileSystem& files, Log& log) {
   const auto identity = load_identity(files);
   if (!identity) return std::unexpected(identity.error());
   const auto missing = *identity ? links_of_missing_shards(config, **identity)
@@ -219,7 +219,7 @@ Result<void> refill_shards(const Config& config, FileSystem& files, Log& log) {
   }
   if (auto synced = files.sync_directory(""); !synced) return synced;
   auto made = make_new_shards(config, **identity);
-  if (made) warn_of_unused_shards(unused_shards(config, **identity), log);
+  if (made && only_prepares) warn_of_unused_shards(unused_shards(config, **identity), log);
   return made;
 }
 
@@ -251,7 +251,8 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   if (!lock) return std::unexpected(lock.error());
   if (auto fit = check_drives(config); !fit) return fit;
   give_up_ballast(**files);
-  if (order.refills_shards) return recovering::refill_shards(config, **files, log);
+  if (order.refills_shards)
+    return recovering::refill_shards(config, order.only_prepares, **files, log);
   const auto id = recovering::id_of(order.node, config, **files, log);
   if (!id) return fail(id.error().code, "--recover-as " + order.node + ": " + id.error().message);
   if (order.discards_data) {
@@ -263,7 +264,7 @@ Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, L
   if (!begun) return std::unexpected(begun.error());
   if (const auto identity = load_identity(**files).value_or(std::nullopt)) {
     if (auto made = make_new_shards(config, *identity); !made) return made;
-    warn_of_unused_shards(unused_shards(config, *identity), log);
+    if (order.only_prepares) warn_of_unused_shards(unused_shards(config, *identity), log);
   }
   log.warn("node", *begun ? "this node starts without data as node " + *id +
                                 " and will copy its data from the others"

@@ -15,6 +15,7 @@ struct RecoverOrder {
   std::string node;  ///< a name, an id, or the first digits of an id
   bool discards_data = false;
   bool refills_shards = false;
+  bool only_prepares = false;  ///< true if the node does not start afterwards
 
   [[nodiscard]] bool is_given() const { return !node.empty() || refills_shards; }
 };
