@@ -1,5 +1,6 @@
 #include "tests/unit/gossip/world.h"
 
+#include <chrono>
 #include <utility>
 
 #include "base/hash.h"
@@ -13,6 +14,10 @@ namespace {
 constexpr std::size_t socket_buffer_packets = 256;
 constexpr Duration stream_timeout = 5s;
 constexpr ClusterTag cluster{.name_hash = 7, .id_hash = 8};
+
+WallTime wall_at(Instant now) {
+  return WallTime(std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch()));
+}
 
 }  // namespace
 
@@ -118,7 +123,7 @@ void World::set_meta(std::size_t node, Bytes meta) {
 }
 
 void World::inject(std::size_t node, const Address& from, BytesView packet) {
-  nodes_[node].gossip->on_packet(now_, WallTime{}, from, packet, out_);
+  nodes_[node].gossip->on_packet(now_, wall_at(now_), from, packet, out_);
   perform(node);
 }
 
@@ -199,7 +204,7 @@ void World::deliver(Event_& event) {
     case Kind::packet:
       ++packets_;
       mix(event.bytes, event.to);
-      node.gossip->on_packet(now_, WallTime{}, address_of(event.from), event.bytes, out_);
+      node.gossip->on_packet(now_, wall_at(now_), address_of(event.from), event.bytes, out_);
       break;
     case Kind::request: {
       auto reply = node.gossip->on_stream_request(now_, event.bytes, out_);
