@@ -8,6 +8,7 @@
 #include "node/shard/copies/local_replicas.h"
 #include "ring/plan/plan.h"
 #include "storage/fakes/memory_store.h"
+#include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 #include "tests/unit/node/samples.h"
@@ -118,13 +119,13 @@ TEST_CASE("an actor is discarded with a hint: what it minted there is not known 
   const auto second = world.mint(key, 2);
   REQUIRE(first);
   REQUIRE(second);
-  CHECK(first->dot.actor == second->dot.actor);
+  CHECK(is_alias_of(first->dot.actor, second->dot.actor));
   const Bytes record(second->record);
   CHECK(decode_record(key, record)->siblings.size() == 2);
   world.forget();
   const auto third = world.mint(key, 3);
   REQUIRE(third);
-  CHECK(third->dot.actor != first->dot.actor);
+  CHECK(!is_alias_of(first->dot.actor, third->dot.actor));
   const Bytes later(third->record);
   // The third value has a new actor. An owner that has the first two values therefore keeps all
   // three.
