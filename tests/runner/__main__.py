@@ -30,6 +30,8 @@ def parse():
     size.add_argument("--long", action="store_true", help="everything everywhere")
     parser.add_argument("--stage", action="append", choices=list(stages.STAGES),
                         help="run only this stage")
+    parser.add_argument("--again", action="store_true",
+                        help="also run the deterministic tests that have passed before")
     parser.add_argument("-j", "--jobs", type=int, default=len(os.sched_getaffinity(0)),
                         help="processes at once (default: the number of cores)")
     options = parser.parse_args()

@@ -8,6 +8,7 @@ a test being counted.
 
 import re
 
+from .passed import NOTE
 from .tally import Counts
 
 DOCTEST = re.compile(
@@ -58,7 +59,7 @@ def describe(counts, why, seconds):
     """Returns the note for a line: why it failed, how many tests passed and failed, the time."""
     parts = [why] if why else []
     parts.append(f"{counts.passed} passed" + (f", {counts.failed} failed" if counts.failed else ""))
-    return "; ".join(parts) + f", {seconds:.1f} s"
+    return "; ".join(parts) + (f", {NOTE}" if seconds is None else f", {seconds:.1f} s")
 
 
 def doctest(match, output):

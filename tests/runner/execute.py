@@ -5,6 +5,7 @@ import pathlib
 import re
 import tempfile
 
+from . import passed
 from .counting import count, count_planted, describe
 from .programs import run_limited
 
@@ -20,7 +21,8 @@ class Lanes:
     """Process tests mostly wait, and depend on real clocks. They have a pool of their own, which
     goes on from one stage into the next. Compilers and the other tests yield to them."""
 
-    def __init__(self, jobs, tally):
+    def __init__(self, jobs, tally, records):
+        self.records = records
         self.jobs = jobs
         self.tally = tally
         self.traces = {}
@@ -47,7 +49,17 @@ class Lanes:
             list(pool.map(lambda test: self.run(test, scale), in_order(tests)))
 
     def run(self, test, scale):
-        report(self.tally, self.traces, test, *run_one(test, scale))
+        key = None
+        if test.name.startswith(passed.DETERMINISTIC):
+            key = passed.key_of(test.command, environment_of(test, scale))
+        output = self.records.output_of(key) if key else None
+        if output is not None:
+            report(self.tally, self.traces, test, output, 0, None)
+            return
+        output, exit_code, seconds = run_one(test, scale)
+        counts = report(self.tally, self.traces, test, output, exit_code, seconds)
+        if key and not counts.failed and not counts.skips:
+            self.records.add(key, output)
 
 
 def in_order(tests):
@@ -59,7 +71,7 @@ def in_order(tests):
 def run_one(test, scale):
     """Returns the output, the exit code and the seconds. A report of a sanitizer is a failure, even
     if it comes from a node that the test does not miss."""
-    env = test.build.environment() | test.env | {"COTERIE_TEST_SCALE": scale}
+    env = environment_of(test, scale)
     limit_s = max(LEAST_LIMIT_S, test.timeout * LIMIT_FACTOR * test.build.slowness)
     with tempfile.TemporaryDirectory(prefix="coterie-reports-") as folder:
         if test.kind == "process":
@@ -73,18 +85,24 @@ def run_one(test, scale):
     return output + "\n".join(reports[:55]), exit_code or int(bool(reports)), seconds
 
 
+def environment_of(test, scale):
+    return test.build.environment() | test.env | {"COTERIE_TEST_SCALE": scale}
+
+
 def command_of(test):
     # Python's unittest prints the reason for a skip only if it is verbose.
     return [*test.command, "-v"] if test.command[-1].endswith("_test.py") else test.command
 
 
 def report(tally, traces, test, output, exit_code, seconds):
+    """Counts the results of a test, and returns them. A remembered run has no `seconds`."""
     planted = "planted" in test.suites
     counts, why = count_planted(output) if planted else count(output, exit_code)
     tally.add(f"{test.build.name}: {test.name}", counts, describe(counts, why, seconds), output,
               test.again)
     for label, trace in TRACE.findall(output):
         compare(tally, traces, test, label, trace)
+    return counts
 
 
 def compare(tally, traces, test, label, trace):

@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 
+from . import passed
 from .programs import run_limited
 from .tally import Counts
 
@@ -20,12 +21,25 @@ CRASH = re.compile(
     r"^(?:SUMMARY: (?:Address|UndefinedBehavior)Sanitizer: .*|==\d+== ERROR: .*)", re.M)
 
 
-def run(tests, options, tally):
+def run(tests, options, tally, records):
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        running = [pool.submit(run_planted if "planted" in test.suites else run_target, test,
-                               options) for test in tests]
+        running = [pool.submit(run_once, test, options, records) for test in tests]
         for future in concurrent.futures.as_completed(running):
             tally.add(*future.result())
+
+
+def run_once(test, options, records):
+    """Runs a target, unless the same program has passed with the same corpus, seed and runs."""
+    # This file holds the seed, the numbers of runs and the limits.
+    key = passed.key_of([*test.command, os.path.abspath(__file__)],
+                        test.build.environment() | test.env)
+    if (note := records.output_of(key)) is not None:
+        return f"sanitizers: {test.name}", Counts(passed=1), f"{note}, {passed.NOTE}"
+    name, counts, note, output, again = \
+        (run_planted if "planted" in test.suites else run_target)(test, options)
+    if not counts.failed:
+        records.add(key, note)
+    return name, counts, note, output, again
 
 
 def run_target(test, options):
@@ -35,11 +49,12 @@ def run_target(test, options):
     output, exit_code, seconds, again = fuzz(test, runs, 0 if options.long else 1)
     executed = EXECUTED.search(output)
     executed = int(executed.group(1)) if executed else 0
-    passed = exit_code == 0 and executed >= runs
+    is_clean = exit_code == 0 and executed >= runs
     note = f"{executed} executions in {seconds:.0f} s"
-    if not passed:
+    if not is_clean:
         note += f", exit code {exit_code}"
-    return f"sanitizers: {test.name}", Counts(int(passed), int(not passed)), note, output, again
+    counts = Counts(int(is_clean), int(not is_clean))
+    return f"sanitizers: {test.name}", counts, note, output, again
 
 
 def run_planted(test, options):

@@ -15,6 +15,7 @@ from . import clang_tidy, lint_mark, occasional, script_lint, seconds, stages
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
+from .passed import Passed
 from .programs import Interrupted, Programs, run_limited
 from .tally import Tally
 
@@ -125,7 +126,7 @@ class Ending(unittest.TestCase):
 
 class Running(unittest.TestCase):
     def failures_of(self, script):
-        lanes = Lanes(1, Tally())
+        lanes = Lanes(1, Tally(), None)
         test = Test("process x", ["sh", "-c", script], {}, ".", 1, 0, [], [], Build("b", "g++", []))
         with contextlib.redirect_stdout(io.StringIO()):
             lanes.begin([test], "small")
@@ -151,6 +152,42 @@ class Running(unittest.TestCase):
     def test_the_paths_of_occasional_tests_exist(self):
         for paths in occasional.TESTS.values():
             self.assertEqual([path for path in paths if not os.path.exists(path)], [])
+
+
+class Remembering(unittest.TestCase):
+    def setUp(self):
+        self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def has_run(self, script="", name="sim x", corpus="", scale="small", env=None, is_used=True):
+        """Runs a test in a new checkout. Returns whether its program ran."""
+        checkout = pathlib.Path(tempfile.mkdtemp(dir=self.top))
+        program = checkout / "program"
+        program.write_text(f"#!/bin/sh\ntouch ran; echo TRACE x 1f\n{script}\n")
+        program.chmod(0o700)
+        (checkout / "corpus").mkdir()
+        (checkout / "corpus" / "seeds").write_text(corpus)
+        test = Test(name, [str(program), str(checkout / "corpus")], env or {}, str(checkout), 1, 0,
+                    [], [], Build("b", "g++", []))
+        self.lanes = Lanes(1, Tally(), Passed(self.top / "passed", is_used))
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.lanes.compute([test], scale)
+        return (checkout / "ran").exists()
+
+    def test_a_pass_is_remembered_with_its_counts_and_traces(self):
+        self.assertTrue(self.has_run())
+        self.assertFalse(self.has_run())
+        self.assertEqual((self.lanes.tally.passed, self.lanes.traces), (1, {"x": ("1f", "b")}))
+
+    def test_any_difference_runs_the_test_again(self):
+        self.has_run()
+        for change in ({"script": "true"}, {"corpus": "7"}, {"scale": "normal"},
+                       {"env": {"COTERIE_PLANT": "bug"}}, {"is_used": False}):
+            self.assertTrue(self.has_run(**change), change)
+
+    def test_failures_skips_and_tests_with_real_clocks_always_run(self):
+        for case in ({"script": "exit 1"}, {"script": "echo SKIP: why; exit 77"},
+                     {"name": "unit env"}, {"name": "process crash"}):
+            self.assertEqual([self.has_run(**case), self.has_run(**case)], [True, True], case)
 
 
 class Units(unittest.TestCase):

@@ -4,7 +4,7 @@ import os
 import textwrap
 import time
 
-from . import clang_tidy, fuzzing, lint, occasional, python_lint, script_lint, seconds
+from . import clang_tidy, fuzzing, lint, occasional, passed, python_lint, script_lint, seconds
 from .build import Build
 from .counting import count, describe
 from .execute import Lanes
@@ -52,7 +52,8 @@ class Run:
     def __init__(self, options, tally):
         self.options = options
         self.tally = tally
-        self.lanes = Lanes(options.jobs, tally)
+        self.records = passed.Passed(passed.default_folder(), not (options.long or options.again))
+        self.lanes = Lanes(options.jobs, tally, self.records)
         self.known = set()  # names of tests
         self.chosen = set()
 
@@ -64,6 +65,10 @@ class Run:
             STAGES[name](self)
         self.lanes.wait()
         say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
+        if self.records.found:
+            say(f"{len(self.records.found)} deterministic tests did not run again, because the "
+                "same programs have passed them on this machine. --again runs them.")
+        self.records.remove_unused()
         say(left_out(self.known - self.chosen, stages))
         if "release" not in stages or self.tally.failed:
             return
@@ -193,7 +198,7 @@ def sanitizers(run):
     run.test(build, [test for test in tests if test not in fuzzers],
              "normal" if is_long else "small")
     if fuzzers and run.compile(build, build.targets_of(fuzzers)):
-        fuzzing.run(fuzzers, run.options, run.tally)
+        fuzzing.run(fuzzers, run.options, run.tally, run.records)
 
 
 def tsan(run):
