@@ -2,6 +2,7 @@
 
 #include <lmdb.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <cstring>
 #include <filesystem>
@@ -15,6 +16,18 @@
 #include "tests/unit/storage/temporary_directory.h"
 
 // Tests of a table of runs on real files.
+
+/// UBSan opens a pipe to check the object of a virtual call, and reports an error if it gets none.
+/// So pipes may exceed the limit of descriptors that a test has set. The table opens no pipe.
+// NOLINTNEXTLINE(*-avoid-c-arrays,readability-inconsistent-declaration-parameter-name)
+extern "C" int pipe(int ends[2]) noexcept {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  coterie::raise_descriptor_limit();
+  const int result = ::pipe2(ends, 0);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+  return result;
+}
 
 namespace coterie::runs::lmdb_test {
 namespace {
