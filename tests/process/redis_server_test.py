@@ -128,8 +128,10 @@ class Healthy(Served):
         for db in (PLAIN, EVENTUAL):
             client = self.client(db=db)
             gone = [f"gone{i}" for i in range(300)]
-            client.mset(dict.fromkeys([*gone, "a", "b"], 1))
-            client.delete(*gone)
+            client.mset({"a": 1, "b": 1})
+            for first in range(0, len(gone), 20):  # more at once overload a node under TSan
+                client.mset(dict.fromkeys(gone[first:first + 20], 1))
+                client.delete(*gone[first:first + 20])
             drawn = set()
             wait_until(lambda: drawn.add(client.randomkey()) or len(drawn) > 1, "another key")
             self.assertEqual(drawn, {"a", "b"})

@@ -12,6 +12,10 @@ from redis_cluster import ATOMIC, PLAIN, RedisCluster
 ALL = None  # the invalidation of all keys
 
 
+class CacheDropped(AssertionError):
+    """A node that hears nothing from another for two seconds invalidates all keys."""
+
+
 class Client:
     """A connection that keeps a cache of its GET commands, as a library does."""
 
@@ -65,6 +69,15 @@ class Client:
         wait_until(lambda: self("PING") and key in self.invalidated, f"an invalidation of {key}")
         self.invalidated.clear()
 
+    def hears_by_name(self, key):
+        """Raises CacheDropped if the node has invalidated all keys instead."""
+        try:
+            wait_until(lambda: self("PING") and key in self.invalidated, key, PATIENCE / 10)
+        except AssertionError:
+            if ALL in self.invalidated:
+                raise CacheDropped(key) from None
+        self.hears(key)
+
 
 class TrackingTest(unittest.TestCase):
     @classmethod
@@ -80,30 +93,40 @@ class TrackingTest(unittest.TestCase):
 
     def test_changes_at_other_nodes_reach_the_cache(self):
         for database in PLAIN, ATOMIC:
-            reader = self.connect(0, "on", database=database)
-            watcher = self.connect(2, "on", "BCAST", "PREFIX", "k", database=database)
-            writer = self.connect(1, database=database)
-            # With so many keys, the register of the atomic database has pages.
-            writer("MSET", *(word for n in range(150) for word in (f"other{n}", "x" * 1000)))
-            for key, words, value in (
-                    ("k1", ("SET", "k1", "a"), "a"),
-                    ("k2", ("MSET", "k3", "b", "k2", "b", "k4", "b"), "b"),
-                    ("k1", ("EVAL", "redis.call('rename', 'k2', 'k1')", 0), "b"),
-                    ("k1", ("DEL", "k1"), None)):
-                reader.get(key)
-                writer(*words)
-                reader.hears(key)
-                watcher.hears(key)
-                self.assertEqual(reader.get(key), value)
-            writer("SET", "brief", "x", "PX", 500)
-            wait_until(lambda: reader.get("brief") is None, "the expiry in the cache")
-            writer("HSET", "hash", "brief", "x", "lasting", "y")
-            writer("HPEXPIRE", "hash", 500, "FIELDS", 1, "brief")
-            if reader("HGET", "hash", "brief"):
-                reader.hears("hash")
-            self.assertEqual(reader.get("k3"), "b")
-            writer("FLUSHDB")
-            wait_until(lambda: reader.get("k3") is None, "the flush in the cache")
+            for attempts_left in reversed(range(4)):
+                try:
+                    self.follow_changes(database)
+                    break
+                except CacheDropped:  # a busy machine can cause that
+                    if attempts_left == 0:
+                        raise
+
+    def follow_changes(self, database):
+        reader = self.connect(0, "on", database=database)
+        watcher = self.connect(2, "on", "BCAST", "PREFIX", "k", database=database)
+        writer = self.connect(1, database=database)
+        writer("DEL", "k1", "k2", "hash")
+        # With so many keys, the register of the atomic database has pages.
+        writer("MSET", *(word for n in range(150) for word in (f"other{n}", "x" * 1000)))
+        for key, words, value in (
+                ("k1", ("SET", "k1", "a"), "a"),
+                ("k2", ("MSET", "k3", "b", "k2", "b", "k4", "b"), "b"),
+                ("k1", ("EVAL", "redis.call('rename', 'k2', 'k1')", 0), "b"),
+                ("k1", ("DEL", "k1"), None)):
+            reader.get(key)
+            writer(*words)
+            reader.hears_by_name(key)
+            watcher.hears_by_name(key)
+            self.assertEqual(reader.get(key), value)
+        writer("SET", "brief", "x", "PX", 500)
+        wait_until(lambda: reader.get("brief") is None, "the expiry in the cache")
+        writer("HSET", "hash", "brief", "x", "lasting", "y")
+        writer("HPEXPIRE", "hash", 500, "FIELDS", 1, "brief")
+        if reader("HGET", "hash", "brief"):
+            reader.hears_by_name("hash")
+        self.assertEqual(reader.get("k3"), "b")
+        writer("FLUSHDB")
+        wait_until(lambda: reader.get("k3") is None, "the flush in the cache")
 
     def test_a_cache_ends_with_the_last_of_many_concurrent_writes(self):
         keys = [f"busy{number}" for number in range(4)]
