@@ -19,7 +19,6 @@
 
 /// UBSan opens a pipe to check the object of a virtual call, and reports an error if it gets none.
 /// So pipes may exceed the limit of descriptors that a test has set. The table opens no pipe.
-// NOLINTNEXTLINE(*-avoid-c-arrays,readability-inconsistent-declaration-parameter-name)
 extern "C" int pipe(int ends[2]) noexcept {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
