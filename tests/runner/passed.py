@@ -14,7 +14,7 @@ import time
 
 NOTE = "remembered"
 KEEP_S = 30 * 24 * 3600  # after the last use
-# These programs have no threads, real clocks, sockets or disks.
+# The results of these programs depend on no real clock, socket, disk or order of threads.
 DETERMINISTIC = ("sim ", "unit explore ")
 SETTINGS = re.compile(r"COTERIE_|[A-Z]+SAN_OPTIONS$")
 LIBRARY = re.compile(r"=> (/\S+)")
@@ -59,9 +59,11 @@ class Passed:
 
     def output_of(self, key: str) -> str | None:
         """Returns the output of the run that passed, or None if the test has to run."""
-        if not self.is_used:
-            return None
         try:
+            if not self.is_used:
+                # The test may fail now, and the old record would hide that from the next check.
+                (self.folder / key).unlink()
+                return None
             output = (self.folder / key).read_text(encoding="utf-8")
             os.utime(self.folder / key)
         except OSError:

@@ -184,6 +184,14 @@ class Remembering(unittest.TestCase):
                        {"env": {"COTERIE_PLANT": "bug"}}, {"is_used": False}):
             self.assertTrue(self.has_run(**change), change)
 
+    def test_a_test_that_fails_when_it_runs_again_is_forgotten(self):
+        script = f"test ! -e {self.top}/broken"
+        self.has_run(script)
+        (self.top / "broken").touch()
+        self.has_run(script, is_used=False)
+        self.assertTrue(self.has_run(script))
+        self.assertEqual(self.lanes.tally.failed, 1)
+
     def test_failures_skips_and_tests_with_real_clocks_always_run(self):
         for case in ({"script": "exit 1"}, {"script": "echo SKIP: why; exit 77"},
                      {"name": "unit env"}, {"name": "process crash"}):
