@@ -123,8 +123,8 @@ class Record:
 class Written:
     """The result of a put or a delete."""
 
-    #: The context for the next write of this key. If `siblings` is above 1, it may not cover the
-    #: value just written, so read the key again.
+    #: The context for the next write of this key. That write replaces this one, and leaves the
+    #: siblings that the writer has not read.
     context: str = field(repr=False)
     #: How many values the key has now.
     siblings: int
