@@ -438,7 +438,8 @@ void Shard::on_store_progress() {
   }
   gate_.release();
   if (status.state == StoreState::stopped) {
-    replicas_.stop_serving("the disk of this node has failed: " + status.reason);
+    replicas_.stop_serving("the disk of node " + short_name(options_.node) +
+                           " has failed: " + status.reason);
     gate_.drop_all();
   }
   settle();

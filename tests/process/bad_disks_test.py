@@ -66,7 +66,10 @@ class BadDisks(unittest.TestCase):
             for peer in cluster.peers[:2]:
                 wait_for_verdict(peer, "has failed")
             self.assertIn("`cluster-admin replace ", verdict(first))
-            self.assert_refused(cluster, "bad disk", "drain", "peer1")
+            cluster.coterie("put", "missed", "value")
+            named = "cannot send them yet: the disk of node "
+            wait_until(lambda: named in cluster.try_admin("status")[1], "the hint's obstacle")
+            self.assert_refused(cluster, "(peer2) or `replace` that node;", "drain", "peer1")
             self.assert_refused(cluster, "cluster-admin replace", "leave", "peer2")
             new = cluster.arrive()
             wait_for_verdict(new, "waits until it is joined to the cluster")

@@ -149,7 +149,7 @@ std::string what_first(const NodeStatus& status, NodeId node) {
     if (!names.empty()) out += (out.empty() ? "" : " and ") + (before + names) + after;
   };
   say("start ", away, " first");
-  say("repair the bad disk of ", bad_disks, " (or `replace` that node)");
+  say("repair the bad disk of ", bad_disks, " or `replace` that node");
   say("free disk space at ", full_disks, "");
   say("repair the link to ", cut_off, "");
   say("wait until ", removed, " has been removed");

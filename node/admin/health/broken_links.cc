@@ -48,10 +48,14 @@ void judge_links(const Facts& facts, std::vector<Problem>& out) {
   if (facts.view != nullptr) judge_slow_nodes(*facts.view, out);
   std::map<NodeId, std::vector<const LinkFacts*>> by_target;
   std::set<NodeId> cut_off;
+  std::set<NodeId> bad_disks;
   for (const MemberFacts& member : facts.members) {
     if (member.is_cut_off) cut_off.insert(member.node);
+    if (member.has_bad_disk()) bad_disks.insert(member.node);
   }
   for (const LinkFacts& link : facts.broken_links) {
+    // A node that cannot store epochs refuses new members. Its disk is reported as the cause.
+    if (bad_disks.contains(link.to)) continue;
     // A cut between sites breaks many links, and is reported once.
     if ((cut_off.contains(link.from) || cut_off.contains(link.to)) &&
         are_apart(*facts.epoch, link.from, link.to))

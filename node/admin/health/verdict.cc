@@ -262,6 +262,8 @@ void judge_epochs(const Facts& facts, std::vector<Problem>& out) {
     const bool is_known = member.sight == Sight::alive && member.epoch != EpochNumber{};
     if (!is_known || !member.is_epoch_late || member.epoch == facts.epoch->number()) continue;
     const bool is_behind = member.epoch < facts.epoch->number();
+    // The member cannot store the newer epoch, and judge_disk() has given the advice that helps.
+    if (is_behind && member.has_bad_disk()) continue;
     out.push_back({Level::degraded,
                    "epoch_differs",
                    title(member) + " is at epoch " + std::to_string(member.epoch.lineage) + "." +

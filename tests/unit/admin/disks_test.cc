@@ -79,4 +79,20 @@ TEST_CASE("a node that has stopped with a failed disk is not just to be started 
   CHECK(judge(facts_of(status)).text.contains("`cluster-admin replace 33333333 "));
 }
 
+TEST_CASE("a node with a bad disk gets no advice to wait for an epoch or to check firewalls") {
+  NodeStatus status = status_of();
+  announce(status, 3, {.failed = 3});
+  Facts all = facts_of(status);
+  for (MemberFacts& member : all.members) {
+    member.epoch = all.epoch->number();
+    if (member.node != node_id(3)) continue;
+    member.epoch.lineage = 0;
+    member.is_epoch_late = true;
+  }
+  all.broken_links = {{node_id(2), node_id(3), "10.0.0.3:7401", false}};
+  const Verdict verdict = judge(all);
+  REQUIRE(verdict.problems.size() == 1);
+  CHECK(verdict.problems[0].code == "disk_failed");
+}
+
 }  // namespace coterie::disks_test
