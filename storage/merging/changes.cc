@@ -42,6 +42,12 @@ bool has_value(const Cell& cell) {
   return std::ranges::any_of(cell, &Element::is_value);
 }
 
+/// Returns the timestamp for an expiry that a write only implies. Halving keeps such expiries in
+/// their order, and puts them all below those that a client has asked for.
+Timestamp implied(Timestamp timestamp) {
+  return {timestamp.value / 2};
+}
+
 /// Runs single operations. One that fails changes nothing.
 class Operations {
  public:
@@ -101,8 +107,10 @@ class Operations {
       set_expiry(settings_.expires_ms);
     } else if (lacks_expiry && settings_.default_time_to_live_ms != 0) {
       set_expiry(settings_.now_ms + settings_.default_time_to_live_ms);
-    } else if (lacks_expiry && (has_set_text_ || (has_written_ && may_have_lost_expiry_))) {
-      set_expiry(0);  // otherwise the older expiry of a concurrent write would end this value
+    } else if (lacks_expiry && has_set_text_) {
+      set_expiry(0);  // otherwise the expiry of an older, concurrent text would end this one
+    } else if (lacks_expiry && has_written_ && may_have_lost_expiry_) {
+      outvote_deleted_expiry();
     } else if (const std::uint64_t end_ms = draft_.expires_ms();
                end_ms != 0 && end_ms <= draft_.timestamp().wall_ms()) {
       set_expiry(end_ms);  // the timestamp is ahead, and must not let this write outlive the expiry
@@ -210,15 +218,25 @@ class Operations {
     return former;
   }
 
-  /// Gives the expiry a new dot, so that a concurrent delete does not take it from this write. It
-  /// keeps its timestamp, and so still loses against an expiry that was set later.
+  /// Adds a copy of the expiry, so that a concurrent delete does not take it from this write. The
+  /// original stays, and so ranks above the copy until a delete sees it.
   void renew_expiry() {
     const Cell expiries = draft_.cell(expiry_slot);
     const Element* expiry = newest(expiries, ElementKind::expiry);
     if (expiry == nullptr) return;
-    draft_.drop(expiries, ElementKind::expiry);
-    draft_.add(expiry_slot, ElementKind::expiry, {}, expiry->sibling->expires_ms,
-               expiry->sibling->timestamp);
+    const Sibling& original = *expiry->sibling;
+    for (const Element& element : expiries) {
+      if (element.sibling->timestamp < original.timestamp) draft_.drop(element);
+    }
+    draft_.add(expiry_slot, ElementKind::expiry, {}, original.expires_ms,
+               implied(original.timestamp));
+  }
+
+  /// Keeps the copies of a deleted expiry from ending the new key. This "never" loses against every
+  /// expiry that a client has asked for and that no delete has seen.
+  void outvote_deleted_expiry() {
+    draft_.drop(draft_.cell(expiry_slot), ElementKind::expiry);
+    draft_.add(expiry_slot, ElementKind::expiry, {}, 0, {implied(draft_.timestamp()).value + 1});
   }
 
   Draft& draft_;

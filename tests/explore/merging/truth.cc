@@ -45,7 +45,7 @@ std::optional<Write> History::expiry(const Truth& truth) const {
   const Writes expiries = truth.live() & of_kind(Write::Kind::expiry);
   std::optional<Write> out;
   for (std::size_t i = 0; i < writes_.size(); ++i) {
-    if ((expiries >> i & 1) != 0 && (!out || writes_[i].made_ms > out->made_ms)) out = writes_[i];
+    if ((expiries >> i & 1) != 0 && (!out || writes_[i].outvotes(*out))) out = writes_[i];
   }
   return out;
 }

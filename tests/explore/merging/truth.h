@@ -20,8 +20,13 @@ struct Write {
 
   Kind kind = Kind::addition;
   char name = 0;                 ///< of the member or field; 0 for the key itself
+  std::uint8_t weakness = 0;     ///< 0 for an expiry that was asked for; one more for each copy
   std::uint64_t made_ms = 0;     ///< a renewed expiry keeps the time at which it was set
   std::uint64_t expires_ms = 0;  ///< only for an expiry; 0 means never
+
+  [[nodiscard]] bool outvotes(const Write& other) const {
+    return weakness == other.weakness ? made_ms > other.made_ms : weakness < other.weakness;
+  }
 };
 
 /// Each addition adds another power of two, so a sum shows which additions it has, and how often.

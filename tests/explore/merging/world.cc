@@ -289,9 +289,13 @@ Truth World::without_seen(Truth truth, Records::Id before, Records::Id result) c
 
 /// A write keeps the expiry that it has heard of, even if a concurrent delete removes it.
 Truth World::with_renewed_expiry(Truth truth) {
-  const std::optional<Write> expiry = history_.expiry(truth);
+  std::optional<Write> expiry = history_.expiry(truth);
   if (!expiry) return truth;
-  truth.removed |= truth.heard & history_.of_kind(Kind::expiry);
+  const Writes expiries = truth.heard & history_.of_kind(Kind::expiry);
+  for (std::size_t i = 0; i < history_.writes().size(); ++i) {
+    if (expiry->outvotes(history_.writes()[i])) truth.removed |= expiries & Writes{1} << i;
+  }
+  ++expiry->weakness;
   truth.heard |= history_.add(*expiry);
   return truth;
 }
@@ -306,17 +310,22 @@ Truth World::after(const Action& action, const Stored& before, Records::Id resul
     truth.heard |= added;
     return added;
   };
-  // A text without an expiry says so, which ends an older, concurrent expiry. So does the first
-  // value after a delete.
-  const auto keep_expiry = [&](bool states_none) {
-    if (states_none && !history_.expiry(truth)) return void(write(Kind::expiry));
-    truth = with_renewed_expiry(truth);
-  };
+  // A text without an expiry says so, which ends an older, concurrent expiry. The first value after
+  // a delete ends only the copies of deleted expiries.
   const bool was_deleted = before.record != 0 && (before.truth.live() & history_.values()) == 0;
+  const auto keep_expiry = [&](bool is_text) {
+    if (history_.expiry(truth)) {
+      truth = with_renewed_expiry(truth);
+    } else if (is_text) {
+      write(Kind::expiry);
+    } else if (was_deleted) {
+      truth.heard |= history_.add({.kind = Kind::expiry, .weakness = 1, .made_ms = now_ms()});
+    }
+  };
   const Writes expiries = history_.of_kind(Kind::expiry);
   if (action.act == Act::add) {
     write(Kind::addition);
-    keep_expiry(was_deleted);
+    keep_expiry(false);
   } else if (action.act == Act::remove_key) {
     truth.removed |= truth.heard;
   } else if (action.act == Act::remove_seen) {
@@ -330,7 +339,7 @@ Truth World::after(const Action& action, const Stored& before, Records::Id resul
     if (action.act == Act::repeat) truth.removed |= attempts_.writes;
     if (action.act != Act::remove) {
       attempts_.writes |= write(scope_->type == wire::ValueType::set ? Kind::member : Kind::text);
-      keep_expiry(name == 0 || was_deleted);
+      keep_expiry(name == 0);
     }
   }
   return history_.expired(truth, now_ms());
@@ -556,8 +565,8 @@ Bytes World::fingerprint() const {
        left_.timeouts, left_.waits, left_.rests, attempts_.request, attempts_.count,
        history_.writes().size(), messages_.size(), rounds_.size(), wrong_.size()});
   for (const Write& write : history_.writes()) {
-    add({std::to_underlying(write.kind), static_cast<std::uint8_t>(write.name), write.made_ms,
-         write.expires_ms});
+    add({std::to_underlying(write.kind), static_cast<std::uint8_t>(write.name), write.weakness,
+         write.made_ms, write.expires_ms});
   }
   for (const Node& node : nodes_) {
     add_stored(node.stored);

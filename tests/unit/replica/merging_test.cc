@@ -317,6 +317,30 @@ TEST_CASE("the expiry of a deleted key does not end the values that are written 
   }
 }
 
+TEST_CASE("a key that is created anew without an expiry does not outvote a concurrent one") {
+  for (const Operation& write : {add(1), member("tea"), add_to("n", 1)}) {
+    for (const bool knows_delete : {false, true}) {
+      for (const int later_writes : {0, 1, 3}) {
+        Owner a(1);
+        Owner b(2);
+        REQUIRE(a.change({write, expire_in(500)}));
+        b.take(a);
+        REQUIRE(a.change({remove_key}));
+        if (knows_delete) b.take(a);
+        REQUIRE(b.change({write, expire_in(1000)}));
+        for (int i = 0; i < later_writes; ++i) REQUIRE(b.change({write}));
+        CHECK(std::ranges::count_if(b.record().siblings, &Sibling::expires_ms) <= 2);
+        a.now += 100ms;
+        REQUIRE(a.change({write}));
+        a.take(b);
+        CHECK(a.time_to_live_ms() == 900);
+        a.now += 900ms;
+        CHECK(a.value() == "none");
+      }
+    }
+  }
+}
+
 TEST_CASE("a write does not undo a concurrent change of the expiry, even if it is repeated") {
   Owner a(1);
   Owner b(2);
