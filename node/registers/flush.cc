@@ -1,11 +1,11 @@
 #include "node/registers/flush.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <iterator>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -23,8 +23,9 @@ constexpr std::size_t least_page_bytes = limits::register_round_bytes / limits::
 constexpr std::size_t dropped_link_bytes = least_page_bytes / 8;
 /// A flush reads all heads of a register with at most so many records, to see which elements exist.
 constexpr std::uint64_t small_register_records = 2000;
-/// In a larger register, it passes at most so many ids of plain records at each end of the
-/// elements.
+/// It also reads all heads of a larger register that has at most so many.
+constexpr std::uint64_t few_heads = 100;
+/// Otherwise it passes so many ids of plain records at each end of the elements, and then bisects.
 constexpr std::size_t most_plain_ids = 8;
 
 bool is_redis_head(const RegisterEntry& entry) {
@@ -43,16 +44,8 @@ struct Range {
   }
 };
 
-constexpr std::array<char, 2> head_bounds = {redis::key_mark, redis::key_mark + 1};
-constexpr Range heads{BytesView(head_bounds.data(), 1), BytesView(&head_bounds[1], 1)};
-// The second byte of an element's sort key is a length up to 8.
-constexpr std::array<char, 4> element_bounds = {redis::element_mark, 0, redis::element_mark, 9};
-constexpr Range elements{BytesView(element_bounds.data(), 2), BytesView(&element_bounds[2], 2)};
-
-bool has_element_form(BytesView sort_key) {
-  const auto element = redis::element_in(sort_key);
-  return element && redis::may_be_element_key(element->key);
-}
+constexpr Range heads{redis::heads_from, redis::heads_to};
+constexpr Range elements{redis::elements_from, redis::elements_to};
 
 bool is_partly_counted(const PageLink& link) {
   return link.counts.records < link.records;
@@ -69,28 +62,79 @@ bool is_small_register(const Page& root) {
          counts.bytes <= limits::register_round_bytes;
 }
 
-/// What the records with one collection's id are, judging by the first and the last of them.
-enum class Holder : std::uint8_t { nobody, redis_key, plain_records };
-
-/// `Tree` is PageTree or Draft.
-template <class Tree>
-Holder holder_of(Tree& tree, std::uint64_t object) {
-  const std::size_t first = tree.position(redis::element_prefix(object));
-  const std::size_t end = tree.position(redis::element_prefix(object + 1));
-  if (first >= end) return Holder::nobody;
-  return has_element_form(tree.at(first).sort_key) || has_element_form(tree.at(end - 1).sort_key)
-             ? Holder::redis_key
-             : Holder::plain_records;
+/// Returns the size of the leaves with heads below this page. It reads no leaf.
+std::uint64_t head_leaf_bytes(Pages& pages, const Page& page) {
+  std::uint64_t bytes = 0;
+  for (const PageLink& link : page.links) {
+    if (link.counts.redis_keys == 0) continue;
+    if (page.height == 1 || link.counts.redis_keys == link.records) {
+      bytes += link.counts.bytes;
+    } else if (const Page* child =
+                   pages.read(link.page, static_cast<std::uint8_t>(page.height - 1))) {
+      bytes += head_leaf_bytes(pages, *child);
+    }
+  }
+  return bytes;
 }
 
-/// Returns the id of the record at `index`, if only plain records have that id.
+/// Returns true if one round can read all heads, and so knows exactly which records are elements.
+bool can_read_heads(Pages& pages) {
+  const Page& root = pages.root();
+  if (is_small_register(root)) return true;
+  std::uint64_t count = 0;
+  for (const PageLink& link : root.links) count += link.counts.redis_keys;
+  if (count > few_heads || std::ranges::any_of(root.links, is_partly_counted)) return false;
+  const std::uint64_t bytes = head_leaf_bytes(pages, root);
+  return !pages.forgive_lost_page() && bytes <= limits::register_round_bytes;
+}
+
+/// The records with one id are those from `first` up to but not including `end`.
+struct IdRecords {
+  std::size_t first = 0;
+  std::size_t end = 0;
+  bool are_plain = false;  ///< judging by the first and the last of them
+};
+
+/// Returns the records that share their id with the one at `index`. `Tree` is PageTree or Draft.
 template <class Tree>
-std::optional<std::uint64_t> plain_id_at(Tree& tree, std::size_t index) {
+IdRecords id_records_at(Tree& tree, std::size_t index) {
   const BytesView sort_key = tree.at(index).sort_key;
-  const auto element = redis::element_in(sort_key);
-  if (!element || has_element_form(sort_key)) return std::nullopt;
-  if (holder_of(tree, element->object) != Holder::plain_records) return std::nullopt;
-  return element->object;
+  // The sort key is empty if its page is missing.
+  if (!elements.has(sort_key) || redis::has_element_form(sort_key)) return {};
+  const std::uint64_t id = redis::id_at(sort_key);
+  const std::size_t first = tree.position(redis::element_prefix(id));
+  const std::size_t end = tree.position(redis::element_prefix(id + 1));
+  return {.first = first,
+          .end = end,
+          .are_plain = first < end && !redis::has_element_form(tree.at(first).sort_key) &&
+                       !redis::has_element_form(tree.at(end - 1).sort_key)};
+}
+
+/// Returns the sort keys from the first to the last collection, without the plain records at both
+/// ends. Returns nullopt if there is no collection.
+template <class Tree>
+std::optional<std::pair<Bytes, Bytes>> span_of_collections(Tree& tree) {
+  std::size_t first = tree.position(elements.from);
+  std::size_t end = tree.position(*elements.to);
+  for (std::size_t i = 0; i < most_plain_ids && first < end; ++i) {
+    const IdRecords low = id_records_at(tree, first);
+    const IdRecords high = id_records_at(tree, end - 1);
+    if (!low.are_plain && !high.are_plain) break;
+    if (low.are_plain) first = low.end;
+    if (high.are_plain) end = high.first;
+  }
+  const auto is_plain = [&tree](std::size_t at) { return id_records_at(tree, at).are_plain; };
+  const auto bisect = [&](const auto& is_before) {
+    const auto indexes = std::views::iota(first, end);
+    return first + static_cast<std::size_t>(std::ranges::partition_point(indexes, is_before) -
+                                            indexes.begin());
+  };
+  if (first < end && is_plain(first)) first = bisect(is_plain);
+  if (first < end && is_plain(end - 1)) end = bisect(std::not_fn(is_plain));
+  if (first >= end) return std::nullopt;
+  const std::uint64_t lowest = redis::id_at(tree.at(first).sort_key);
+  const std::uint64_t highest = redis::id_at(tree.at(end - 1).sort_key);
+  return std::pair(redis::element_prefix(lowest), redis::element_prefix(highest + 1));
 }
 
 /// The ranges of sort keys that a flush removes as elements. They do not overlap.
@@ -100,20 +144,10 @@ class ElementRanges {
   /// the plain records at both ends.
   template <class Tree>
   static ElementRanges without_heads(Tree& tree) {
-    Bytes from(elements.from);
-    Bytes to(*elements.to);
-    for (std::size_t i = 0; i < most_plain_ids; ++i) {
-      const std::size_t first = tree.position(from);
-      const std::size_t end = tree.position(to);
-      if (first >= end) break;
-      const auto low = plain_id_at(tree, first);
-      const auto high = plain_id_at(tree, end - 1);
-      if (!low && !high) break;
-      if (low) from = std::max(from, redis::element_prefix(*low + 1));
-      if (high) to = std::min(to, redis::element_prefix(*high));
-    }
     ElementRanges out;
-    if (from < to) out.ends_.emplace(std::move(from), std::move(to));
+    if (auto span = span_of_collections(tree); span && span->first < span->second) {
+      out.ends_.insert(*std::move(span));
+    }
     return out;
   }
   static ElementRanges all() {
@@ -163,23 +197,67 @@ struct FoundKeys {
   std::size_t records = 0;
 };
 
-FoundKeys find_redis_keys(Draft& draft) {
-  FoundKeys out;
-  if (is_small_register(draft.pages().root())) {
-    draft.want(0, draft.size(), 0);
-    for (std::size_t i = 0; i < draft.size() && !draft.is_stuck(); ++i) {
-      const RegisterEntry entry = draft.at(i);
-      if (!is_redis_head(entry)) continue;
-      out.ranges.add_owned(entry);
-      out.heads.emplace_back(entry.sort_key, Bytes(entry.sort_key) + '\0');
-    }
-    out.records = out.heads.size();
-  } else {
-    out.ranges = ElementRanges::without_heads(draft);
-    out.heads.emplace_back(heads.from, *heads.to);
-    out.records = draft.position(*heads.to) - draft.position(heads.from);
+/// Finds the ranges that hold only heads. It reads a page only if its link leaves open what the
+/// page holds, or if `reads_heads` asks for the elements of each head.
+class HeadSearch {
+ public:
+  HeadSearch(Pages& pages, bool reads_heads) : pages_(pages), reads_heads_(reads_heads) {}
+
+  FoundKeys run() && {
+    visit(pages_.root(), {});
+    note(*heads.to, false);
+    return std::move(found_);
   }
-  out.records += out.ranges.count_in(draft);
+
+ private:
+  void visit(const Page& page, const Range& range) {
+    for (const RegisterEntry& entry : page.entries) {
+      note(entry.sort_key, is_redis_head(entry));
+      if (reads_heads_) found_.ranges.add_owned(entry);
+    }
+    for (std::size_t i = 0; i < page.links.size() && !pages_.error(); ++i) {
+      const PageLink link = page.links[i];
+      const Range below{i == 0 ? range.from : link.from,
+                        i + 1 == page.links.size() ? range.to : page.links[i + 1].from};
+      // One change cannot read all pages of a release without counts.
+      const bool has_only_heads =
+          is_partly_counted(link) ? heads.covers(below) : link.counts.redis_keys == link.records;
+      if (!below.meets(heads) || (!is_partly_counted(link) && link.counts.redis_keys == 0)) {
+        note(below.from, false);
+      } else if (has_only_heads && !reads_heads_) {
+        note(below.from, true);
+      } else if (const Page* child =
+                     pages_.read(link.page, static_cast<std::uint8_t>(page.height - 1))) {
+        visit(*child, below);
+      }
+    }
+  }
+
+  /// Says whether the records from `key` on are heads. The keys must ascend.
+  void note(BytesView key, bool are_heads) {
+    if (are_heads == std::exchange(is_in_heads_, are_heads)) return;
+    if (are_heads) {
+      found_.heads.emplace_back(std::max(key, heads.from), Bytes());
+    } else {
+      found_.heads.back().second = std::min(key, *heads.to);
+    }
+  }
+
+  Pages& pages_;
+  bool reads_heads_;
+  bool is_in_heads_ = false;
+  FoundKeys found_;
+};
+
+FoundKeys find_redis_keys(Draft& draft) {
+  Pages& pages = draft.pages();
+  pages.count_changes();
+  if (is_small_register(pages.root())) draft.want(0, draft.size(), 0);
+  const bool reads_heads = can_read_heads(pages);
+  FoundKeys out = HeadSearch(pages, reads_heads).run();
+  if (!reads_heads) out.ranges = ElementRanges::without_heads(draft);
+  out.records = out.ranges.count_in(draft);
+  for (const auto& [from, to] : out.heads) out.records += draft.position(to) - draft.position(from);
   return out;
 }
 
@@ -188,14 +266,11 @@ FoundKeys find_redis_keys(Draft& draft) {
 class Sweep {
  public:
   Sweep(PageTree& tree, Pages& pages, std::size_t most_bytes)
-      : tree_(tree),
-        pages_(pages),
-        most_bytes_(most_bytes),
-        spent_bytes_(pages.held_bytes()),
-        reads_heads_(is_small_register(pages.root())) {}
+      : tree_(tree), pages_(pages), most_bytes_(most_bytes), spent_bytes_(pages.held_bytes()) {}
 
   Swept run() {
     pages_.allow_counts();
+    reads_heads_ = can_read_heads(pages_);
     const Page& root = pages_.root();
     for (const PageLink& link : root.links) {
       has_heads_ = has_heads_ || link.counts.redis_keys != 0;
@@ -297,7 +372,7 @@ class Sweep {
   Pages& pages_;
   std::size_t most_bytes_;
   std::size_t spent_bytes_;
-  bool reads_heads_;  // true if ranges_ comes from the heads that this sweep removes
+  bool reads_heads_ = false;  // true if ranges_ comes from the heads that this sweep removes
   ElementRanges ranges_;
   Target target_ = Target::heads;
   bool has_heads_ = false;
@@ -342,18 +417,21 @@ void remove_redis_keys(Draft& draft) {
 }
 
 bool is_redis_record(BytesView sort_key, BytesView value) {
-  return has_element_form(sort_key) || redis::head_in(sort_key, value).has_value();
+  return redis::has_element_form(sort_key) || redis::head_in(sort_key, value).has_value();
 }
 
 bool lies_in_redis_key(Draft& draft, BytesView sort_key) {
-  const auto element = redis::element_in(sort_key);
   // Imports write elements as plain records.
-  if (!element || redis::may_be_element_key(element->key)) return false;
+  if (!elements.has(sort_key) || redis::has_element_form(sort_key)) return false;
   const Page& root = draft.pages().root();
   const auto leads_to_heads = [](const PageLink& link) { return link.counts.redis_keys != 0; };
-  return (std::ranges::any_of(root.entries, is_redis_head) ||
-          std::ranges::any_of(root.links, leads_to_heads)) &&
-         holder_of(draft, element->object) == Holder::redis_key;
+  if (std::ranges::none_of(root.entries, is_redis_head) &&
+      std::ranges::none_of(root.links, leads_to_heads)) {
+    return false;
+  }
+  // New collections get the highest ids, so a record above a collection may end up between two.
+  const auto span = span_of_collections(draft);
+  return span && sort_key >= span->first;
 }
 
 void hide_flushed_keys(Register& contents, std::uint64_t flushes) {

@@ -28,8 +28,8 @@ void remove_redis_keys(Draft& draft);
 
 /// Returns true if a record is the head of a Redis key, or has the form of an element.
 [[nodiscard]] bool is_redis_record(BytesView sort_key, BytesView value);
-/// Returns true if a plain record with this sort key would lie among the elements of a Redis key.
-/// It would damage that key, and end with it.
+/// Returns true if a plain record with this sort key would lie among or behind the elements of
+/// Redis keys. It could damage such a key, or end with it.
 [[nodiscard]] bool lies_in_redis_key(Draft& draft, BytesView sort_key);
 
 /// Removes the flushed keys from a register without pages, for a reader that changes nothing.

@@ -86,8 +86,9 @@ Result<void> act(Draft& draft, const wire::Step& step) {
                           step.action == wire::Action::append;
   if (may_create && !entry && lies_in_redis_key(draft, step.sort_key)) {
     return fail(ErrorCode::invalid_argument,
-                "a Redis key with this hash tag keeps its elements under such sort keys; use "
-                "another first byte than \"o\", or another partition key");
+                "Redis keys with this hash tag keep their elements under such sort keys, and "
+                "FLUSHDB could erase this record; use another first byte than \"o\", or another "
+                "partition key");
   }
   const std::uint64_t expires_ms =
       entry ? entry->expires_ms : expiry(draft, draft.default_time_to_live_ms());

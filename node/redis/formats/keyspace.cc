@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/redis_limits.h"
 #include "node/registers/flush.h"
+#include "redis_formats/element_keys.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -21,10 +22,10 @@ BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
 }  // namespace
 
 std::uint64_t next_object(registers::Draft& draft) {
-  const std::size_t end = draft.position(Bytes(1, element_mark + 1));
+  const std::size_t end = draft.position(elements_to);
   if (end == 0) return 0;
-  const auto last = element_in(draft.at(end - 1).sort_key);
-  return last ? last->object + 1 : 0;
+  const BytesView last = draft.at(end - 1).sort_key;
+  return last < elements_from ? 0 : id_at(last) + 1;
 }
 
 Elements::Elements(registers::Draft& draft, BytesView key, Type type,

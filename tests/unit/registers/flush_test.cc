@@ -3,11 +3,13 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <vector>
 
 #include "base/hash.h"
 #include "node/registers/calls.h"
+#include "redis_formats/element_keys.h"
 #include "redis_formats/records.h"
 #include "tests/unit/registers/stored.h"
 
@@ -121,7 +123,9 @@ TEST_CASE_FIXTURE(Database, "a flush keeps plain records whose sort keys begin l
       page_bytes = 1000;
       flush.flushes = 0;
       std::vector<Bytes> plain = {"", order_key(1), order_key(1234), "o\2abc", "order"};
-      if (keys < 1000) plain.insert(plain.end(), {"kind", member(1, 2)});
+      plain.insert(plain.end(), {"k", "kind", "o\1", "o\2a"});
+      std::ranges::copy(keys_among_heads(20), std::back_inserter(plain));
+      if (keys < 1000) plain.push_back(member(1, 2));
       std::ranges::sort(plain);
       write(0, plain);
       round([keys](Draft& draft) {
@@ -145,6 +149,64 @@ TEST_CASE_FIXTURE(Database, "a flush keeps plain records whose sort keys begin l
   }
 }
 
+TEST_CASE_FIXTURE(Database, "a flush of a few large collections takes only their own elements") {
+  for (const bool is_atomic : {false, true}) {
+    root.clear();
+    page_bytes = 1000;
+    flush.flushes = 0;
+    const std::vector<Bytes> plain = {"kind", member(1, 0), member(1, 2), member(1, 4)};
+    write(0, plain);
+    round([](Draft& draft) {
+      draft.set_large_changes(true);
+      for (const std::uint64_t object : {1U, 3U}) {
+        draft.put(redis::head_key(std::to_string(object)),
+                  redis::collection_head(redis::Type::set, object), 0);
+        for (int i = 0; i < 1500; ++i) draft.put(member(i, object), "", 0);
+      }
+    });
+    if (is_atomic) round([](Draft& draft) { remove_redis_keys(draft); });
+    flush.flushes = is_atomic ? 0 : 1;
+    CHECK(sort_keys() == plain);
+  }
+}
+
+TEST_CASE_FIXTURE(Database, "a flush of many keys keeps any number of ids of plain records") {
+  std::vector<Bytes> plain;
+  for (std::uint64_t id = 0; id < 300; ++id) plain.push_back(redis::element_prefix(id) + "abc");
+  for (const bool is_atomic : {false, true}) {
+    root.clear();
+    page_bytes = 1000;
+    flush.flushes = 0;
+    write(0, plain);
+    const auto add_sets = [](Draft& draft, std::uint64_t from, std::uint64_t to) {
+      draft.set_large_changes(true);
+      for (std::uint64_t id = from; id < to; ++id) {
+        draft.put(redis::head_key(std::to_string(id)), redis::collection_head(redis::Type::set, id),
+                  0);
+        draft.put(member(1, id), "", 0);
+      }
+    };
+    round([&](Draft& draft) { add_sets(draft, 300, 1500); });
+    round([&](Draft& draft) {
+      if (!is_atomic) return;
+      add_sets(draft, 1500, 1600);  // as in a transaction that writes before its FLUSHDB
+      remove_redis_keys(draft);
+    });
+    flush.flushes = is_atomic ? 0 : 1;
+    CHECK(sort_keys() == plain);
+  }
+}
+
+TEST_CASE("each sort key among the elements lies in the range of one id") {
+  using namespace std::string_literals;
+  for (const Bytes& key : {order_key(7), "o\1"s, "o\1\0x"s, "o\1\5"s, "o\2a"s, "o\2\0\5x"s,
+                           "o\2\1"s, "o\2abc"s, "o\10"s, "o\10\377\377"s}) {
+    CAPTURE(key);
+    CHECK(redis::element_prefix(redis::id_at(key)) <= key);
+    CHECK(key < redis::element_prefix(redis::id_at(key) + 1));
+  }
+}
+
 TEST_CASE_FIXTURE(Database, "an atomic database can be flushed although a page is lost") {
   write(100, {"order"});
   (void)lose_leaf_of(member(99));
@@ -161,10 +223,18 @@ TEST_CASE_FIXTURE(Database, "a plain record cannot go among the elements of a Re
     round([](Draft& draft) {
       CHECK(lies_in_redis_key(draft, order_key(2)));
       CHECK(!lies_in_redis_key(draft, member(1000)));
-      CHECK(!lies_in_redis_key(draft, "o\2abc"));
+      CHECK(lies_in_redis_key(draft, "o\1"));
+      CHECK(lies_in_redis_key(draft, "o\2abc"));
       CHECK(!lies_in_redis_key(draft, "order"));
     });
   }
+  root.clear();
+  round([](Draft& draft) {
+    draft.put(redis::head_key("set"), redis::collection_head(redis::Type::set, 5), 0);
+    CHECK(!lies_in_redis_key(draft, "o\2abc"));
+    draft.put(member(1, 5), "", 0);
+    CHECK(!lies_in_redis_key(draft, order_key(2)));
+  });
 }
 
 TEST_CASE_FIXTURE(Database, "a flush reads few pages of a large register") {

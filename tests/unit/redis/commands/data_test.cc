@@ -8,6 +8,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/formats/glob.h"
+#include "node/redis/formats/keyspace.h"
 #include "redis_formats/dump/dumped.h"
 #include "redis_formats/dump/packed_lists.h"
 #include "tests/unit/redis/commands/session.h"
@@ -345,4 +346,15 @@ TEST_CASE("RESTORE refuses a small dump that unpacks to too much") {
   for (std::uint32_t i = 0; i < copies; ++i) writer.raw({"\xe0\xff\0", 3});
   seal_dump(dump, 10);
   CHECK(Session().run({"restore", "k", "0", dump}).contains("too large"));
+}
+
+TEST_CASE("a new collection gets a higher id than any record has") {
+  for (const BytesView plain : {"a", "o", "order", "o\2a", "o\2abc", "z"}) {
+    CAPTURE(plain);
+    registers::Draft draft(Register{}, {.key = "key"});
+    draft.put(element_prefix(3) + member_key("tea"), "", 0);
+    draft.put(plain, "plain", 0);
+    CHECK(next_object(draft) > 3);
+    if (plain.starts_with("o\2")) CHECK(element_prefix(next_object(draft)) > plain);
+  }
 }
