@@ -46,8 +46,10 @@ struct ApplyCall {
 /// A request for one page of a scan. All records of a page are in one partition.
 struct ScanCall {
   Range range;
-  PartitionId partition;  // the partition to scan, if the range has no partition key
-  Bytes cursor;           // the scan cursor returned by the node
+  PartitionId partition;           // the partition to scan, if the range has no partition key
+  Bytes cursor;                    // the scan cursor returned by the node
+  std::uint64_t cursor_order = 0;  // ScanPlace::order of the caller's cursor
+  std::uint64_t order = 0;         // the same for the bucket that the last attempt has asked
   ScanOptions options;
   Callback<ScanPage> done;
 };

@@ -179,6 +179,7 @@ void ClientCore::scan(Range range, const Cursor& cursor, const ScanOptions& opti
     } else {
       call.partition = place->partition;
       call.cursor = std::move(place->cursor);
+      call.cursor_order = place->order;
     }
   }
   start(std::move(call), options.deadline, place ? Result<void>() : std::unexpected(place.error()));
@@ -512,7 +513,9 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
     finish(*call, unknown_bucket(bucket_of(call->request), epoch));
     return std::nullopt;
   }
-  if (auto suits = check_bucket(call->request, *bucket); !suits) {
+  auto suits = check_bucket(call->request, *bucket);
+  if (suits) suits = bind_scan(call->request, epoch, *bucket);
+  if (!suits) {
     finish(*call, std::move(suits.error()));
     return std::nullopt;
   }

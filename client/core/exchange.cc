@@ -7,12 +7,14 @@
 #include "base/codec.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"
+#include "base/wire/key_order.h"
 #include "base/wire/merging.h"
 
 namespace coterie::client {
 namespace {
 
 constexpr std::uint8_t cursor_version = 1;
+constexpr std::uint8_t ordered_cursor_version = 2;
 
 template <class... F>
 struct Visitor : F... {
@@ -264,7 +266,7 @@ Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t part
                             .siblings = own(entry.siblings)});
   }
   const bool is_one_partition = !scan.range.partition_key.empty() || scan.range.partition;
-  ScanPlace next{.partition = scan.partition, .cursor = Bytes(reply->cursor)};
+  ScanPlace next{.partition = scan.partition, .cursor = Bytes(reply->cursor), .order = scan.order};
   if (reply->cursor.empty()) {
     ++next.partition.value;
     page.is_last = is_one_partition || next.partition.value >= partitions;
@@ -409,6 +411,14 @@ Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
               "the bucket \"" + bucket.name +
                   "\" does not merge; counters, sets and maps need one "
                   "from `cluster-admin bucket create NAME --resolver merge`");
+}
+
+Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket& bucket) {
+  auto* scan = std::get_if<ScanCall>(&request);
+  if (scan == nullptr || !scan->range.partition_key.empty()) return {};
+  scan->order = wire::key_order(epoch, bucket.id);
+  if (scan->cursor_order == 0 || scan->cursor_order == scan->order) return {};
+  return std::unexpected(wire::cursor_of_another_order());
 }
 
 Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope,
@@ -572,8 +582,9 @@ void fail_with(Call::Request request, Error error) {
 Cursor encode_place(const ScanPlace& place) {
   Cursor cursor;
   ByteWriter out(cursor.bytes);
-  out.u8(cursor_version);
+  out.u8(place.order == 0 ? cursor_version : ordered_cursor_version);
   out.u32(place.partition.value);
+  if (place.order != 0) out.u64(place.order);
   out.raw(place.cursor);
   return cursor;
 }
@@ -583,8 +594,9 @@ Result<ScanPlace> decode_place(const Cursor& cursor) {
   ByteReader in(cursor.bytes);
   const std::uint8_t version = in.u8();
   ScanPlace place{.partition = PartitionId{in.u32()}, .cursor = {}};
+  if (version == ordered_cursor_version) place.order = in.u64();
   place.cursor = Bytes(in.raw(in.left()));
-  const bool is_good = in.ok() && version == cursor_version &&
+  const bool is_good = in.ok() && (version == cursor_version || place.order != 0) &&
                        place.cursor.size() <= limits::cursor_bytes &&
                        place.partition.value < limits::partitions_most;
   if (!is_good)

@@ -31,6 +31,9 @@ void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 /// Refuses a change for a bucket that does not merge. A node of an older release would store the
 /// encoded change as a value.
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
+/// Notes the order of the bucket in a scan. Refuses a cursor that belongs to another order.
+[[nodiscard]] Result<void> bind_scan(Call::Request& request, const Epoch& epoch,
+                                     const Bucket& bucket);
 /// The fields of wire::Put that differ between its attempts.
 struct PutAttempt {
   std::uint64_t not_after_ms = 0;
@@ -76,10 +79,13 @@ void fail_with(Call::Request request, Error error);
 [[nodiscard]] Write resolve_siblings(Key key, GetResult& read, const Resolver& resolver);
 
 /// The position at which a scan continues. A client's Cursor encodes it as: u8 version, u32
-/// partition, the server's cursor.
+/// partition, since version 2 the order as u64, and the server's cursor.
 struct ScanPlace {
   PartitionId partition;
   Bytes cursor;
+  /// Identifies the order of the bucket's partition keys, which a restore changes. It is 0 in the
+  /// scan of one partition key, and in cursors of version 1.
+  std::uint64_t order = 0;
 };
 [[nodiscard]] Cursor encode_place(const ScanPlace& place);
 /// Decodes a scan cursor into a position. Error: `invalid_argument` if the cursor is not one that a

@@ -10,7 +10,9 @@ import subprocess
 import threading
 import time
 import unittest
+import urllib.error
 import urllib.request
+from typing import Any
 
 import redis
 
@@ -272,6 +274,49 @@ class Backups(unittest.TestCase):
             for i in range(200):
                 self.assertEqual(client.hgetall(f"hash{i}"), {"field": str(i)})
             self.assertGreater(client.ttl("hash7"), 0)
+
+    def test_a_cursor_from_before_a_restore_skips_no_key(self) -> None:
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            address = f"127.0.0.1:{free_ports(1)[0]}"
+            with open(cluster.peers[0].config, "a", encoding="utf-8") as file:
+                file.write(f'[http]\nlisten = "{address}"\n')
+            cluster.start()
+            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+            def page(bucket: str, cursor: str = "") -> dict[str, Any]:
+                query = "limit=7" + (f"&cursor={cursor}" if cursor else "")
+                url = f"http://{address}/v1/buckets/{bucket}/keys?{query}"
+                with direct.open(url, timeout=PATIENCE) as answer:
+                    return json.load(answer)
+
+            def scan(database: int, cursor: int) -> list[str]:
+                client, found = connect(cluster, database), []
+                while True:
+                    cursor, keys = client.scan(cursor, count=7)
+                    found += keys
+                    if cursor == 0:
+                        return sorted(found)
+
+            names = sorted(f"key{i}" for i in range(60))
+            databases = {0: "redis", EVENTUAL: "redis-eventual"}
+            cursors = {}
+            for database, bucket in databases.items():
+                client = connect(cluster, database)
+                client.mset(dict.fromkeys(names, "v"))
+                cursors[database] = client.scan(0, count=30)[0], page(bucket)["cursor"]
+            admin(cluster, "backup", cluster.path("backups"))
+            admin(cluster, "restore", cluster.path("backups"), "--replace")
+            for database, bucket in databases.items():
+                self.assertEqual(scan(database, cursors[database][0]), names)
+                self.assertEqual(scan(database, 0), names)
+                with self.assertRaises(urllib.error.HTTPError) as refused:
+                    page(bucket, cursors[database][1])
+                with refused.exception as error:
+                    self.assertEqual((error.code, b"restored" in error.read()), (400, True))
+                pages = [page(bucket)]
+                while pages[-1]["cursor"]:
+                    pages.append(page(bucket, pages[-1]["cursor"]))
+                self.assertEqual(sum(len(each["records"]) for each in pages), len(names))
 
     def test_a_backup_reads_enough_owners_after_the_highest_r_was_lowered(self):
         extra = BUCKETS + '[[bucket]]\nname = "strict"\nr = 3\nw = 3\n'

@@ -129,6 +129,9 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     } else {
       continue;
     }
+    const bool is_at_cursor = sight.stretch == task_.search.cursor >> register_cursor_bits;
+    outcome_.has_met_cursor = outcome_.has_met_cursor || is_at_cursor;
+    if (is_at_cursor && task_.is_tagged && sight.kind == Sight::Kind::key) continue;
     ahead_.push_back(std::move(sight));
   }
   page_cursor_.reset();

@@ -17,11 +17,18 @@ namespace coterie::redis {
 /// The ring is divided into *stretches*: ranges of tokens that have the same upper 32 bits. A
 /// cursor's high bits select a stretch, and its low bits a position within the registers of that
 /// stretch. The whole cursor has 53 bits, so that it fits into a JavaScript number.
+///
+/// A restore gives all keys other tokens. So a cursor between two stretches names the earlier one,
+/// and has the database's *tag* as its position. Any other position lies within a register.
 inline constexpr unsigned stretch_bits = 32;
 inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
 
 [[nodiscard]] constexpr Token token_of_cursor(std::uint64_t cursor) {
   return Token{cursor >> register_cursor_bits << (64 - stretch_bits)};
+}
+
+[[nodiscard]] constexpr std::uint64_t position_of_cursor(std::uint64_t cursor) {
+  return cursor % (std::uint64_t{1} << register_cursor_bits);
 }
 
 /// Visits the keys of a Redis database in one partition. A database with the layout
@@ -41,6 +48,9 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     KeySearch search = {};
     /// Only for Purpose::erase: in an eventual database, keys that were written later stay.
     std::uint64_t written_until_ms = 0;
+    /// True if the cursor has the tag. Its own stretch is then done, unless it has a large
+    /// register.
+    bool is_tagged = false;
     /// The walk ends when it has found more than this.
     std::size_t most_keys = limits::redis_keys;
     std::size_t most_bytes = limits::redis_keys_bytes;
@@ -53,8 +63,9 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     /// The number of keys visited, whether or not they match the search. For SCAN (Purpose::page),
     /// it is only an estimate of the work done.
     std::size_t seen = 0;
-    std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
-    Bytes failure;           ///< the error that ended the walk, in RESP; empty on success
+    std::uint64_t next = 0;       ///< the cursor at which SCAN continues; 0 at the partition's end
+    Bytes failure;                ///< the error that ended the walk, in RESP; empty on success
+    bool has_met_cursor = false;  ///< true if the cursor's own stretch has keys
 
     [[nodiscard]] bool is_too_large(const Task& task) const;
   };

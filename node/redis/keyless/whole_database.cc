@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/redis_limits.h"
+#include "base/wire/key_order.h"
 
 namespace coterie::redis {
 namespace {
@@ -16,6 +17,29 @@ Bytes refusal_of_list(const PartitionWalk::Task& task) {
   return error_reply("ERR there are too many keys for one answer, which may have " +
                      std::to_string(task.most_keys) + " keys or " +
                      std::to_string(task.most_bytes) + " bytes; use SCAN");
+}
+
+constexpr std::uint64_t cursors_a_stretch = std::uint64_t{1} << register_cursor_bits;
+
+/// Returns the tag of a database's cursors (partition_walk.h). It is never 0.
+std::uint64_t cursor_tag(const Epoch& epoch, const Database& database) {
+  return 1 + wire::key_order(epoch, database.bucket) % (cursors_a_stretch - 1);
+}
+
+/// Returns the cursor that a client gets for going on at `next`.
+std::uint64_t tagged_cursor(std::uint64_t next, const PartitionWalk::Task& task,
+                            const Epoch& epoch) {
+  if (next == 0 || position_of_cursor(next) != 0 || task.database.is_atomic) return next;
+  const std::uint64_t tagged = next - cursors_a_stretch + cursor_tag(epoch, task.database);
+  return tagged > task.search.cursor ? tagged : next;
+}
+
+/// Returns true if the cursor has neither the database's tag nor a register to go on in. It may
+/// then be from before a restore. `first` is the outcome of the cursor's own partition.
+bool is_lost_cursor(const PartitionWalk::Task& task, const PartitionWalk::Outcome& first) {
+  return task.purpose == PartitionWalk::Purpose::page && !task.database.is_atomic &&
+         position_of_cursor(task.search.cursor) != 0 && !task.is_tagged && first.failure.empty() &&
+         !first.has_met_cursor;
 }
 
 }  // namespace
@@ -88,6 +112,8 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
     if (!search) return std::unexpected(Bytes(search.error()));
     if (search->cursor >> cursor_bits != 0) return std::unexpected("ERR invalid cursor");
     task.search = *std::move(search);
+    task.is_tagged =
+        position_of_cursor(task.search.cursor) == cursor_tag(*context_.view().epoch, *selected);
     return std::vector{task};
   }
   task.search.count = limits::scan_page_records;
@@ -137,6 +163,13 @@ void WholeDatabase::start_walks(Tour& tour) {
 void WholeDatabase::on_walks_ended(Tour& tour) {
   const Task& task = tour.tasks.back();
   PartitionWalk::Outcome& sum = tour.sum;
+  const bool is_first =
+      tour.partition == context_.view().epoch->partition(token_of_cursor(task.search.cursor)).value;
+  if (is_first && is_lost_cursor(task, tour.walks.front()->outcome())) {
+    // SCAN may return a key twice, but must not miss one.
+    tour.tasks.back().search.cursor = 0;
+    return begin_task(tour);
+  }
   for (const auto& walk : tour.walks) {
     PartitionWalk::Outcome& part = walk->outcome();
     if (!part.failure.empty()) return finish(tour, part.failure);
@@ -186,7 +219,8 @@ void WholeDatabase::end_task(Tour& tour) {
     reply.integer(static_cast<std::int64_t>(tour.sum.seen));
   } else {
     reply.array(2);
-    reply.bulk(std::to_string(tour.sum.next));
+    reply.bulk(
+        std::to_string(tagged_cursor(tour.sum.next, tour.tasks.back(), *context_.view().epoch)));
     reply.array(found.size());
     for (const Bytes& key : found) reply.bulk(key);
   }

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/codec.h"
+#include "base/wire/key_order.h"
 #include "node/rest/exchange.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
@@ -11,6 +13,41 @@
 
 namespace coterie::rest {
 namespace {
+
+/// The cursor of a whole bucket holds this mark and the bucket's wire::key_order(). They lie where
+/// nodes of earlier releases accept them: a linearizable bucket defers them like a partition key
+/// without records, and other buckets have no use for `next_sort_key`.
+constexpr BytesView order_mark = "\xff\xfeorder:";
+
+Bytes marked_order(const Exchange& exchange) {
+  Bytes out(order_mark);
+  ByteWriter(out).u64(wire::key_order(exchange.epoch(), exchange.bucket().id));
+  return out;
+}
+
+RangePlace with_order(RangePlace place, Exchange& exchange) {
+  if (!exchange.parameters().key.empty()) return place;
+  if (!exchange.bucket().is_linearizable()) {
+    place.next_sort_key = marked_order(exchange);
+  } else if (place.deferred.size() < limits::rest_deferred_keys) {
+    place.deferred.push_back(marked_order(exchange));
+  }
+  return place;
+}
+
+/// Removes the order from a cursor's place, if it has one. Refuses another order than the bucket's.
+Result<RangePlace> without_order(RangePlace place, Exchange& exchange) {
+  if (!exchange.parameters().key.empty()) return place;
+  Bytes order;
+  if (place.deferred.empty()) {
+    order = std::exchange(place.next_sort_key, {});
+  } else if (place.deferred.back().starts_with(order_mark)) {
+    order = std::move(place.deferred.back());
+    place.deferred.pop_back();
+  }
+  if (order.empty() || order == marked_order(exchange)) return place;
+  return std::unexpected(wire::cursor_of_another_order());
+}
 
 /// Fills one page. A scan covers only one partition, so a page may take many scans.
 class RangeJob final : public Job {
@@ -40,7 +77,8 @@ class RangeJob final : public Job {
 
   void answer() {
     json_.close(']').key("cursor");
-    is_at_end() ? json_.raw("null") : json_.text(cursor_text(encode(place_)));
+    is_at_end() ? json_.raw("null")
+                : json_.text(cursor_text(encode(with_order(place_, exchange_))));
     json_.close('}');
     exchange_.respond(std::move(body_));
   }
@@ -81,8 +119,9 @@ class RangeJob final : public Job {
     const auto deferred = std::ranges::count_if(
         reply.entries, [this](const auto& entry) { return is_deferred(entry); });
     // A scan counts the partition keys of a linearizable bucket, and each may have many records.
-    const bool is_too_much =
-        std::cmp_greater(deferred, limits::rest_deferred_keys) || reply.entries.size() > room();
+    // The cursor keeps one place among the deferred keys for the order.
+    const bool is_too_much = std::cmp_greater_equal(deferred, limits::rest_deferred_keys) ||
+                             reply.entries.size() > room();
     if (is_too_much && records > 1) return scan(std::max(records / 4, 1U));
     for (const wire::ScanEntry& entry : reply.entries) {
       if (is_too_much || is_deferred(entry)) {
@@ -143,7 +182,9 @@ class RangeJob final : public Job {
   JsonWriter json_{body_};
 };
 
-Result<RangePlace> place_of(const Parameters& asked, const Bucket& bucket) {
+Result<RangePlace> place_of(Exchange& exchange) {
+  const Parameters& asked = exchange.parameters();
+  const Bucket& bucket = exchange.bucket();
   const bool has_key = !asked.key.empty();
   if (!has_key && (!asked.from.empty() || !asked.to.empty()))
     return invalid("the parameters from and to need the parameter key");
@@ -158,6 +199,7 @@ Result<RangePlace> place_of(const Parameters& asked, const Bucket& bucket) {
   }
   if (asked.cursor.empty()) return first;
   auto place = decode_range_place(asked.cursor);
+  if (place) place = without_order(*std::move(place), exchange);
   if (!place) return place;
   // The user's rights were checked for the parameters, so a cursor must not lead to other keys.
   const bool is_foreign =
@@ -174,7 +216,7 @@ Result<RangePlace> place_of(const Parameters& asked, const Bucket& bucket) {
 
 void read_range(Exchange& exchange) {
   if (!exchange.may(accounts::Role::read, exchange.parameters().key)) return;
-  auto place = place_of(exchange.parameters(), exchange.bucket());
+  auto place = place_of(exchange);
   if (exchange.accepts(place))
     exchange.run(std::make_unique<RangeJob>(exchange, *std::move(place)));
 }

@@ -272,6 +272,28 @@ TEST_CASE("what is no cursor, or not of this scan, is refused") {
   CHECK(bench.cluster.requests.empty());
 }
 
+TEST_CASE("a cursor from before a restore is refused, unless it names no order") {
+  for (const BytesView within_partition : {"more", ""}) {
+    Bench bench;
+    bench.cluster.answer = [within_partition](const Request&) {
+      return Answer::of(wire::ScanReply{.cursor = within_partition});
+    };
+    const client::Cursor cursor = bench.scan({.bucket = "words"}).value().next;
+    CHECK(bench.scan({.bucket = "words"}, cursor));
+    EpochContents contents = bench.cluster.epoch->contents();
+    ++contents.number.number;
+    contents.buckets[0].id = BucketId{9};
+    bench.cluster.epoch = std::make_shared<const Epoch>(Epoch::make(contents).value());
+    bench.time.pass(2s);
+    const auto refused = bench.scan({.bucket = "words"}, cursor);
+    REQUIRE(!refused);
+    CHECK(refused.error().code == ErrorCode::invalid_argument);
+    CHECK(bench.scan({.bucket = "words"}, bench.scan({.bucket = "words"}).value().next));
+    CHECK(bench.scan({.bucket = "words"}, {Bytes("\1\4\0\0\0", 5)}));  // version 1
+    CHECK(bench.cluster.requests.back().scan().partition == PartitionId{4});
+  }
+}
+
 TEST_CASE("idle is when no call is in progress") {
   Bench bench;
   bool is_idle = false;
