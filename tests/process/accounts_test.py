@@ -201,6 +201,8 @@ class OneNode(Checks):
         words[words.index("redis")] = "redis-atomic"
         done = subprocess.run(words, env=account("second"), capture_output=True, check=True)
         self.assertRegex(done.stderr, b"cannot export a snapshot: .*admin")
+        self.assertRegex(done.stderr.splitlines()[-1],
+                         b"warning: the file is not of one moment.*role admin.*--no-snapshot")
 
     def test_an_import_keeps_to_a_prefix_and_a_bucket(self):
         root, words = self.cluster.redis("root"), ["--bucket", "redis", *self.cluster.seeds()]

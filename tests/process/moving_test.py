@@ -549,6 +549,7 @@ class Detours(WithRedis):
             self.relay.hook = lambda sent: answer + b"*0\r\n" if b"layout" in sent else None
             file, err = self.ends(code, *EXPORT)
             self.assertRegex(err, f"{NO_SNAPSHOT}: .*{reason}")
+            self.assertIn("warning: the file is not of one moment", err.splitlines()[-1])
             self.same(ours, self.client(self.loaded(file), ATOMIC))
 
         export(b"-ERR trouble\r\n", FAILED, "trouble")

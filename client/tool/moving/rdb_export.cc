@@ -158,6 +158,17 @@ Result<void> export_snapshot(const Arguments& arguments, client::Client& client,
   return {};
 }
 
+std::string torn_file_warning(ErrorCode reason) {
+  std::string cause = "the snapshot has failed. Repeat the command, perhaps with --max-pause 2s";
+  if (reason == ErrorCode::forbidden) {
+    cause = "a snapshot pauses all clients, and so needs the role admin. Export as such a user";
+  } else if (reason == ErrorCode::unsupported_version) {
+    cause = "a node's release has no snapshots. Upgrade all nodes";
+  }
+  return "warning: the file is not of one moment, and may have only a part of a transaction: " +
+         cause + ", or stop the writers and add --no-snapshot";
+}
+
 }  // namespace
 
 Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
@@ -190,6 +201,7 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
   const ErrorCode reason = copied.error().code;
   const bool is_expected =
       reason == ErrorCode::unsupported_version || reason == ErrorCode::forbidden;
+  if (exit == Exit::success) tell(torn_file_warning(reason));
   return exit == Exit::success && !is_expected ? Exit::failed : exit;
 }
 
