@@ -336,10 +336,12 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   } else if (!answer && executed(answer.error().code) == Executed::no && was_held_up(lane)) {
     lane.most = 1;
   } else if (answer || answer.error().code != ErrorCode::too_large || !split_first(lane)) {
-    const Bytes error =
-        error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
-    if (!lacks_room && (is_outage(error) || (!answer && retryable(answer.error().code))))
-      give_up(lane);
+    const Error cause =
+        answer ? Error{.message = "the owner's answer is malformed"} : answer.error();
+    const bool is_at_owners = executed(cause.code) == Executed::unknown || retryable(cause.code) ||
+                              cause.code == ErrorCode::expired;
+    if (is_at_owners && !lacks_room) give_up(lane);
+    const Bytes error = error_reply(cause);
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }
