@@ -84,6 +84,31 @@ Address address_in(const Envelope& exchange) {
 constexpr std::uint64_t strangers_told = 10;
 constexpr auto double_pause = std::chrono::seconds(1);
 
+/// Pings over UDP get this long to bring an agreed time, before they are sent over TCP, too.
+constexpr Duration stream_ping_interval = std::chrono::milliseconds(500);
+constexpr std::size_t stream_pings_most = 8;
+
+/// Makes a packet without rumours, so that it changes no member's state.
+Bytes bare_packet(const Core& core, const Header& header, const std::vector<Message>& messages) {
+  EnvelopeWriter packet(EnvelopeKind::packet, header, core.seal, limits::gossip_packet_bytes);
+  for (const Message& message : messages) packet.add(encode_message(message));
+  return packet.finish();
+}
+
+struct BarePacket {
+  NodeId sender;
+  std::vector<Message> messages;  // never empty
+};
+
+std::optional<BarePacket> open_bare_packet(const Core& core, BytesView bytes) {
+  if (bytes.size() > limits::gossip_packet_bytes) return std::nullopt;
+  const auto envelope = open_envelope(bytes, core.cluster, core.seal);
+  if (!envelope || envelope->kind != EnvelopeKind::packet) return std::nullopt;
+  auto messages = decode_messages(envelope->body);
+  if (!messages || messages->empty()) return std::nullopt;
+  return BarePacket{.sender = envelope->header.sender, .messages = *std::move(messages)};
+}
+
 }  // namespace
 
 Gossip::Parts::Parts(Instant now, Options options, const PacketSeal& seal, Random seeded)
@@ -270,6 +295,51 @@ std::uint32_t Gossip::local_health_multiplier() const {
 
 void Gossip::set_agreed_time(std::optional<Duration> base) {
   parts_->core.agreed_time = base;
+}
+
+std::vector<OutExchange> Gossip::stream_pings(Instant now) {
+  Core& core = parts_->core;
+  auto& next = parts_->next_stream_pings;
+  if (core.agreed_time || core.leaving || core.table.living() < 2) {
+    next.reset();
+    return {};
+  }
+  if (!next) next = now + stream_ping_interval;
+  if (now < *next) return {};
+  next = now + stream_ping_interval;
+  const auto is_other = [&core](const Member& member) {
+    return is_living(member) && member.id != core.self_id;
+  };
+  std::vector<OutExchange> out;
+  for (const Member* member : core.table.pick(core.random, stream_pings_most, is_other)) {
+    const Ping ping{.sequence = static_cast<std::uint32_t>(core.random.next()),
+                    .target = member->id};
+    core.clocks.asked(now, ping.sequence, member->id);
+    out.push_back(
+        {.to = member->address, .request = bare_packet(core, parts_->sender.header(), {ping})});
+  }
+  return out;
+}
+
+std::optional<Bytes> Gossip::on_stream_ping(Instant now, WallTime wall, BytesView bytes) {
+  const Core& core = parts_->core;
+  const auto packet = open_bare_packet(core, bytes);
+  const auto* ping = packet ? std::get_if<Ping>(&packet->messages.front()) : nullptr;
+  if (ping == nullptr) return std::nullopt;
+  // The asker ignores the answer if it has meant another node.
+  std::vector<Message> times = {
+      ClockShown{.sequence = ping->sequence, .wall_ms = since_1970(wall)}};
+  if (core.agreed_time) times.emplace_back(agreed_at(now, *core.agreed_time));
+  return bare_packet(core, parts_->sender.header(), times);
+}
+
+void Gossip::on_stream_clock(Instant now, BytesView bytes) {
+  Core& core = parts_->core;
+  const auto packet = open_bare_packet(core, bytes);
+  const auto* shown = packet ? std::get_if<ClockShown>(&packet->messages.front()) : nullptr;
+  if (shown == nullptr) return;
+  core.clocks.heard(now, shown->sequence, packet->sender, shown->wall_ms,
+                    agreed_ms_in(packet->messages));
 }
 
 const PeerClocks& Gossip::clocks() const {

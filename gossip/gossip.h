@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/address.h"
@@ -105,6 +106,13 @@ class Gossip {
   /// Makes the answers to pings name the time on which most clocks have agreed. `base` is its
   /// offset from the monotonic clock.
   void set_agreed_time(std::optional<Duration> base);
+  /// Returns pings to send over TCP, if this node has known live members but no agreed time for a
+  /// while. A firewall may block UDP. Call this regularly, and pass the replies to
+  /// on_stream_clock().
+  [[nodiscard]] std::vector<OutExchange> stream_pings(Instant now);
+  /// Answers such a ping with this node's time. Returns nullopt if `bytes` is anything else.
+  [[nodiscard]] std::optional<Bytes> on_stream_ping(Instant now, WallTime wall, BytesView bytes);
+  void on_stream_clock(Instant now, BytesView bytes);
   /// Returns what this node knows about the wall clocks of other nodes.
   [[nodiscard]] const PeerClocks& clocks() const;
   [[nodiscard]] const Counters& counters() const;

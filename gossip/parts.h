@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <vector>
 
 #include "base/address.h"
@@ -57,6 +58,8 @@ struct Gossip::Parts {
   Instant promised = Instant::max();
   /// Until this time, packets from another process with this node's id are not reported again.
   Instant double_again;
+  /// Unset while this node knows an agreed time, or no other live member.
+  std::optional<Instant> next_stream_pings;
 };
 
 }  // namespace coterie::gossip

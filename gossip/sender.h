@@ -31,9 +31,9 @@ class Sender {
   /// Returns a message with all known members, ready for sending. This node's own entry comes
   /// first.
   [[nodiscard]] Bytes table(Instant now, EnvelopeKind kind);
+  [[nodiscard]] Header header() const;
 
  private:
-  [[nodiscard]] Header header() const;
   void post(const Address& to, EnvelopeWriter& packet, Outbox& out);
 
   Core& core_;

@@ -18,8 +18,6 @@ constexpr SealedFile clock_file{.name = "the file `clock` in the data directory"
 constexpr Duration clock_keep_interval = std::chrono::seconds(5);
 /// A much later time would overflow when it is converted to nanoseconds.
 constexpr std::uint64_t kept_time_most_ms = 8'000'000'000'000;
-/// The time in which a live member should have answered a ping.
-constexpr Duration clock_reading_timeout = std::chrono::seconds(3);
 
 /// Drops the clock readings of nodes that are not members, because a removed node's clock might no
 /// longer be synchronized. If there is no epoch yet, returns all readings.
@@ -63,29 +61,8 @@ bool ClockWatch::judge() {
         cluster_clock_.judge(now, seams_.clock.wall_now(),
                              of_members(clocks.all_readings(now), epochs_.newest().get()), voting);
   }
-  if (cluster_clock_.trust() == ClockTrust::unverified && lacks_answers(now)) {
-    cluster_clock_.give_up_check();
-    has_changed = true;
-  }
   keep(now);
   return has_changed;
-}
-
-/// Returns true if another member has been alive for a while without answering a ping. A firewall
-/// that blocks UDP does that, and the node must serve nevertheless.
-bool ClockWatch::lacks_answers(Instant now) {
-  const auto& epoch = epochs_.newest();
-  const auto is_other_alive = [this](const Member& member) {
-    const auto* known = gossip_.find(member.id);
-    return member.id != gossip_.self().id && known != nullptr &&
-           known->state == gossip::MemberState::alive;
-  };
-  if (epoch == nullptr || std::ranges::none_of(epoch->members(), is_other_alive)) {
-    unread_since_.reset();
-    return false;
-  }
-  if (!unread_since_) unread_since_ = now;
-  return now - *unread_since_ >= clock_reading_timeout;
 }
 
 void ClockWatch::keep(Instant now) {

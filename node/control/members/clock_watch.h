@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 
 #include "base/clock_bounds.h"
 #include "base/env/clock.h"
@@ -42,7 +41,6 @@ class ClockWatch {
 
  private:
   [[nodiscard]] std::size_t voting_clocks() const;
-  [[nodiscard]] bool lacks_answers(Instant now);
   void keep(Instant now);
 
   Seams seams_;
@@ -54,8 +52,7 @@ class ClockWatch {
   std::uint64_t judged_ = 0;
   std::size_t judged_clocks_ = 0;  // voting_clocks() at that time
   Instant started_;
-  std::optional<Instant> unread_since_;  // since when a member is alive, but no clock was read
-  Instant next_keep_ = Instant::min();   // Instant::max() while the file is being written
+  Instant next_keep_ = Instant::min();  // Instant::max() while the file is being written
 };
 
 }  // namespace coterie

@@ -107,10 +107,6 @@ bool ClusterClock::judge(Instant now, WallTime wall, const ClockReadings& peers,
   return !agreed_ && follow(reached_by_most(own, peers, members, passed_), ClockTrust::provisional);
 }
 
-void ClusterClock::give_up_check() {
-  if (trust_ == ClockTrust::unverified) trust_ = ClockTrust::provisional;
-}
-
 bool ClusterClock::follow(const ClockBounds& time, ClockTrust trust) {
   const ClockBounds fresh{.least = time.least - limits::max_clock_skew,
                           .most = time.most + limits::max_clock_skew};

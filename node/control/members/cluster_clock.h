@@ -49,8 +49,6 @@ class ClusterClock {
   /// has changed, or if bounds() has moved by at least limits::clock_step.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers,
              std::size_t members = 0);
-  /// Ends ClockTrust::unverified without a reading. Call this if none can be expected.
-  void give_up_check();
 
   /// Returns the range within which the wall clock counts as correct, or nullopt if there is
   /// nothing to compare it with.

@@ -79,6 +79,7 @@ void GossipDriver::wake_at(Instant when) {
   const Duration after = std::max(Duration{0}, when - seams_.clock.now());
   timer_ = seams_.timers.start(after, [this] {
     gossip_.on_timer(seams_.clock.now(), outbox_);
+    for (const auto& ping : gossip_.stream_pings(seams_.clock.now())) read_clock(ping);
     perform();
   });
 }
@@ -101,8 +102,27 @@ void GossipDriver::exchange(const gossip::OutExchange& exchange) {
   });
 }
 
+void GossipDriver::read_clock(const gossip::OutExchange& ping) {
+  const auto make = [&ping](std::uint64_t id) {
+    return wire::encode(wire::PushPull{.state = ping.request}, wire::Kind::push_pull,
+                        {.request_id = id});
+  };
+  seams_.calls.call(ping.to, make, exchange_timeout, [this](auto reply) {
+    if (!reply) return;  // nodes of version 0.3 and older refuse the ping
+    const auto body = wire::decode<wire::PushPull>(reply->body);
+    if (body) gossip_.on_stream_clock(seams_.clock.now(), body->state);
+    seams_.on_step(false);
+  });
+}
+
 Result<Bytes> GossipDriver::answer(BytesView body, const wire::Envelope& envelope) {
   const auto message = wire::decode<wire::PushPull>(body);
+  const auto time =
+      message ? gossip_.on_stream_ping(seams_.clock.now(), seams_.clock.wall_now(), message->state)
+              : std::nullopt;
+  if (time) {
+    return wire::encode(wire::PushPull{.state = *time}, wire::Kind::push_pull_reply, envelope);
+  }
   const auto state = message
                          ? gossip_.on_stream_request(seams_.clock.now(), message->state, outbox_)
                          : Result<Bytes>(std::unexpected(message.error()));

@@ -55,7 +55,7 @@ class GossipDriver {
   /// or after one second at the latest.
   void leave(std::function<void()> done);
   void on_datagram(const Address& from, BytesView packet);
-  /// Replies to a peer's request to exchange member tables.
+  /// Replies to a peer's request to exchange member tables, or to its ping over TCP.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope);
 
   /// Switches between the usual times and those of gossip::for_wide_area().
@@ -89,6 +89,7 @@ class GossipDriver {
   void take_plain(const Address& from, BytesView packet);
   void on_other_key(std::uint32_t sender);
   void exchange(const gossip::OutExchange& exchange);
+  void read_clock(const gossip::OutExchange& ping);
   void take(const gossip::Event& event);
   void wake_at(Instant when);
 

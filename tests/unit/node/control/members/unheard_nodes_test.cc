@@ -36,6 +36,23 @@ RingWorld::Node& copy_of(RingWorld& ring, const RingWorld::Node& original) {
 
 }  // namespace
 
+TEST_CASE("a node whose UDP is blocked since its start reads the other clocks over TCP") {
+  for (const Duration wrong_by : {1h, -1h}) {
+    RingWorld ring;
+    ring.at(2).crash();
+    auto& blocked = ring.at(3);
+    blocked.crash();
+    ring.world.faults(blocked.index).wall_skew = wrong_by;
+    ring.world.link(blocked.index, ring.at(1).index).loss = 1;
+    ring.world.link(ring.at(1).index, blocked.index).loss = 1;
+    blocked.start();
+    ring.run_for(limits::clock_patience);
+    CHECK(blocked.control().gossip_counters().packets_in == 0);
+    CHECK(blocked.control().view()->clock_trust == ClockTrust::agreed);
+    CHECK(std::chrono::abs(blocked.control().clock_status().clamped_by - wrong_by) < 1s);
+  }
+}
+
 TEST_CASE("a member that comes back with another gossip_key is named on both sides") {
   RingWorld ring;
   auto& odd = ring.at(3);
