@@ -63,7 +63,8 @@ Record::Siblings surviving(const Record& a, const Record& b) {
       if (!has_overwritten(a, *right)) out.push_back(*right);
       ++right;
     } else {
-      out.push_back(*left);
+      // One copy may have dropped the bytes of the value, because it has expired by its clock.
+      out.push_back(left->is_delete && !right->is_delete ? *right : *left);
       ++left;
       ++right;
     }

@@ -31,6 +31,18 @@ VersionVector seen(VersionVector::Entries entries) {
 
 }  // namespace
 
+TEST_CASE("a merge takes a value's bytes from the copy that has not dropped them as expired") {
+  Sibling value = write({a, 1}, "one");
+  value.expires_ms = 1000;
+  Record small = put({}, {}, value, siblings);
+  const Record whole = put(small, {}, write({b, 1}, "two"), siblings);
+  small.siblings.front().is_delete = true;
+  small.siblings.front().value = {};
+  CHECK(sync(small, whole, siblings) == whole);
+  CHECK(sync(whole, small, siblings) == whole);
+  CHECK(sync(small, small, siblings) == small);
+}
+
 TEST_CASE("a put replaces what its context has seen and nothing else") {
   const Record first = put({}, {}, write({a, 1}, "one"), siblings);
   CHECK(dots(first) == std::vector{Dot{a, 1}});
