@@ -252,9 +252,7 @@ void Lifecycle::look_at_unconfirmed() {
       if (known.since != WallTime() && since > known.since &&
           since - known.since < (now - known.since) / 10)
         since = known.since;
-      Unconfirmed news{.since = since, .gaps = running.risk_gaps()};
-      // If an operator accepts a loss, the writes are missing until the copies are checked.
-      if (known.gaps.has_lost_data && news.gaps.has_unchecked) news.gaps.has_lost_data = true;
+      const Unconfirmed news{.since = since, .gaps = running.risk_gaps()};
       if (news.since == known.since && news.gaps == known.gaps) return;
       (void)parts_.mailbox.post([this, shard, news] {
         if (!is_stopping_) note_unconfirmed(shard, news);

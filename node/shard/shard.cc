@@ -475,8 +475,10 @@ std::optional<WallTime> Shard::unconfirmed_since() const {
 
 RiskGaps Shard::risk_gaps() const {
   if (view_->epoch->sites().size() < 2) return {};
-  return {.has_unchecked = upkeep_.repair().anti_entropy().unchecked().size() > 0,
-          .has_lost_data = copies().unsure_copies() + copies().copies_in_doubt() > 0};
+  const auto& repair = upkeep_.repair().anti_entropy();
+  return {.has_unchecked = repair.unchecked().size() > 0,
+          .has_lost_data = copies().unsure_copies() + copies().copies_in_doubt() > 0 ||
+                           repair.has_unchecked_loss()};
 }
 
 void Shard::doubt(NodeId node) {

@@ -152,6 +152,14 @@ class SiteLinks(unittest.TestCase):
             self.assertEqual(code, 0, out + errors)
             wait_until(lambda: not is_refilling(), "the witness hears that the copies count again")
             self.assertFalse(is_known())
+            self.assertEqual(far.terminate(), 0)
+            far.start()
+            wait_until(lambda: cluster.states(-1) == ["alive"] * len(cluster.peers)
+                       and far.metric("coterie_copies_unsure") == 0 and not is_refilling(),
+                       "the witness hears of the restart")
+            for _ in range(10):
+                self.assertFalse(is_known())
+                time.sleep(0.3)
             self.link.heal()
             wait_until(is_known, "the copies are compared")
 

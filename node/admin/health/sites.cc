@@ -38,14 +38,16 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
   WallTime oldest_of_living = now;
   for (const MemberFacts& each : facts.members) {
     const Member& member = *facts.epoch->member(each.node);
+    // A node that starts has not yet said whether it has lost writes that it confirmed to any site.
+    const auto unsure = facts.unsure.find(each.node);
+    const bool is_starting = unsure != facts.unsure.end() && unsure->second == all_partitions;
+    if (is_starting && !member.is_witness) out.is_at_risk_complete = false;
     if (member.site != site.name) {
       if (each.is_reachable() && std::ranges::binary_search(voters, each.node)) ++voters_left;
     } else if (!member.is_witness) {
       ++out.nodes;
       if (each.is_reachable()) ++out.nodes_alive;
-      const auto unsure = facts.unsure.find(each.node);
-      const bool is_starting = unsure != facts.unsure.end() && unsure->second == all_partitions;
-      if (each.sight != Sight::alive || is_starting) out.is_at_risk_complete = false;
+      if (each.sight != Sight::alive) out.is_at_risk_complete = false;
       const WallTime since = each.unconfirmed_since.value_or(now);
       oldest = std::min(oldest, since);
       if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);

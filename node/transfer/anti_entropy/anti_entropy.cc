@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include "base/limits.h"
@@ -32,6 +33,13 @@ constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, 
 /// comparison shortens the hashes differently to catch that. It is skipped if the first one finds
 /// the Merkle trees equal.
 constexpr unsigned passes_of_a_refill = 2;
+/// This key exists in Space::meta from a loss of data until all copies are checked.
+constexpr BytesView unchecked_loss_key = "rl";
+
+bool is_loss_stored(const Store& store) {
+  const auto stored = store.get(Space::meta, unchecked_loss_key);
+  return !stored || stored->has_value();
+}
 
 bool has_lost_data(const replica::PartitionCopy& copy) {
   return copy.state() == replica::CopyState::unsure || copy.is_in_doubt();
@@ -144,11 +152,26 @@ void AntiEntropy::find_unsure(Instant now) {
     const auto* copy = env_.copies.copy(partition);
     if (copy == nullptr || other_owners(partition).empty()) continue;
     if (!has_lost_data(*copy) && !copy->must_catch_up()) continue;
-    if (has_lost_data(*copy)) unchecked_.add(partition, now);
+    if (has_lost_data(*copy)) {
+      unchecked_.add(partition, now);
+      store_loss(true);
+    }
     const auto [refill, is_new] = refills_.try_emplace(partition);
     refill->second.configuration = epoch_->configuration(partition);
     if (is_new) refill_due_ = now;
   }
+}
+
+bool AntiEntropy::has_unchecked_loss() const {
+  return unchecked_.size() > 0 && is_loss_stored(env_.store);
+}
+
+void AntiEntropy::store_loss(bool has_loss) {
+  if (epoch_->sites().size() < 2 || is_loss_stored(env_.store) == has_loss) return;
+  Write write{.space = Space::meta, .key = Bytes(unchecked_loss_key), .frees_room = true};
+  if (has_loss) write.value.emplace();
+  // A store that fails here cannot note the end of the refill either.
+  (void)env_.store.append(std::span(&write, 1));
 }
 
 /// Returns the partition's other owners that answer reads (Epoch::readers()). Returns an empty list
@@ -483,6 +506,7 @@ void AntiEntropy::on_partition(const RoundResult& result) {
   if (!is_made_equal) return;
   ++running.made_equal;
   unchecked_.note_equal(result.partition, job.other, running.began, env_.clock.now());
+  if (unchecked_.size() == 0) store_loss(false);
   if (env_.made_equal) env_.made_equal(result.partition, job.other, running.began);
   if (result.pulled > 0) spread(result);
   const auto* tree = env_.store.tree(result.partition);
@@ -671,6 +695,10 @@ Result<std::size_t> AntiEntropy::accept_loss(std::optional<PartitionId> only) {
     if (copy == nullptr || (only && *only != partition)) continue;
     const auto dropped = damaged_.give_up(partition);
     if (!dropped) return std::unexpected(dropped.error());
+    if (*dropped > 0) {
+      unchecked_.add(partition, env_.clock.now());
+      store_loss(true);
+    }
     const bool is_unsure = has_lost_data(*copy) || copy->must_catch_up();
     if (is_unsure) {
       if (const auto taken = env_.copies.refilled(partition); !taken) {

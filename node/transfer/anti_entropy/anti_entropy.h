@@ -85,6 +85,9 @@ class AntiEntropy {
   /// then give its hints some time, so that records do not cross the link twice.
   void note_backlog(bool has_backlog) { unchecked_.note_backlog(has_backlog); }
   [[nodiscard]] const UncheckedCopies& unchecked() const { return unchecked_; }
+  /// Returns true if this shard has lost data, and has not checked all copies since. It may then
+  /// lack writes that it has confirmed to another site. This outlasts a restart.
+  [[nodiscard]] bool has_unchecked_loss() const;
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how
   /// many pairs of copies it will compare. Errors: not_found (this shard shares no partition of the
@@ -182,6 +185,7 @@ class AntiEntropy {
 
   void find_unsure(Instant now);
   void find_unchecked(bool is_start, Instant now);
+  void store_loss(bool has_loss);
   void forget_verified();
   [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const;
   [[nodiscard]] RefillQuorum quorum(PartitionId partition) const;

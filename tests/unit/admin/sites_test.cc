@@ -250,6 +250,13 @@ TEST_CASE("sites: the seconds at risk leave out dead nodes, and the error of thi
   CHECK_FALSE(at_noon(status).sites.at(0).is_at_risk_complete);
 }
 
+TEST_CASE("sites: the seconds at risk are unknown while a node of another site starts") {
+  auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+  CHECK(at_noon(status).sites.at(0).is_at_risk_complete);
+  admin_samples::refill(status, 4);
+  CHECK_FALSE(at_noon(status).sites.at(0).is_at_risk_complete);
+}
+
 TEST_CASE("sites: the oldest unconfirmed write of a site gives its seconds at risk") {
   auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
   announce(status, 1, seconds(-5));  // This node's clock is ahead.

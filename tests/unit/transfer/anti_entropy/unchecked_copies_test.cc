@@ -81,5 +81,35 @@ TEST_CASE("a refilled copy is unchecked until another site has the writes of its
       (world.side(0).record(key) + world.side(1).record(key) + world.side(2).record(key)).empty());
 }
 
+TEST_CASE("an accepted loss outlasts a restart, until the copies are checked") {
+  RepairWorld world(RepairWorld::off(), epoch_of_two_sites());
+  world.add_side(5, {PartitionId{1}});
+  Side& far = world.side(5);
+  const auto has_loss_after_restart = [&] {
+    AntiEntropy again({.clock = world.clock,
+                       .timers = world.timers,
+                       .store = far.store,
+                       .copies = far.copies,
+                       .others = far.others,
+                       .should_yield = {},
+                       .made_equal = {},
+                       .marks = {},
+                       .may_lack = {}},
+                      {.self = far.self, .schedule = RepairWorld::off(), .has_run_before = true},
+                      Random(1));
+    again.on_view(world.epoch, {});
+    REQUIRE(again.unchecked().size() > 0);
+    return again.has_unchecked_loss();
+  };
+  world.tell_views();
+  REQUIRE(far.anti_entropy.accept_loss({}) == 1U);
+  CHECK(has_loss_after_restart());
+  world.run(10s);
+  REQUIRE(far.anti_entropy.start({}, RepairAction::repair));
+  world.run(10s);
+  CHECK_FALSE(far.anti_entropy.has_unchecked_loss());
+  CHECK_FALSE(has_loss_after_restart());
+}
+
 }  // namespace
 }  // namespace coterie::transfer::unchecked_copies_test
