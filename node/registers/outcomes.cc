@@ -20,6 +20,11 @@ bool has_ended(const RegisterClient& client) {
   return client.answered_through == all_changes;
 }
 
+bool is_silent_at(const RegisterClient& client, std::uint64_t now_ms) {
+  constexpr std::uint64_t kept = std::chrono::milliseconds(limits::register_outcome_kept).count();
+  return client.time_ms + kept < now_ms;
+}
+
 }  // namespace
 
 Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
@@ -29,11 +34,20 @@ Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
 
 void Outcomes::forget_silent_clients() {
   if (keeps_silent_) return;
-  constexpr std::uint64_t kept = std::chrono::milliseconds(limits::register_outcome_kept).count();
-  const auto is_silent = [this](const RegisterClient& each) {
-    return each.time_ms + kept < now_ms_;
-  };
+  const auto is_silent = [this](const RegisterClient& each) { return is_silent_at(each, now_ms_); };
   if (std::erase_if(clients_, is_silent) != 0) count_bytes();
+}
+
+void Outcomes::shorten_silent_answers() {
+  Bytes& doubt = replies_.emplace_front(1, static_cast<char>(ErrorCode::unknown_outcome));
+  doubt += "the answer was dropped for lack of room";
+  for (RegisterClient& client : clients_) {
+    if (!is_silent_at(client, now_ms_)) continue;
+    for (RegisterOutcome& outcome : client.outcomes) {
+      if (outcome.reply.size() > doubt.size()) outcome.reply = doubt;
+    }
+  }
+  count_bytes();
 }
 
 void Outcomes::end(std::uint64_t client) {
@@ -54,7 +68,7 @@ void Outcomes::pin(std::uint64_t client) {
 }
 
 void Outcomes::make_room(RequestId id) {
-  if (!has_room(id)) forget_silent_clients();
+  if (!has_room(id)) doubts_silent_ ? shorten_silent_answers() : forget_silent_clients();
   if (!has_room(id) && find_client(id.high) == nullptr) forget_oldest_ended();
 }
 

@@ -35,6 +35,9 @@ class Outcomes {
   void forget_silent_clients();
   /// Makes forget_silent_clients() do nothing. Call this if the clock has jumped.
   void keep_silent_clients() { keeps_silent_ = true; }
+  /// Makes make_room() forget no silent client. It replaces their large answers by the error
+  /// unknown_outcome instead. Call this if the clock may have jumped unnoticed.
+  void doubt_silent_clients() { doubts_silent_ = true; }
   /// Notes that `client` has ended, and that no attempt of its changes is under way. Its answers
   /// are discarded. Its id is kept for a while, but gives way to newer clients.
   void end(std::uint64_t client);
@@ -58,6 +61,7 @@ class Outcomes {
  private:
   void count_bytes();
   void forget_oldest_ended();
+  void shorten_silent_answers();
   [[nodiscard]] RegisterClient* find_client(std::uint64_t id) const;
 
   std::vector<RegisterClient>& clients_;
@@ -66,6 +70,7 @@ class Outcomes {
   std::forward_list<Bytes> replies_;
   bool has_news_ = false;
   bool keeps_silent_ = false;
+  bool doubts_silent_ = false;
 };
 
 }  // namespace coterie::registers

@@ -138,7 +138,11 @@ Orders Proposer::decide(Basis basis, Register base) {
                                 .source = [this](const PageName& name) { return page(name); },
                                 .no_room = no_room ? &*no_room : nullptr,
                                 .flush = situation_.flush});
-  if (situation_.has_clock_jumped) draft.outcomes().keep_silent_clients();
+  if (situation_.has_clock_jumped) {
+    draft.outcomes().keep_silent_clients();
+  } else if (!situation_.is_clock_steady) {
+    draft.outcomes().doubt_silent_clients();
+  }
   const Calls::Next next = calls_.run(draft);
   if (next == Calls::Next::again) return decide(basis);
   // Rivals wait until a ballot with a lead is accepted, so even a read uses it.

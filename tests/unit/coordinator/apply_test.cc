@@ -258,6 +258,26 @@ TEST_CASE("a register without room for answers forgets no client when the clock 
   CHECK_FALSE(send(14).error);
 }
 
+TEST_CASE("a coordinator that starts after a clock jump makes room, but repeats no change") {
+  World world;
+  const Bytes large(limits::register_outcome_bytes / 4, 'v');
+  (void)world.now_at(0, one({.sort_key = "large", .action = Action::put, .value = large}), 1);
+  wire::Batch add_and_read = add(1);
+  add_and_read.steps.push_back({.sort_key = "large"});
+  const auto send = [&](std::size_t node, std::uint64_t client) -> const ClientAnswer& {
+    const auto sent = world.apply(node, "k", add_and_read, {.id = {.high = client, .low = 1}});
+    world.deliver_all();
+    return world.answer(sent);
+  };
+  for (std::uint64_t client = 10; client < 14; ++client) REQUIRE_FALSE(send(0, client).error);
+  world.now.wall += 1h;
+  world.pass(1s);
+  // Node 1 has not read its clock before, as after a start.
+  CHECK_FALSE(send(1, 14).error);
+  CHECK(send(1, 10).code() == ErrorCode::unknown_outcome);
+  CHECK(reply_of(world.now_at(1, reading)).results.at(0).value == "5");
+}
+
 TEST_CASE("a silent client is forgotten when its time is over, and not when the clock jumps") {
   for (const bool jumps : {true, false}) {
     World world;
