@@ -8,6 +8,7 @@
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
+#include "ring/sites.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
 
@@ -22,12 +23,28 @@ bool is_cache(const Epoch& epoch, const Bucket& bucket) {
          (bucket.max_bytes != 0 || has_redis_heads(bucket));
 }
 
-/// Returns true if a read finds every acknowledged write, and so any later expiry of a merging key.
-/// The read must also do without one owner.
-bool reads_find_all_writes(const Epoch& epoch, const Bucket& bucket) {
-  const std::uint32_t w = bucket.least_w == 0 ? bucket.w : bucket.least_w;
-  return !bucket.sloppy && !bucket.is_local() && bucket.r + w > epoch.replicas() &&
-         bucket.r < epoch.replicas();
+/// Returns true if too many owners are absent for a read that finds every acknowledged write. In a
+/// merging bucket, such a write may be a later expiry, which keeps the whole value alive.
+bool may_hide_write(const Epoch& epoch, const Bucket& bucket, PartitionId partition,
+                    const std::vector<NodeId>& absent) {
+  const auto owners = epoch.readers(partition);
+  const auto is_absent = [&absent](NodeId node) { return std::ranges::count(absent, node) != 0; };
+  if (!bucket.has_site_quorums()) {
+    return std::cmp_greater_equal(std::ranges::count_if(owners, is_absent), bucket.lowest_w());
+  }
+  return std::ranges::any_of(owners, [&](NodeId owner) {
+    int lead = 0;  // the live owners in this owner's site, less the absent ones
+    for (const NodeId other : owners) {
+      if (!are_apart(epoch, owner, other)) lead += is_absent(other) ? -1 : 1;
+    }
+    return lead <= 0;
+  });
+}
+
+bool has_expired_sibling(const Bucket& bucket, BytesView outline, WallTime now) {
+  if (bucket.resolver != Resolver::siblings) return false;
+  const auto record = decode_checked_record(outline);
+  return record && !expired_siblings(*record, now).is_empty();
 }
 
 bool can_shrink(const Bucket& bucket, BytesView outline, WallTime now) {
@@ -52,9 +69,10 @@ void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& part
   const auto is_watched = [&](const Bucket* bucket) {
     if (bucket == nullptr || bucket->is_staging()) return false;
     if (is_cache(epoch, *bucket)) return true;
-    // A purge tidies registers also while an owner is away.
+    // A purge tidies registers also while an owner is away. In a sloppy merging bucket, a later
+    // expiry may lie in a hint, where no read finds it.
     return !absent_.empty() && !bucket->is_linearizable() &&
-           (!bucket->is_merging() || reads_find_all_writes(epoch, *bucket));
+           !(bucket->is_merging() && bucket->sloppy);
   };
   std::erase_if(buckets_, [&](const auto& each) { return !is_watched(epoch.bucket(each.first)); });
   const Instant now = shard_.clock().now();
@@ -125,6 +143,12 @@ bool Cleanup::enter(PartitionId partition) {
         remover_ != nullptr && sum.leftovers.records + sum.leftovers.redis_keys != 0;
     const bool is_due = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
     watched.is_visited = watched.is_cache ? is_due : awaits_purge(sum.living);
+    if (watched.is_visited && !watched.is_cache) {
+      const Epoch& epoch = *shard_.view().epoch;
+      const Bucket* known = epoch.bucket(bucket);
+      watched.is_visited = known != nullptr && !(known->is_merging() &&
+                                                 may_hide_write(epoch, *known, partition, absent_));
+    }
     watched.first_expiry_ms = 0;
     if (watched.is_visited) counts.begin_expiry_search(partition, bucket);
     has_work = has_work || watched.is_visited;
@@ -145,12 +169,13 @@ bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) 
   if (!is_flushed && !has_expired(weight)) return true;
   const Bucket* bucket = shard_.view().epoch->bucket(name.bucket);
   if (bucket == nullptr || (!watched.is_cache && !awaits_purge(weight))) return true;
-  const bool deletes = (watched.is_cache || bucket->is_merging()) && remover_ != nullptr &&
-                       remover_->is_in_reach(name.bucket, name.partition_key);
-  if (!deletes) {
-    if (awaits_purge(weight) && can_shrink(*bucket, record, shard_.clock().passed())) {
-      to_shrink_.emplace_back(key);
-    }
+  const WallTime now = shard_.clock().passed();
+  const bool shrinks = awaits_purge(weight) && can_shrink(*bucket, record, now);
+  const bool needs_delete = watched.is_cache || bucket->is_merging() ||
+                            (!shrinks && has_expired_sibling(*bucket, record, now));
+  if (!needs_delete || remover_ == nullptr ||
+      !remover_->is_in_reach(name.bucket, name.partition_key)) {
+    if (shrinks) to_shrink_.emplace_back(key);
     return pending() < due_most_;
   }
   const bool frees_all = !is_flushed && weight.counts.redis_keys <= 1;

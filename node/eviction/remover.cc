@@ -1,14 +1,17 @@
 #include "node/eviction/remover.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
+#include "base/limits.h"
 #include "base/wire/exact_context.h"
 #include "node/coordinator/common/visible.h"
 #include "node/eviction/function.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
 #include "storage/counts/weight.h"
+#include "storage/records/versions.h"
 
 namespace coterie::eviction {
 namespace {
@@ -22,7 +25,29 @@ Bytes all_with(Fate fate, const Remover::Removal& removal) {
   return fates;
 }
 
+/// Returns the smallest R that finds every acknowledged write of a strict bucket.
+wire::Quorum r_meeting_writes(const Epoch& epoch, const Bucket& bucket) {
+  if (bucket.has_site_quorums()) return {wire::Quorum::each};
+  if (epoch.is_resizing()) return {};
+  return {static_cast<std::uint8_t>(epoch.replicas() + 1 - bucket.lowest_w())};
+}
+
 }  // namespace
+
+VersionVector expired_siblings(const Record& record, WallTime now) {
+  const auto long_ago_ms = (now - limits::expired_before_purge).time_since_epoch().count();
+  VersionVector out;
+  // The siblings are sorted by dot. A context cannot skip an earlier dot of the same actor.
+  std::optional<ActorId> living;
+  for (const Sibling& sibling : record.siblings) {
+    if (sibling.expires_ms == 0 || std::cmp_greater_equal(sibling.expires_ms, long_ago_ms)) {
+      living = sibling.dot.actor;
+    } else if (living != sibling.dot.actor) {
+      out.add(sibling.dot);
+    }
+  }
+  return out;
+}
 
 // Without a name, the requests of this client do not count as those of users.
 Remover::Remover(Shard& shard, std::uint64_t seed)
@@ -79,34 +104,61 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
   // A key with siblings may be evicted as `volatile` only if all of them expire.
   const bool is_victim = !removal->sort_keys.empty() &&
                          (bucket.eviction == Eviction::lru || is_gone_at(WallTime::max()));
+  if (!has_expired && removal->sort_keys.empty() && bucket.resolver == Resolver::siblings) {
+    return delete_siblings(removal, expired_siblings(*versions, shard_.clock().passed()));
+  }
   if (weigh(key, record).is_empty() || !(has_expired || is_victim)) {
     return finish(*removal, all_with(Fate::absent, *removal));
   }
-  if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal);
+  if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal, bucket);
   delete_seen(removal, coordinator::context_of(key, *versions),
               has_expired ? Fate::absent : Fate::evicted);
 }
 
-/// Another owner may know a later expiry of a merging key. So a quorum must find the key expired.
-void Remover::read_and_delete(const Running& removal) {
+/// No reader sees these siblings, so one owner's answer is enough, and no fallback needs the
+/// record.
+void Remover::delete_siblings(const Running& removal, const VersionVector& expired) {
+  if (expired.is_empty()) return finish(*removal, {});
   const KeyName name = name_in(removal->stored_key);
+  const Bytes context = encode_context(removal->stored_key, {.seen = expired, .greatest = {}});
+  requests_->put({.key = {.bucket = removal->bucket,
+                          .partition_key = name.partition_key,
+                          .sort_key = name.sort_key},
+                  .context = context,
+                  .is_delete = true,
+                  .w = {1},
+                  .sloppy = wire::Sloppy::no},
+                 [this, removal](const Result<wire::PutReply>&) { finish(*removal, {}); });
+}
+
+/// Another owner may know a later expiry of a merging key. So a quorum must find the key expired.
+void Remover::read_and_delete(const Running& removal, const Bucket& bucket) {
+  const KeyName name = name_in(removal->stored_key);
+  const wire::Quorum r = r_meeting_writes(*shard_.view().epoch, bucket);
+  // The delete must not need more owners than the read.
+  const wire::Quorum w = r.count < bucket.w ? r : wire::Quorum{};
   requests_->get({.key = {.bucket = removal->bucket,
                           .partition_key = name.partition_key,
-                          .sort_key = name.sort_key}},
-                 [this, removal](const Result<wire::GetReply>& reply) {
+                          .sort_key = name.sort_key},
+                  .r = r},
+                 [this, removal, r, w](const Result<wire::GetReply>& reply) {
                    if (!reply || !reply->siblings.empty()) return finish(*removal, {});
-                   delete_seen(removal, reply->context, Fate::absent);
+                   delete_seen(removal, reply->context, Fate::absent,
+                               r.is_number() ? r : wire::Quorum{}, w);
                  });
 }
 
-void Remover::delete_seen(const Running& removal, BytesView context, Fate fate) {
+void Remover::delete_seen(const Running& removal, BytesView context, Fate fate, wire::Quorum r,
+                          wire::Quorum w) {
   const KeyName name = name_in(removal->stored_key);
   const Bytes exact = Bytes(wire::exact_context_mark).append(context);
   requests_->put({.key = {.bucket = removal->bucket,
                           .partition_key = name.partition_key,
                           .sort_key = name.sort_key},
                   .context = exact,
-                  .is_delete = true},
+                  .is_delete = true,
+                  .w = w,
+                  .r = r},
                  [this, removal, fate](const Result<wire::PutReply>& reply) {
                    finish(*removal, reply ? all_with(fate, *removal) : Bytes());
                  });

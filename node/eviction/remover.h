@@ -11,12 +11,17 @@
 #include "node/eviction/function.h"
 #include "node/service/local_client.h"
 #include "ring/bucket.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 class Shard;
 }
 
 namespace coterie::eviction {
+
+/// Returns a context that covers the siblings which expired long enough ago for a purge, and no
+/// other sibling. It is empty if there is no such sibling.
+[[nodiscard]] VersionVector expired_siblings(const Record& record, WallTime now);
 
 /// Deletes keys through ordinary requests. Each delete names the version that this node holds, so
 /// it spares a key that is written meanwhile. Used by the shard's thread.
@@ -57,8 +62,10 @@ class Remover {
   void send(const Running& removal);
   void send_victims(const Running& removal, const Bucket& bucket, BytesView record);
   void send_delete(const Running& removal, const Bucket& bucket, BytesView record);
-  void read_and_delete(const Running& removal);
-  void delete_seen(const Running& removal, BytesView context, Fate fate);
+  void delete_siblings(const Running& removal, const VersionVector& expired);
+  void read_and_delete(const Running& removal, const Bucket& bucket);
+  void delete_seen(const Running& removal, BytesView context, Fate fate, wire::Quorum r = {},
+                   wire::Quorum w = {});
   void finish(const Removal& removal, BytesView fates);
   void announce(const Removal& removal, BytesView fates);
 

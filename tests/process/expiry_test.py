@@ -3,11 +3,36 @@
 import unittest
 
 import redis
-from cluster import COTERIE, PATIENCE, WRONG_CLOCK, Peer, run, wait_until
+from cluster import COTERIE, PATIENCE, WRONG_CLOCK, Cluster, Peer, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, answers_ping, with_merging
 
 DATABASES = (PLAIN, ATOMIC, EVENTUAL, MERGING)
 KEYS = [f"session{number}" for number in range(20)]
+QUORUMS = """
+[[bucket]]
+name = "local"
+resolver = "merge"
+r = "local"
+w = "local"
+[[bucket]]
+name = "reads-all"
+resolver = "merge"
+r = 3
+w = 2
+[[bucket]]
+name = "writes-all"
+resolver = "merge"
+r = 1
+w = 3
+[[bucket]]
+name = "writes-one"
+resolver = "merge"
+r = 3
+w = 1
+[[bucket]]
+name = "loose"
+sloppy = true
+"""
 
 
 def client(peer: Peer, database: int) -> redis.Redis:
@@ -80,6 +105,28 @@ class BesideDeadNode(unittest.TestCase):
             for bucket, key in names:
                 _, out, _ = run([COTERIE, *cluster.seeds(), "get", "-b", bucket, "--r", "all", key])
                 self.assertEqual(out, "")
+
+    def test_expired_values_go_unless_the_dead_node_may_know_a_later_expiry(self) -> None:
+        def tool(command: str, bucket: str, *words: str) -> str:
+            code, out, errors = run([COTERIE, *cluster.seeds(), command, "-b", bucket, *words])
+            self.assertEqual(code, 0, errors)
+            return str(out)
+
+        with Cluster(extra=QUORUMS, partitions=16) as cluster:
+            cluster.start()
+            first, _, dead = cluster.peers
+            tool("put", "loose", "--w", "all", "sibling", "lives")
+            freed = [("local", "key"), ("reads-all", "key"), ("writes-all", "key"),
+                     ("loose", "key"), ("loose", "sibling")]
+            for bucket, key in [("writes-one", "key"), *freed]:
+                tool("put", bucket, "--w", "all", "--time-to-live", "3s", "--blind", key,
+                     "v" * 60_000)
+            dead.kill()
+            self.assertEqual(large_copies(first, *freed[-1]), 2)
+            for name in freed:
+                wait_until(lambda: not large_copies(first, *name), f"free space in {name}")
+            self.assertEqual(large_copies(first, "writes-one", "key"), 2)
+            self.assertEqual(tool("get", "loose", "sibling").strip(), "lives")
 
 
 if __name__ == "__main__":

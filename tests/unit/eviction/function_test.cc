@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
 #include <string>
 #include <vector>
 
+#include "node/eviction/remover.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/keyspace.h"
 #include "node/redis/formats/request.h"
@@ -38,6 +40,18 @@ struct HeardUses final : registers::RecordUses {
 };
 
 }  // namespace
+
+TEST_CASE("the context of expired siblings covers none that lives or has only just expired") {
+  const auto sibling = [](std::uint64_t actor, std::uint64_t sequence, std::uint64_t expires_ms) {
+    return Sibling{.dot = {ActorId{actor}, sequence}, .expires_ms = expires_ms};
+  };
+  const Record record{.siblings = {sibling(1, 1, 1), sibling(1, 2, 0), sibling(1, 3, 1),
+                                   sibling(2, 5, 1), sibling(3, 1, 59'000)}};
+  const VersionVector::Entries wanted = {{ActorId{1}, 1}, {ActorId{2}, 5}};
+  CHECK(expired_siblings(record, WallTime(std::chrono::minutes(1))) ==
+        VersionVector::from_sorted(wanted).value());
+  CHECK(expired_siblings(record, WallTime()).is_empty());
+}
 
 TEST_CASE("a record that was written after its choice is not evicted") {
   Draft draft({}, {});
