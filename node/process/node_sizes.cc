@@ -4,12 +4,16 @@
 #include <iterator>
 #include <map>
 
+#include "node/control/orders/kept_writes.h"
+
 namespace coterie {
 
 ShardSizes measure(const Shard& shard, bool with_partitions) {
   const auto status = shard.status();
   ShardSizes out{.bytes = status.store.data_bytes() + status.store.overlay_bytes,
-                 .stream_bytes_a_second = status.streams.bytes_a_second_measured};
+                 .stream_bytes_a_second = status.streams.bytes_a_second_measured,
+                 .shard = status.shard,
+                 .kept_writes = status.handoff.hints(transfer::HintKind::record)};
   if (!with_partitions) return out;
   out.partitions = shard.partition_bytes();
   const auto& counted = shard.meter().by_partition();
@@ -36,6 +40,17 @@ NodeSizes sum_of(const std::vector<ShardSizes>& shards) {
   // Only one shard coordinates a partition, so no partition appears twice.
   std::ranges::sort(out.request_counts, {}, &RequestCounts::partition);
   return out;
+}
+
+void count_kept_writes(NodeSizes& sizes, const std::vector<ShardSizes>& shards,
+                       const DiskTrouble& disks) {
+  const std::uint64_t bad = disks.failed | disks.hung;
+  if (bad == 0) return;
+  std::uint64_t writes = 0;
+  for (const ShardSizes& each : shards) {
+    if ((bad >> each.shard.value & 1) == 0) writes += each.kept_writes;
+  }
+  add_kept_writes(sizes, writes);
 }
 
 }  // namespace coterie

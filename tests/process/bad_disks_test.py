@@ -17,7 +17,7 @@ class SickCluster(PilotedCluster):
         sick = self.peers[2]
         sick.before = ["env", f"COTERIE_DISK_FAULTS={self.directory}",
                        "ASAN_OPTIONS=verify_asan_link_order=0"]
-        for peer in self.peers[:2]:
+        for peer in self.peers[:2] + self.peers[3:]:
             peer.start()
         sick.start(os.path.abspath(os.path.join(BUILD, "tests/process/libbad_syncs.so")))
         self.wait_ready()
@@ -78,6 +78,39 @@ class BadDisks(unittest.TestCase):
             self.assertNotEqual(sick.process.wait(timeout=PATIENCE), 0)
             self.assertIn("the cluster has removed it", sick.log_text())
             self.assertEqual(cluster.coterie("get", "key", "--r", "3"), "value")
+
+    def test_a_node_is_not_given_up_while_its_sound_shard_keeps_sloppy_writes(self) -> None:
+        with SickCluster(peers=4, shards=2) as cluster:
+            sick = cluster.begin()
+            first, second, _, last = cluster.peers
+            cluster.admin("bucket", "create", "sloppy", "--sloppy")
+            wait_until(lambda: "sloppy" in str(sick.get("/v1/ring")), "the bucket is known")
+            cluster.admin("handoff", "pause")
+            for peer in (second, last):
+                peer.kill()
+            wait_until(lambda: cluster.states().count("dead") == 2, "two are dead")
+            lines = cluster.fault("lines.tsv")
+            lines.write_text("".join(f"key{number}\tvalue\n" for number in range(300)))
+            cluster.coterie("import", "--bucket=sloppy", str(lines))
+            for peer in (second, last):
+                peer.start()
+            cluster.wait_ready()
+            node = sick.get("/v1/handoff")["node"]
+            kept = next(number for number, each in enumerate(first.get("/v1/ring")["partitions"])
+                        if node not in each["owners"])
+            cluster.fault("only").symlink_to(f"/shard-{1 - kept % 2}/")
+            cluster.fault("fails").touch()
+            wait_for_verdict(first, "has failed")
+            new = cluster.arrive(spare=True)
+            wait_until(lambda: new.get("/livez"), "the spare runs")
+            self.assert_refused(cluster, "acknowledged writes of sloppy buckets",
+                                "replace", "peer2", new.address("gossip"), "--yes")
+            cluster.admin("clear")
+            cluster.admin("autopilot", "set", "--patience", "1s", "--replace-after", "1s")
+            cluster.wait_for_hold("hints_kept")
+            cluster.admin("handoff", "resume")
+            cluster.wait_for_members([first, second, last, new])
+            self.assertEqual(len(cluster.coterie("export", "--bucket=sloppy").splitlines()), 300)
 
     def test_the_autopilot_replaces_a_node_whose_disk_became_read_only(self) -> None:
         with SickCluster() as cluster:

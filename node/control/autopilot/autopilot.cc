@@ -13,6 +13,7 @@
 #include "node/control/autopilot/lost_members.h"
 #include "node/control/epochs/change_driver.h"
 #include "node/control/members/membership_status.h"
+#include "node/control/orders/kept_writes.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -240,6 +241,9 @@ Autopilot::Advice Autopilot::judge(const FactsByAddress& answers) {
   }
   if (const auto fine = seams_.orders.planner().check(*step->plan, answers); !fine) {
     out.decision.holds.push_back({"no_plan", fine.error().message, true});
+    step.reset();
+  } else if (auto lost = kept_writes_problem(*step->plan, answers); !lost.empty()) {
+    out.decision.holds.push_back({"hints_kept", std::move(lost), true});
     step.reset();
   }
   return out;

@@ -9,6 +9,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/common/copy_health.h"
 #include "node/common/features.h"
+#include "node/control/orders/kept_writes.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
 #include "ring/sites.h"
@@ -166,6 +167,9 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
     troubles.push_back("node " + to_hex(node.node) +
                        " should receive data, but its disk has failed or hangs; also stage "
                        "`remove` or `replace` for it");
+  }
+  if (auto lost = kept_writes_problem(plan, answers); !lost.empty()) {
+    troubles.push_back(std::move(lost));
   }
   report.problems.insert(report.problems.end(), troubles.begin(), troubles.end());
   return report;
