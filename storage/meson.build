@@ -6,6 +6,7 @@ storage_sources = files(
   'engine/partition_sizes.cc', 'engine/shard_data.cc', 'engine/size_sample.cc', 'engine/snapshots.cc',
   'engine/shard_trees.cc', 'engine/shard_values.cc', 'engine/store_health.cc', 'engine/store_recovery.cc',
   'engine/table_losses.cc', 'engine/table_room.cc', 'engine/tree_deepening.cc', 'engine/value_upkeep.cc',
+  'engine/failed_disk.cc',
   'lmdb/environment.cc', 'lmdb/guard.cc', 'lmdb/lmdb_files.cc', 'lmdb/reader.cc', 'lmdb/remains.cc',
   'log/committer.cc', 'log/log_batches.cc', 'log/log_format.cc', 'log/log_reader.cc',
   'log/log_writer.cc', 'log/segment_upkeep.cc',

@@ -210,8 +210,9 @@ void Lifecycle::check_disks() {
   for_each_shard([this](ShardIndex shard) {
     disks_.tick(shard);
     (void)parts_.shards.post(shard, [this, shard](ShardLifecycle& running) {
-      // A store that has stopped only in order to be opened again has no failed disk.
-      if (running.is_closing() || running.store().needs_restart()) return;
+      // A store that has stopped only in order to be opened again has no failed disk. One that is
+      // closed while the node runs stays closed.
+      if (running.store().needs_restart() && !running.is_closing()) return;
       (void)parts_.mailbox.post([this, shard, report = running.check_disk()] {
         if (is_stopping_) return;
         disks_.note(shard, report);

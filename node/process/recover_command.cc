@@ -234,7 +234,11 @@ Result<void> refill_given_up_shards(const Config& config, const Identity& identi
   if (auto begun = recovering::begin_new_life(identity, places.size(), files); !begun) return begun;
   for (const ShardPlace& place : places) {
     const auto aside = place.set_aside();
-    if (!aside) return std::unexpected(aside.error());
+    if (!aside) {
+      log.error("node", place.link.filename().string() +
+                            " has a damaged table, and counts as failed: " + aside.error().message);
+      continue;
+    }
     log.warn("node", place.link.filename().string() +
                          " has a damaged table, and will copy its data from the other nodes; its "
                          "files are now in " +

@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "node/process/idle_memory.h"
 #include "node/process/node_memory.h"
+#include "storage/engine/failed_disk.h"
 #include "storage/lmdb/lmdb_files.h"
 #include "storage/runs/run_table.h"
 
@@ -39,14 +40,24 @@ Error too_many_connections() {
           .retry_after_ms = 1000};
 }
 
-/// Returns the error of a shard that cannot open. If its table is beyond repair and other nodes can
-/// refill it, this notes that for the next start, and returns `unsure`.
-std::unexpected<Error> give_up_if(bool is_beyond_repair, const Error& why,
-                                  const ShardThread::Options& options) {
-  if (!is_beyond_repair || !options.shard.has_other_copies || !options.place.give_up()) {
-    return std::unexpected(why);
-  }
-  return fail(ErrorCode::unsure, options.place.link.filename().string() + ": " + why.message);
+/// Returns true if the note of ShardPlace::give_up() is still there, because the start could not
+/// set the shard's files aside.
+bool is_given_up(const ShardPlace& place) {
+  std::error_code unknown;
+  return std::filesystem::exists(place.folder / "damaged", unknown);
+}
+
+/// Notes that the shard's table is beyond repair, so that the next start refills the shard. The
+/// error is also written to the log.
+Result<void> note_given_up(const ShardPlace& place, Log& log) {
+  const auto noted = place.give_up();
+  if (noted) return {};
+  const std::string why = place.link.filename().string() +
+                          " has a damaged table, and counts as failed, because that cannot be "
+                          "noted for a refill: " +
+                          noted.error().message;
+  log.error("node", why);
+  return fail(ErrorCode::io, why);
 }
 
 }  // namespace
@@ -54,6 +65,25 @@ std::unexpected<Error> give_up_if(bool is_beyond_repair, const Error& why,
 /// The objects that a running shard uses. They are declared in order of creation, so that they are
 /// destroyed in reverse order.
 struct ShardThread::Running {
+  explicit Running(ShardThread& of) : thread(of) {}
+
+  [[nodiscard]] Result<void> open_files();
+  /// Opens a shard that counts as failed, without using its files.
+  [[nodiscard]] Result<void> open_failed(std::string why);
+  [[nodiscard]] Result<void> open_store(FileSystem& on_files, Table& on_table);
+  /// Returns true if other nodes must refill the shard, and give_up() has not been called.
+  [[nodiscard]] bool is_newly_beyond_repair() const {
+    return table != nullptr && table->is_beyond_repair() && !is_beyond_repair &&
+           thread.options_.shard.has_other_copies;
+  }
+  void give_up();
+  /// Closes the store while the node runs on. The shard then counts as failed, and asks for no new
+  /// start. Nor does it report its log, so other nodes never hear of the log on a FailedDisk.
+  void close_as_failed() const;
+
+  ShardThread& thread;
+  bool is_beyond_repair = false;            // the shard is being given up
+  std::unique_ptr<FailedDisk> failed_disk;  // takes the place of `files` and `table`
   std::unique_ptr<PosixFileSystem> files;
   std::unique_ptr<LmdbFiles> sorted_files;
   std::unique_ptr<RunTable> table;
@@ -86,65 +116,121 @@ void ShardThread::join() {
   if (thread_.joinable()) thread_.join();
 }
 
-Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
-  auto out = std::make_unique<Running>();
-  Shard::Options& shard = options_.shard.shard;
-  const auto name = std::to_string(shard.shard.value);
-  const ShardPlace& place = options_.place;
-  if (auto made = place.make(); !made) return std::unexpected(made.error());
-  auto files = PosixFileSystem::open(place.folder);
-  if (!files) return std::unexpected(files.error());
-  out->files = *std::move(files);
+Result<void> ShardThread::Running::open_files() {
+  Options& options = thread.options_;
+  Shard::Options& shard = options.shard.shard;
+  const ShardPlace& place = options.place;
+  const Clock& clock = thread.loop_.clock();
+  if (auto made = place.make(); !made) return made;
+  auto folder = PosixFileSystem::open(place.folder);
+  if (!folder) return std::unexpected(folder.error());
+  files = *std::move(folder);
   std::error_code unknown;
   const auto disk = std::filesystem::space(place.folder, unknown);
   const std::uint64_t share =
       unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / place.sharers;
-  out->sorted_files = std::make_unique<LmdbFiles>(place.folder);
+  sorted_files = std::make_unique<LmdbFiles>(place.folder);
   RunTable::Options of_table{.directory = "lmdb",
-                             .filter_bytes = options_.filter_bytes,
-                             .disk_free = disk_free(*out->files, loop_.clock()),
-                             .has_other_copies = options_.shard.has_other_copies};
+                             .filter_bytes = options.filter_bytes,
+                             .disk_free = disk_free(*files, clock),
+                             .has_other_copies = options.shard.has_other_copies};
   of_table.fit_to_disk(share);
-  auto table = RunTable::open(*out->files, *out->sorted_files, std::move(of_table));
-  if (!table) return give_up_if(table.error().code == ErrorCode::corrupt, table.error(), options_);
-  out->table = *std::move(table);
-  out->commit = std::make_unique<UvWorker>(loop_, "commit " + name);
-  out->checkpoint = std::make_unique<UvWorker>(loop_, "checkpoint " + name);
-  out->fetch = std::make_unique<UvWorker>(loop_, "fetch " + name, limits::fetch_threads_a_shard,
-                                          limits::fetch_niceness);
-  out->pages = std::make_unique<PrefetchPool>(PrefetchPool::Parts{.table = *out->table,
-                                                                  .worker = *out->fetch,
-                                                                  .clock = loop_.clock(),
-                                                                  .faults = pages_waited_for});
-  if (const auto room = out->files->free_bytes()) {
+  auto runs = RunTable::open(*files, *sorted_files, std::move(of_table));
+  if (!runs) {
+    is_beyond_repair = runs.error().code == ErrorCode::corrupt;
+    return std::unexpected(runs.error());
+  }
+  table = *std::move(runs);
+  fetch = std::make_unique<UvWorker>(thread.loop_, "fetch " + std::to_string(shard.shard.value),
+                                     limits::fetch_threads_a_shard, limits::fetch_niceness);
+  pages = std::make_unique<PrefetchPool>(PrefetchPool::Parts{
+      .table = *table, .worker = *fetch, .clock = clock, .faults = pages_waited_for});
+  if (const auto room = files->free_bytes()) {
     shard.upkeep.handoff.book.bytes = *room / limits::hint_disk_part / place.sharers;
   }
-  options_.shard.store.fit_to_disk(share);
+  options.shard.store.fit_to_disk(share);
   shard.note_bytes = std::min(share, limits::map_bytes_a_node / shard.shards) / 100 *
-                     options_.shard.feed_disk_percent;
-  options_.shard.boot = boot_id();
-  options_.shard.store.at_rest = give_back_idle_memory;
-  add_memory_brake(shard, loop_.clock(), log_);
-  auto life = ShardLifecycle::open(
-      {.clock = loop_.clock(),
-       .timers = loop_.timers(),
-       .turns = loop_.turns(),
-       .files = *out->files,
-       .table = *out->table,
-       .commit = *out->commit,
-       .checkpoint = *out->checkpoint,
-       .pages = out->pages.get(),
-       .mesh = mesh_,
-       .log = log_,
-       .connect = [this](Shard& serving) -> Transport& { return connect(serving); }},
-      options_.shard, Random(random_bits()));
-  if (!life) return give_up_if(out->table->is_beyond_repair(), life.error(), options_);
-  out->life = *std::move(life);
-  out->flush = loop_.at_turn_end(UvLoop::TurnEnd::gather, [&store = out->life->store(), &shard] {
+                     options.shard.feed_disk_percent;
+  auto opened = open_store(*files, *table);
+  is_beyond_repair = !opened && table->is_beyond_repair();
+  return opened;
+}
+
+Result<void> ShardThread::Running::open_failed(std::string why) {
+  failed_disk = std::make_unique<FailedDisk>();
+  thread.options_.shard.has_lost_all = true;
+  auto opened = open_store(failed_disk->files(), failed_disk->table());
+  failed_disk->fail_with(std::move(why));
+  return opened;
+}
+
+Result<void> ShardThread::Running::open_store(FileSystem& on_files, Table& on_table) {
+  UvLoop& loop = thread.loop_;
+  ShardLifecycle::Options& options = thread.options_.shard;
+  Shard::Options& shard = options.shard;
+  const auto name = std::to_string(shard.shard.value);
+  commit = std::make_unique<UvWorker>(loop, "commit " + name);
+  checkpoint = std::make_unique<UvWorker>(loop, "checkpoint " + name);
+  options.boot = boot_id();
+  options.store.at_rest = give_back_idle_memory;
+  add_memory_brake(shard, loop.clock(), thread.log_);
+  auto opened = ShardLifecycle::open(
+      {.clock = loop.clock(),
+       .timers = loop.timers(),
+       .turns = loop.turns(),
+       .files = on_files,
+       .table = on_table,
+       .commit = *commit,
+       .checkpoint = *checkpoint,
+       .pages = pages.get(),
+       .mesh = thread.mesh_,
+       .log = thread.log_,
+       .connect = [this](Shard& serving) -> Transport& { return thread.connect(serving); }},
+      options, Random(random_bits()));
+  if (!opened) return std::unexpected(opened.error());
+  life = *std::move(opened);
+  flush = loop.at_turn_end(UvLoop::TurnEnd::gather, [&store = life->store(), &shard] {
     store.flush();
     // A shard that only stores the writes of its peers must give back free memory, too.
     if (shard.is_short_of_memory) shard.is_short_of_memory();
   });
+  return {};
+}
+
+void ShardThread::Running::give_up() {
+  is_beyond_repair = true;
+  // Without the note, a new start would meet the same damage, again and again.
+  if (!note_given_up(thread.options_.place, thread.log_) && !life->is_closing()) close_as_failed();
+}
+
+void ShardThread::Running::close_as_failed() const {
+  // This write lets the store notice its failure, and tell the shard. The key never exists.
+  Write nothing{.space = Space::meta, .key = "?"};
+  if (life->store().append({&nothing, 1})) life->store().request_sync();
+  life->close([] {});
+}
+
+Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
+  const ShardPlace& place = options_.place;
+  const std::string name = place.link.filename().string();
+  std::string why =
+      name + " has a damaged table, and its files could not be set aside; the node's log says why";
+  if (!is_given_up(place)) {
+    auto out = std::make_unique<Running>(*this);
+    const auto opened = out->open_files();
+    if (opened) return out;
+    if (!out->is_beyond_repair || !options_.shard.has_other_copies) {
+      return std::unexpected(opened.error());
+    }
+    const auto noted = note_given_up(place, log_);
+    // This code lets the node start again.
+    if (noted) return fail(ErrorCode::unsure, name + ": " + opened.error().message);
+    log_.error("node", name + ": " + opened.error().message);
+    why = noted.error().message;
+  }
+  auto out = std::make_unique<Running>(*this);
+  if (auto opened = out->open_failed(std::move(why)); !opened)
+    return std::unexpected(opened.error());
   return out;
 }
 
@@ -165,6 +251,7 @@ Transport& ShardThread::connect(Shard& shard) {
   if (options_.prepare) options_.prepare(parts());
   running_->transport = std::make_unique<UvTransport>(
       loop_, shard, UvTransport::Options{.tls = options_.tls, .cut = options_.cut});
+  if (running_->failed_disk != nullptr) running_->close_as_failed();
   return *running_->transport;
 }
 
@@ -176,19 +263,20 @@ void ShardThread::run(const ShardLoops::OnOpened& on_opened) {
     return;
   }
   running_ = *std::move(opened);
-  on_opened(running_->life->own_log());
+  on_opened(running_->failed_disk != nullptr ? OwnLog{} : running_->life->own_log());
   loop_.run();
   loop_.remove_hook(running_->flush);
-  if (running_->table->is_beyond_repair() && options_.shard.has_other_copies) {
-    if (auto noted = options_.place.give_up(); !noted) log_.error("shard", noted.error().message);
-  }
+  if (running_->is_newly_beyond_repair()) (void)note_given_up(options_.place, log_);
   running_->transport.reset();
   running_.reset();
 }
 
 bool ShardThread::post(std::move_only_function<void(ShardLifecycle&)> task) {
   return loop_.mailbox().post([this, task = std::move(task)]() mutable {
-    if (running_ != nullptr) task(*running_->life);
+    if (running_ == nullptr) return;
+    // This comes first, because the task may ask whether the node must start again.
+    if (running_->is_newly_beyond_repair()) running_->give_up();
+    task(*running_->life);
   });
 }
 
@@ -226,7 +314,7 @@ void ShardThread::adopt(std::size_t port, GreetedSocket socket) {
 void ShardThread::stop() {
   if (std::exchange(is_stopping_, true)) return;
   const bool posted = loop_.mailbox().post([this] {
-    if (running_ == nullptr) return loop_.stop();
+    if (running_ == nullptr || running_->life->is_closing()) return loop_.stop();
     running_->life->close([this] { loop_.stop(); });
   });
   if (!posted) loop_.stop();

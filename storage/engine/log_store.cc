@@ -479,7 +479,7 @@ void LogStore::continue_close() {
     freeze();
     if (checkpointer_.frozen() != nullptr) return;
   }
-  health_.stop("closed");
+  if (health_.state() != StoreState::stopped) health_.stop("closed");
   // The store has just stopped because it is being closed. Mark this state as already reported, so
   // that the progress handler is not called for it.
   told_ = news();

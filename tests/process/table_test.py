@@ -92,6 +92,44 @@ class Damage(unittest.TestCase):
                 peer.kill()
             self.assertEqual(sorted(cluster.coterie("export", "--r", "1").splitlines()), expected)
 
+    def assert_runs_with_failed_shard(self, cluster, words):
+        victim = cluster.peers[-1]
+        victim.wait_for_log(words)
+        wait_until(lambda: "disk_failed" in str(victim.get("/v1/status")), "it says so")
+        wait_until(lambda: "disk_failed" in str(cluster.peers[0].get("/v1/status")), "all know")
+        self.assertNotIn("this node starts again", victim.log_text())
+        self.assertEqual(len(cluster.coterie("export").splitlines()), 20)
+        cluster.stop_last()
+
+    def test_a_node_runs_without_a_shard_that_it_cannot_give_up(self):
+        with TableCluster(shards=2) as cluster:
+            cluster.start()
+            victim = cluster.peers[-1]
+            cluster.fill(20, "old")
+            cluster.stop_last()
+            shard = pathlib.Path(victim.data, "shard-1")
+            # No file can be made through this link.
+            (shard / "damaged").symlink_to("missing/note")
+            cluster.start_last()
+            state = [path for path in shard.glob("lmdb/run-*") if b"store/" in path.read_bytes()]
+            for path in state:
+                with open(path, "r+b") as file:
+                    file.seek(path.read_bytes().index(b"store/") // PAGE * PAGE)
+                    file.write(bytes(PAGE))
+            run([ADMIN, "compact", "--node", victim.address("admin")])
+            self.assert_runs_with_failed_shard(cluster, "cannot be noted")
+            victim.start()
+            self.assert_runs_with_failed_shard(cluster, "cannot be noted")
+            (shard / "damaged").unlink()
+            (shard / "damaged").touch()
+            for number in range(16):
+                (shard / f"damaged-{number}").mkdir()
+            victim.start()
+            self.assert_runs_with_failed_shard(cluster, "was damaged too often")
+            (shard / "damaged-0").rmdir()
+            cluster.start_last()
+            self.assertEqual(victim.metric("coterie_store_records"), 20)
+
     def test_the_only_copy_of_a_file_that_is_cut_short_is_named(self):
         with TableCluster(peers=1, shards=1) as cluster:
             cluster.start()
