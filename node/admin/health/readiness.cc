@@ -20,6 +20,17 @@ bool has_sound_owners(const RingView& view, PartitionId partition) {
   return sound > 0 && 2 * sound >= std::ssize(owners);
 }
 
+/// Returns true if other nodes with data are alive, and each of them has a bad disk.
+bool are_other_disks_bad(const RingView& view, NodeId self) {
+  bool has_others = false;
+  for (const Member& member : view.epoch->members()) {
+    if (member.id == self || member.is_witness || is_away(view, member.id)) continue;
+    if (!has_bad_disk(view, member.id)) return false;
+    has_others = true;
+  }
+  return has_others;
+}
+
 std::optional<std::string_view> trouble_with_disks(const NodeStatus& status) {
   const RingView& view = *status.view;
   const PeerView* self = view.peer(status.node);
@@ -27,7 +38,8 @@ std::optional<std::string_view> trouble_with_disks(const NodeStatus& status) {
   if (disk == CopyTrouble::none) return std::nullopt;
   if (disk == CopyTrouble::failed)
     return "a disk of this node has failed; see: cluster-admin status";
-  if (disk == CopyTrouble::hung)
+  // If the disks of all nodes stall together, they stay ready. Otherwise no client could read.
+  if (disk == CopyTrouble::hung && !are_other_disks_bad(view, status.node))
     return "a disk of this node hangs: no sync returns; see: cluster-admin status";
   // If most disks are full, their nodes stay ready. Otherwise no client could read or delete.
   for (const PartitionId at : view.epoch->partitions_of(status.node)) {
@@ -50,7 +62,7 @@ bool must_catch_up(const NodeStatus& status) {
     if (std::ranges::count(owners, status.node) == 0) continue;
     ++owned;
     const CopyHealth own = copy_health(view, status.node, at);
-    if (own.can_vote || own.trouble == CopyTrouble::full) continue;
+    if (own.can_vote || own.trouble == CopyTrouble::full || own.has_bad_disk()) continue;
     if (has_sound_owners(view, at)) return true;
     ++stuck;
   }

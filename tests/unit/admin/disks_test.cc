@@ -64,6 +64,20 @@ TEST_CASE("if most disks are full, their nodes stay ready and are needed for rea
   CHECK_FALSE(why_needed(status, node_id(2)).empty());
 }
 
+TEST_CASE("if the disks of all live nodes hang, these nodes stay ready for reads") {
+  NodeStatus status = status_of();
+  announce(status, 1, {.hung = 3});
+  announce(status, 2, {.hung = 3});
+  CHECK(why_unready(status).value_or("").contains("hangs"));
+  announce(status, 3, {.hung = 3});
+  CHECK_FALSE(why_unready(status));
+  announce(status, 3, {});
+  see(status, 3, wire::Liveness::dead);
+  CHECK_FALSE(why_unready(status));
+  announce(status, 1, {.failed = 1, .hung = 2});
+  CHECK(why_unready(status).value_or("").contains("has failed"));
+}
+
 TEST_CASE("a site may not fail if the other sites need the copies of a bad disk") {
   NodeStatus status = status_with_sites({"a", "b", "c"});
   announce(status, 4, {.failed = 1});
