@@ -23,10 +23,11 @@ from unittest import mock
 import redis
 from cluster import COTERIE, PATIENCE, wait_until
 from ports import free_ports
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, answers_ping
+from redis_cluster import (ATOMIC, EVENTUAL, MERGING, PLAIN, RedisCluster, answers_ping,
+                           with_merging)
 
 SERVER = os.environ.get("COTERIE_REDIS_SERVER", "redis-server")
-DONE, FAILED, USAGE, UNAVAILABLE = 0, 1, 2, 5
+DONE, FAILED, USAGE, UNKNOWN, UNAVAILABLE = 0, 1, 2, 4, 5
 LATER = 4_000_000_000_123  # an expiry time in milliseconds
 MIB = 1 << 20
 EXPORT = ["export", "--format=rdb", "--max-pause=2s"]  # the machine may be busy
@@ -452,7 +453,8 @@ class Bank(WithRedis):
 
 class Relay(socketserver.BaseRequestHandler):
     """Passes bytes between a client and `server.target`. If `server.hook` returns bytes for a
-    request, the client gets them instead, and the connection ends."""
+    request, the client gets them instead, and the connection ends. If it returns a function, the
+    request is passed on, and that function runs in place of the answer."""
 
     def handle(self):
         with (socket.create_connection(("127.0.0.1", self.server.target)) as target,
@@ -466,9 +468,94 @@ class Relay(socketserver.BaseRequestHandler):
                     self.request.sendall(data)
                 elif (answer := self.server.hook(data)) is None:
                     target.sendall(data)
+                elif callable(answer):
+                    target.sendall(data)
+                    target.recv(MIB)
+                    answer()
+                    break
                 else:
                     self.request.sendall(answer)
                     break
+
+
+class Doubts(WithRedis):
+    """Writes reach the node, but their answers are lost. Another client then writes the key."""
+
+    DEADLINE = "--deadline=12s"  # the other client writes within this time
+
+    def relay(self, port):
+        """Returns the address of a relay that loses the answers to the requests in `self.lost`."""
+        def hook(sent):
+            word = next((word for word in list(self.lost) if word in sent), None)
+            return None if word is None else lambda: self.lost[word](word)
+
+        relay = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        relay.target, relay.hook = port, hook
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        self.addCleanup(relay.shutdown)
+        return "%s:%d" % relay.server_address
+
+    def from_file(self, bucket, *words):
+        key = bucket + "".join(words)
+        value = f"first:{key}:".encode()
+
+        def in_between(word):
+            self.lost[word] = lambda _: None  # the SDK's own retries get no answer either
+            self.ends(DONE, "put", "-b", bucket, key, "later")
+
+        self.lost[value] = in_between
+        counts, errors = self.imports("-b", bucket, self.DEADLINE, *words, code=UNKNOWN,
+                                      stdin=b"%b\t%b\n" % (key.encode(), value))
+        self.assertEqual(counts["unknown"], 1)
+        self.assertIn(key + ": it may have changed", errors)
+        self.assertEqual(self.ends(DONE, "get", "-b", bucket, key)[0].strip(), b"later")
+
+    def from_redis(self, source, database, bucket, counted, *words):
+        key, value = f"key{source}", b"first%d:" % source
+        self.theirs(source).set(key, value)
+        last = value if counted == "imported" else b"later"
+
+        def in_between(word):
+            if database != MERGING:  # only the SDK repeats a write by itself
+                del self.lost[word]
+            else:
+                self.lost[word] = lambda _: None
+            if last != value:
+                self.ours(database).set(key, last)
+
+        self.lost[value] = in_between
+        counts, _ = self.imports(self.url, f"--database={source}", "--bucket", bucket, *words,
+                                 self.DEADLINE, code=FAILED if counted == "failed" else DONE)
+        self.assertEqual((counts, self.ours(database).get(key)), ({counted: 1}, last))
+
+    def in_parts(self):
+        self.theirs(15).rpush("large", *[b"x" * 100_000] * 12)
+        self.lost[b"RENAME"] = lambda word: (self.lost.pop(word), self.ours().rpush("large", "x"))
+        counts, _ = self.imports(self.url, "--database=15", "--bucket=redis", "--overwrite")
+        self.assertEqual((counts, self.ours().llen("large")), ({"imported": 1}, 13))
+
+    def test_no_import_undoes_the_write_in_between(self):
+        self.lost = {}
+        self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
+        peer = self.cluster.peers[0]
+        with open(peer.config, "a", encoding="utf-8") as config:
+            config.write('[[bucket]]\nname = "ordered"\nkind = "linearizable"\n[advertise]\n')
+            for port in ("client", "redis"):
+                config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
+        self.cluster.start()
+        cases = [(self.in_parts,)]
+        for bucket in ("redis-eventual", "merging", "ordered"):
+            cases += [(self.from_file, bucket), (self.from_file, bucket, "--overwrite")]
+        for database, bucket in ((PLAIN, "redis"), (EVENTUAL, "redis-eventual"),
+                                 (MERGING, "merging")):
+            cases += [(self.from_redis, 3 * database + i, database, bucket, *rest) for i, rest in
+                      enumerate((["existed"], ["failed", "--overwrite"],
+                                 ["imported", "--overwrite"]))]
+        # An import through the Redis port waits 16 s, so all cases run together.
+        with ThreadPoolExecutor(len(cases)) as pool:
+            for case, run in [(case, pool.submit(*case)) for case in cases]:
+                with self.subTest(case[1:]):
+                    run.result()
 
 
 class Detours(WithRedis):

@@ -10,6 +10,8 @@
 #include <variant>
 
 #include "base/env/posix/system.h"
+#include "client/core/core.h"
+#include "client/core/core_access.h"
 #include "client/tool/bulk/export.h"
 #include "client/tool/bulk/import.h"
 #include "client/tool/bulk/summary.h"
@@ -194,6 +196,29 @@ Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
   return tally.bad_lines > 0 ? Exit::usage : Exit::success;
 }
 
+/// Tells an import what it needs to settle its writes in doubt.
+void adapt_to_bucket(client::Client& client, client::Quorum w, BulkOptions& options,
+                     client::GetOptions& reads) {
+  const auto adapt = [&](const client::ClientCore& core, client::Callback<bool> done) {
+    const Bucket* bucket = core.epoch()->bucket(options.bucket);
+    if (bucket == nullptr) return done(false);
+    options.is_linearizable = bucket->is_linearizable();
+    options.keeps_siblings = !options.is_linearizable && bucket->resolver == Resolver::siblings;
+    if (const client::Ring& ring = core.known_ring(); ring.clock != WallTime()) {
+      const SystemClock clock;
+      options.clock_offset = ring.clock + (clock.now() - ring.received) - clock.wall_now();
+    }
+    // A read that finds the value takes the place of a repetition, so it must reach W owners.
+    if (w == client::Quorum()) w.count = static_cast<std::uint8_t>(bucket->w);
+    if (!options.keeps_siblings && !options.is_linearizable && !bucket->has_site_quorums() &&
+        reads.r == client::Quorum() && w.count > bucket->r) {
+      reads.r = w;
+    }
+    done(true);
+  };
+  (void)client::CoreAccess::wait(client, adapt);
+}
+
 }  // namespace
 
 Exit run_import_or_compare(const Arguments& arguments, client::Client& client) {
@@ -210,11 +235,13 @@ Exit run_import_or_compare(const Arguments& arguments, client::Client& client) {
   const SystemClock clock;
   // The read before each write to a merging bucket must not need more owners than the write.
   const bool reads_first = imports && client.is_merging(arguments.bucket);
-  ClientCalls calls(client, {.r = reads_first ? arguments.w : arguments.r}, {.w = arguments.w});
+  client::GetOptions reads{.r = reads_first ? arguments.w : arguments.r};
   const Patience patience{std::chrono::seconds(arguments.retry_for_s)};
-  const BulkOptions options{.bucket = arguments.bucket,
-                            .overwrite = arguments.overwrite,
-                            .flow = {.in_flight = arguments.in_flight, .patience = patience}};
+  BulkOptions options{.bucket = arguments.bucket,
+                      .overwrite = arguments.overwrite,
+                      .flow = {.in_flight = arguments.in_flight, .patience = patience}};
+  if (imports) adapt_to_bucket(client, arguments.w, options, reads);
+  ClientCalls calls(client, std::move(reads), {.w = arguments.w});
   const auto next = [&file] { return file.next(); };
   RecordFlow flow = imports ? import_flow(options, calls, next, clock)
                             : compare_flow(options, calls, next, clock);

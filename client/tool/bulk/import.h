@@ -13,6 +13,10 @@ struct BulkOptions {
   /// false, the writes replace nothing.
   bool overwrite = false;
   RecordFlow::Options flow;
+  /// If false, a key has one value, so a repeated write could undo that of another client.
+  bool keeps_siblings = true;
+  bool is_linearizable = false;
+  Duration clock_offset{};  ///< how far the clocks of the cluster are ahead of this machine's
 };
 
 /// Returns a flow that writes the records of a file to the cluster.

@@ -61,6 +61,9 @@ class RecordFlow {
     RecordWrite write;
     std::uint32_t failures = 0;
     Instant first_failure;
+    // These two describe an import's first attempt that may have been executed.
+    WallTime began;                         // by the clocks of the cluster
+    std::optional<client::Context> before;  // nullopt if it has not read the key
   };
   struct Options {
     std::size_t in_flight = 128;

@@ -101,7 +101,6 @@ void RecordWriter::send(RecordWrite& write, client::Context context,
     const bool is_in_doubt = !written && client::in_doubt(written.error());
     const bool has_changed = !written && written.error().code == ErrorCode::condition_failed;
     write.is_in_doubt |= is_in_doubt;
-    write.has_changed_in_doubt |= has_changed && write.is_in_doubt && write.overwrites;
     const bool may_repeat =
         write.overwrites && count == write.values.size() && calls_.replaces_in_doubt();
     if (written || has_changed || (is_in_doubt && !may_repeat)) write.context.reset();

@@ -19,8 +19,6 @@ struct RecordWrite {
   std::move_only_function<bool(const client::GetResult&)> goes_on{};
   client::Callback<client::PutResult> done{};
   bool is_in_doubt = false;  // true if an earlier attempt may have been executed
-  /// True if the key of a linearizable bucket has changed while an overwrite was in doubt.
-  bool has_changed_in_doubt = false;
   /// The context of a refused attempt, or of an overwrite in doubt. The next attempt uses it
   /// instead of reading again, and so replaces no sibling that others have written meanwhile.
   std::optional<client::Context> context{};

@@ -27,6 +27,8 @@ constexpr std::size_t elements_a_part = 1000;
 constexpr const char* unfinished_life_ms = "86400000";
 /// The mark of a key that is written in place must outlive the half-written value.
 constexpr const char* unfinished_mark_life_ms = "172800000";
+/// A time to live begins when its command runs, which may be this long after it was sent.
+constexpr std::uint64_t expiry_tolerance_ms = 16'000;
 constexpr const char* unfinished_suffix = ":coterie-import";
 
 std::size_t weight_of(std::span<const Bytes> items) {
@@ -95,6 +97,14 @@ bool have_same_elements(Dumped one, Dumped other) {
     value->stream = {.entries = std::move(value->stream.entries)};
   }
   return one == other;
+}
+
+/// Returns true if a write of `saved` can have caused this answer of PTTL.
+bool is_expiry_of(const Saved& saved, std::int64_t left_ms) {
+  if (saved.expires_ms == 0 || left_ms < 0) return saved.expires_ms == 0 && left_ms < 0;
+  const std::uint64_t expires_ms = wall_ms() + static_cast<std::uint64_t>(left_ms);
+  return std::max(expires_ms, saved.expires_ms) - std::min(expires_ms, saved.expires_ms) <=
+         expiry_tolerance_ms;
 }
 
 /// Writes a value with many commands. It keeps the first error, and then sends nothing more.
@@ -256,6 +266,12 @@ void KeyTally::complain(const Saved& about, const std::string& why) {
   complaints.push_back(what + ": " + (why.starts_with("ERR ") ? why.substr(4) : why));
 }
 
+void KeyTally::leave_in_doubt(const Saved& about) {
+  complain(about,
+           "the outcome of its write is unknown, and a repetition could undo the write of another "
+           "client; import it again if you want that");
+}
+
 bool KeyTally::leaves_out(const Saved& saved) {
   const bool is_string = saved.value.type == Type::string;
   if (has_expired(saved)) {
@@ -302,7 +318,7 @@ Result<void> KeyWriter::enter(std::uint32_t database, const Bytes& some_key) {
   return {};
 }
 
-Words KeyWriter::command_for(const Saved& saved) const {
+Words KeyWriter::command_for(const Saved& saved, bool replaces) const {
   if (is_eventual_ && saved.value.type == Type::string) {
     Words command = {"SET", saved.key, saved.value.items[0]};
     if (saved.expires_ms == 0) return command;
@@ -313,7 +329,7 @@ Words KeyWriter::command_for(const Saved& saved) const {
   }
   Words command = {"RESTORE", saved.key, std::to_string(saved.expires_ms),
                    redis::write_dump(saved.value), "ABSTTL"};
-  if (options_.overwrites) command.emplace_back("REPLACE");
+  if (replaces) command.emplace_back("REPLACE");
   return command;
 }
 
@@ -338,12 +354,15 @@ Result<void> KeyWriter::flush() {
   const std::vector<Saved> keys = std::exchange(waiting_, {});
   waiting_bytes_ = 0;
   std::vector<Words> commands;
-  for (const Saved& saved : keys) commands.push_back(command_for(saved));
-  const auto answers = server_.ask_all(commands);
+  for (const Saved& saved : keys) commands.push_back(command_for(saved, options_.overwrites));
+  const bool replaces = options_.overwrites || is_eventual_;
+  const auto answers = replaces ? server_.ask_at_most_once(commands) : server_.ask_all(commands);
   if (!answers) return std::unexpected(answers.error());
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const Answer& answer = (*answers)[i];
-    if (!answer.is_error()) {
+    if (answer.kind == Answer::Kind::in_doubt) {
+      if (auto good = settle_in_doubt(keys[i]); !good) return good;
+    } else if (!answer.is_error()) {
       ++tally_.moved;
     } else if (answer.text.starts_with("BUSYKEY")) {
       if (auto good = count_busy(keys[i], answer); !good) return good;
@@ -364,6 +383,36 @@ Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
     is_own = value && have_same_elements(*std::move(value), saved.value);
   }
   ++(is_own ? tally_.moved : tally_.existed);
+  return {};
+}
+
+/// Follows a command that replaces the key, and that may have run. Only an absent key is written
+/// again, because another client may have written any other value since.
+Result<void> KeyWriter::settle_in_doubt(const Saved& saved) {
+  if (tally_.leaves_out(saved)) return {};
+  const auto found = server_.ask_all(
+      std::array{Words{is_eventual_ ? "GET" : "DUMP", saved.key}, Words{"PTTL", saved.key}});
+  if (!found) return std::unexpected(found.error());
+  const Answer& stored = found->front();
+  bool is_moved = false;
+  if (stored.kind == Answer::Kind::null) {
+    const auto again = server_.ask_at_most_once(std::array{command_for(saved, false)});
+    if (!again) return std::unexpected(again.error());
+    is_moved = again->front().kind == Answer::Kind::value;
+  } else if (!stored.is_error()) {
+    using Read = std::expected<Dumped, BytesView>;
+    Read value = is_eventual_ ? Read(Dumped{.items = {stored.text}})
+                              : redis::read_dump(stored.text, limits::redis_moved_bytes);
+    is_moved = value && have_same_elements(*std::move(value), saved.value) &&
+               (!options_.overwrites || is_expiry_of(saved, found->back().number));
+  }
+  if (is_moved) {
+    ++tally_.moved;
+  } else if (!options_.overwrites && stored.kind == Answer::Kind::value) {
+    ++tally_.existed;
+  } else {
+    tally_.leave_in_doubt(saved);
+  }
   return {};
 }
 
@@ -400,6 +449,18 @@ Result<void> KeyWriter::add_in_place(const Saved& saved) {
   return {};
 }
 
+/// A repetition undoes no later write, because the first rename takes its source away.
+Result<Answer> KeyWriter::rename_unfinished(const Saved& saved, const Bytes& unfinished) {
+  auto expiry = server_.ask(expiry_command(unfinished, saved.expires_ms));
+  if (!expiry) return expiry;
+  auto renamed = server_.ask({options_.overwrites ? "RENAME" : "RENAMENX", unfinished, saved.key});
+  if (!renamed || !renamed->is_repeat || !renamed->is_error() || has_expired(saved)) return renamed;
+  auto left = server_.ask({"EXISTS", unfinished});
+  if (!left) return left;
+  if (left->is_error() || left->number != 0) return renamed;
+  return Answer{.kind = Answer::Kind::value, .number = 1};
+}
+
 Result<void> KeyWriter::add_large(const Saved& saved) {
   if (is_eventual_) {
     const Bytes what = saved.value.type == Type::string ? "such a long string" : "a collection";
@@ -415,22 +476,17 @@ Result<void> KeyWriter::add_large(const Saved& saved) {
     if (found->number != 0) return {};
   }
   const Bytes& unfinished = *name;
-  const std::array<Words, 2> ending = {
-      expiry_command(unfinished, saved.expires_ms),
-      Words{options_.overwrites ? "RENAME" : "RENAMENX", unfinished, saved.key}};
-  Answer renamed;
   // RPUSH and XADD cannot be repeated, so each try starts from the beginning.
-  auto outcome = server_.repeat([&]() -> Result<void> {
-    if (auto good = PartWriter(server_, unfinished).write(saved.value); !good) return good;
-    const auto answers = server_.ask_once(ending);
-    if (!answers) return std::unexpected(answers.error());
-    renamed = answers->back();
-    return {};
-  });
+  const auto written =
+      server_.repeat([&] { return PartWriter(server_, unfinished).write(saved.value); });
+  const Result<Answer> outcome =
+      written ? rename_unfinished(saved, unfinished) : std::unexpected(written.error());
+  const Answer renamed = outcome.value_or(Answer());
   const bool is_moved = outcome && (renamed.text == "OK" || renamed.number == 1);
   const Words removal = {"DEL", unfinished};
   if (!is_moved) (void)server_.ask_once({&removal, 1});
-  if (!outcome && outcome.error().code != ErrorCode::refused) return outcome;
+  if (!outcome && outcome.error().code != ErrorCode::refused)
+    return std::unexpected(outcome.error());
   if (outcome && !renamed.is_error()) {
     ++(is_moved ? tally_.moved : tally_.existed);
   } else if (!tally_.leaves_out(saved)) {  // the key may have expired meanwhile

@@ -25,6 +25,8 @@ struct KeyTally {
 
   [[nodiscard]] std::uint64_t keys() const { return moved + existed + expired + failed; }
   void complain(const redis::Saved& about, const std::string& why);
+  /// Counts a key whose write in doubt is not repeated, because it could undo a later write.
+  void leave_in_doubt(const redis::Saved& about);
   /// Counts a key that has expired, or that Coterie cannot store. Returns false for any other key.
   [[nodiscard]] bool leaves_out(const redis::Saved& saved);
 };
@@ -51,9 +53,11 @@ class KeyWriter {
   Result<void> enter(std::uint32_t database, const Bytes& some_key);
   Result<void> leave_out_existing();
   Result<void> count_busy(const redis::Saved& saved, const Answer& refusal);
+  Result<void> settle_in_doubt(const redis::Saved& saved);
+  Result<Answer> rename_unfinished(const redis::Saved& saved, const Bytes& unfinished);
   Result<void> add_large(const redis::Saved& saved);
   Result<void> add_in_place(const redis::Saved& saved);
-  [[nodiscard]] Words command_for(const redis::Saved& saved) const;
+  [[nodiscard]] Words command_for(const redis::Saved& saved, bool replaces) const;
 
   Server& server_;
   Options options_;

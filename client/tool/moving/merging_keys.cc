@@ -25,6 +25,12 @@ client::TypedValue typed_value_of(const redis::Saved& saved) {
   return out;
 }
 
+bool is_value_of(const redis::Saved& saved, const client::Sibling& stored, bool with_expiry) {
+  auto value = client::decode_value(stored);
+  if (value && !with_expiry) value->expires_ms = saved.expires_ms;
+  return value && *value == typed_value_of(saved);
+}
+
 /// Returns an empty string if a merging bucket can take the key.
 std::string objection_to(const redis::Saved& saved) {
   using enum redis::Type;
@@ -87,7 +93,30 @@ Result<void> MergingWriter::flush() {
   if (!options_.keys.overwrites) {
     if (auto good = outage.insist([this] { return leave_out_existing(); }); !good) return good;
   }
-  return outage.insist([this] { return write_waiting(); });
+  return outage.insist([this] {
+    const auto settled = settle_in_doubt();
+    return settled ? write_waiting() : settled;
+  });
+}
+
+Result<void> MergingWriter::settle_in_doubt() {
+  while (!in_doubt_.empty()) {
+    redis::Saved& saved = in_doubt_.back();
+    const auto read = client_.get({options_.bucket, saved.key}, {.r = options_.w});
+    if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
+    const bool is_found = read && read->is_found();
+    if (read && read->context.is_empty()) {
+      waiting_.push_back(std::move(saved));
+    } else if (is_found && is_value_of(saved, read->siblings.front(), options_.keys.overwrites)) {
+      ++tally_.moved;
+    } else if (is_found && !options_.keys.overwrites) {
+      ++tally_.existed;
+    } else {
+      tally_.leave_in_doubt(saved);
+    }
+    in_doubt_.pop_back();
+  }
+  return {};
 }
 
 Result<void> MergingWriter::leave_out_existing() {
@@ -130,7 +159,7 @@ Result<void> MergingWriter::write_waiting() {
       ++tally_.moved;
     } else if (client::may_pass(results[i].error())) {
       outcome = std::unexpected(results[i].error());
-      waiting_.push_back(std::move(all[i]));
+      (client::in_doubt(results[i].error()) ? in_doubt_ : waiting_).push_back(std::move(all[i]));
     } else {
       tally_.complain(all[i], results[i].error().message);
     }

@@ -18,7 +18,7 @@ namespace coterie::tool {
 [[nodiscard]] Result<redis::Dumped> dumped_of(const wire::SiblingView& value);
 
 /// Writes strings, sets and hashes with the SDK. Unlike commands at the Redis port, such a write
-/// replaces a whole key, and is safe to repeat.
+/// replaces a whole key.
 class MergingWriter {
  public:
   struct Options {
@@ -37,6 +37,8 @@ class MergingWriter {
 
  private:
   Result<void> leave_out_existing();
+  /// Reads the keys in doubt. Only those that have no record wait for another write.
+  Result<void> settle_in_doubt();
   /// Tries each waiting key once. It goes on waiting if its error may pass.
   Result<void> write_waiting();
 
@@ -44,6 +46,7 @@ class MergingWriter {
   Options options_;
   KeyTally& tally_;
   std::vector<redis::Saved> waiting_;
+  std::vector<redis::Saved> in_doubt_;
   std::size_t waiting_bytes_ = 0;
 };
 

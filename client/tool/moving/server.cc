@@ -280,6 +280,18 @@ Result<std::vector<Answer>> Server::ask_all(std::span<const Words> commands) {
   return answers;
 }
 
+Result<std::vector<Answer>> Server::ask_at_most_once(std::span<const Words> commands) {
+  std::vector<Answer> answers(commands.size());
+  const auto good = repeat([&] {
+    for (Answer& answer : answers) {
+      if (answer.is_repeat) answer.kind = Answer::Kind::in_doubt;
+    }
+    return exchange(commands, answers);
+  });
+  if (!good) return std::unexpected(good.error());
+  return answers;
+}
+
 Result<Answer> Server::ask(const Words& command) {
   auto answers = ask_all({&command, 1});
   if (!answers) return std::unexpected(answers.error());

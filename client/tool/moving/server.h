@@ -25,7 +25,7 @@ using Words = std::vector<Bytes>;
 
 /// An answer in RESP2.
 struct Answer {
-  enum class Kind : std::uint8_t { missing, null, error, value };
+  enum class Kind : std::uint8_t { missing, null, error, value, in_doubt };
 
   Kind kind = Kind::missing;
   Bytes text = {};
@@ -72,6 +72,8 @@ class Server {
 
   /// Sends the commands together, and repeats them if necessary. A repeat must do no harm.
   [[nodiscard]] Result<std::vector<Answer>> ask_all(std::span<const Words> commands);
+  /// Like ask_all(), but a command that may have run is not repeated. Its answer is `in_doubt`.
+  [[nodiscard]] Result<std::vector<Answer>> ask_at_most_once(std::span<const Words> commands);
   [[nodiscard]] Result<Answer> ask(const Words& command);
   /// Sends the commands together, and never repeats them.
   [[nodiscard]] Result<std::vector<Answer>> ask_once(std::span<const Words> commands);

@@ -37,16 +37,21 @@ class FakeStore final : public RecordCalls {
   std::size_t blind_writes = 0;
   std::map<Bytes, std::chrono::milliseconds> times_to_live;
   bool has_old_nodes = false;
+  bool merges = false;
+  // Reads report these two for each key.
+  Bytes context = "seen";
+  WallTime written;
 
   [[nodiscard]] bool replaces_in_doubt() const override { return !has_old_nodes; }
-  [[nodiscard]] bool is_merging(const std::string&) const override { return false; }
+  [[nodiscard]] bool is_merging(const std::string&) const override { return merges; }
   void get(client::Key key, bool asks_all, client::Callback<client::GetResult> done) override {
     ++gets;
     if (asks_all) ++gets_from_all;
     calls_.push_back([this, key, done = std::move(done), fate = next()]() mutable {
       if (fate.code) return done(fail(*fate.code, "said by the test"));
-      client::GetResult result{.context = client::Context::from_bytes("seen")};
-      for (const auto& value : data[key.partition_key]) result.siblings.push_back({.value = value});
+      client::GetResult result{.context = client::Context::from_bytes(context)};
+      const Timestamp time{static_cast<std::uint64_t>(written.time_since_epoch().count()) << 16};
+      for (const auto& value : data[key.partition_key]) result.siblings.push_back({value, time});
       done(std::move(result));
     });
   }
@@ -202,23 +207,55 @@ TEST_CASE("an overwrite in doubt is repeated with its first context") {
   fixture.add(1);
   fixture.store.fates = {{}, {ErrorCode::unknown_outcome}};
   auto flow = import_flow({.overwrite = true}, fixture.store, fixture.source(), fixture.time);
-  SUBCASE("no further read lets it replace a later write") {
-    fixture.run(flow);
-    CHECK(fixture.store.gets == 1);
-    CHECK(flow.tally().good == 1);
-  }
-  SUBCASE("its own attempt has changed the key of a linearizable bucket") {
-    fixture.store.fates.back().is_done = true;
-    fixture.store.fates.push_back({ErrorCode::condition_failed});
-    fixture.run(flow);
-    CHECK(flow.tally().good == 1);
-  }
-  SUBCASE("another client has changed that key") {
-    fixture.store.fates.push_back({ErrorCode::condition_failed});
-    fixture.store.data["k0"] = {"later"};
-    fixture.run(flow);
-    CHECK(fixture.store.data["k0"] == std::vector<Bytes>{"later"});
-    CHECK(flow.tally().unknown == 1);
+  fixture.run(flow);
+  CHECK(fixture.store.gets == 1);
+  CHECK(flow.tally().good == 1);
+}
+
+TEST_CASE("where a key has one value, a repetition undoes no write in between") {
+  for (const std::string kind : {"lww", "merging", "linearizable"}) {
+    for (const bool overwrite : {false, true}) {
+      for (const std::string event : {"lost", "stored", "replaced", "deleted"}) {
+        CAPTURE(kind);
+        CAPTURE(overwrite);
+        CAPTURE(event);
+        Fixture fixture;
+        FakeStore& store = fixture.store;
+        fixture.add(1);
+        store.merges = kind == "merging";
+        const bool is_linearizable = kind == "linearizable";
+        // Without an older value, a linearizable key would show no trace of a delete.
+        if (is_linearizable && !overwrite && event == "deleted") continue;
+        const bool has_old = overwrite || kind == "lww";
+        const auto change = [&fixture](std::vector<Bytes> values) {
+          fixture.store.data["k0"] = std::move(values);
+          fixture.store.context += "+";
+          fixture.store.written = fixture.time.wall_now();
+        };
+        store.context = "";
+        if (has_old) change({"old"});
+        fixture.time.pass(1h);
+        if (overwrite || store.merges) store.fates.emplace_back();
+        store.fates.push_back({ErrorCode::unknown_outcome});
+        auto flow = import_flow(
+            {.overwrite = overwrite, .keeps_siblings = false, .is_linearizable = is_linearizable},
+            store, fixture.source(), fixture.time);
+        REQUIRE(flow.step());
+        while (store.waiting() > 0) store.answer_all();
+        REQUIRE(store.writes == 1);
+        fixture.time.pass(1500ms);
+        REQUIRE(flow.step());
+        CHECK(store.waiting() == 0);
+        if (event == "stored") change({"v0"});
+        if (event == "replaced") change({"later"});
+        if (event == "deleted") change({});
+        fixture.run(flow);
+        const bool is_good = event == "lost" || event == "stored";
+        CHECK(flow.tally().good == (is_good ? 1 : 0));
+        CHECK(flow.tally().unknown == (is_good ? 0 : 1));
+        CHECK(store.writes == (event == "lost" || (is_good && is_linearizable) ? 2 : 1));
+      }
+    }
   }
 }
 
