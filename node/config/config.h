@@ -103,6 +103,7 @@ struct Config {
     std::string client_authority;
     TlsVersion oldest_version = TlsVersion::v1_3;
     TlsMode mode = TlsMode::require;
+    bool plain_from_localhost = true;
     std::string public_certificate = {};
     std::string public_certificate_key = {};
     std::vector<std::string> public_ports = {"redis", "s3", "http", "admin"};

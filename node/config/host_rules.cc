@@ -79,6 +79,21 @@ Result<void> HostRules::check(std::string_view host, std::string_view origin) co
   return fail(ErrorCode::refused, std::move(words));
 }
 
+Result<void> check_proxied_password(
+    const std::function<std::string_view(const std::string&)>& header) {
+  const std::string scheme = lower_case(header("x-forwarded-proto"));
+  const std::string forwarded = lower_case(cut_at(header("forwarded"), ',').first);
+  const bool is_proxied = !scheme.empty() || !forwarded.empty() ||
+                          !header("x-forwarded-for").empty() || !header("x-real-ip").empty();
+  const bool has_tls =
+      scheme.empty() ? forwarded.contains("proto=https") || forwarded.contains(R"(proto="https")")
+                     : scheme.starts_with("https");
+  if (!is_proxied || has_tls) return {};
+  return fail(ErrorCode::forbidden,
+              "this node takes passwords only over TLS, but a proxy has passed this one on in "
+              "plain. Use https; a proxy that ends TLS must send X-Forwarded-Proto: https");
+}
+
 HostRules host_rules(const Config& config, const std::string& machine) {
   std::vector<std::string> names = config.admin.allowed_hosts;
   // Add the host names in [listen] and [advertise]. The values of these settings are in quotation

@@ -46,6 +46,12 @@ class HostRules {
   IsOwnHost is_own_;
 };
 
+/// Checks a plain request with a password, at a port that takes such requests only from its own
+/// machine. `header` returns a header by its name in lower case. Errors: forbidden, if a proxy has
+/// passed the request on, and does not say that its client has used TLS.
+[[nodiscard]] Result<void> check_proxied_password(
+    const std::function<std::string_view(const std::string&)>& header);
+
 /// Returns the rules for a node. They accept the host names in the sections [doors] and [advertise]
 /// of the configuration, those in admin.allowed_hosts, and the name of this machine (`machine`).
 [[nodiscard]] HostRules host_rules(const Config& config, const std::string& machine);

@@ -33,6 +33,11 @@ void add_public_certificate_rows(std::vector<Setting>& out) {
                    }
                    return "[" + names + "]";
                  }});
+  out.push_back(flag_row(
+      "tls", "plain_from_localhost",
+      "Whether a node with only a public certificate takes plain connections from 127.0.0.1 and "
+      "::1 at its public ports. Turn it off if a proxy or a tunnel runs on the same machine.",
+      [](auto& c) -> auto& { return c.tls.plain_from_localhost; }));
 }
 
 }  // namespace

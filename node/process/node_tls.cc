@@ -29,7 +29,8 @@ Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log, bool 
                         .public_certificate = config.tls.public_certificate,
                         .public_key = config.tls.public_certificate_key,
                         .public_ports = config.tls.public_ports,
-                        .accepts_expired_public_certificate = !is_check},
+                        .accepts_expired_public_certificate = !is_check,
+                        .plain_from_localhost = config.tls.plain_from_localhost},
                        log);
   if (!tls) return fail(tls.error().code, "[tls]: " + tls.error().message);
   return tls;

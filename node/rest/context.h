@@ -30,6 +30,7 @@ struct Context {
   std::size_t value_bytes = 0;   ///< the limit of a value
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
   std::function<bool()> is_short_of_memory = {};
+  bool requires_tls = false;  ///< if true, only local programs get plain connections
 
   /// The connections that must log in and have never done so, the oldest first.
   std::map<ConnectionId, http::Connection*> strangers = {};

@@ -44,7 +44,7 @@ Exchange::~Exchange() {
 void Exchange::start(std::function<void()> on_user) {
   if (!find_route()) return;
   if (route_->is_public) return route_->handle(*this);
-  if (!accepts(guard_.check_page(request_))) return;
+  if (!accepts(guard_.check_page(request_)) || !accepts(guard_.check_encryption(request_))) return;
   if (guard_.knows_sender(request_)) {
     if (!guard_.has_user()) return refuse(must_log_in(guard_.visitor()));
     on_user();

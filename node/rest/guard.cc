@@ -30,7 +30,14 @@ bool is_same_secret(std::string_view one, std::string_view other) {
 
 Guard::Guard(Context& context, const StreamEnds& ends)
     : context_(context),
-      visitor_(context.accounts, {.door = "http", .from = ends.theirs}, ends.certificate_user) {}
+      visitor_(context.accounts, {.door = "http", .from = ends.theirs}, ends.certificate_user),
+      is_encrypted_(ends.is_encrypted) {}
+
+Result<void> Guard::check_encryption(const http::Request& request) const {
+  if (is_encrypted_ || !context_.requires_tls || basic_credentials(request).empty()) return {};
+  return check_proxied_password(
+      [&request](const std::string& name) { return request.header(name); });
+}
 
 Result<void> Guard::check_page(const http::Request& request) {
   const std::string_view host = request.header("host");

@@ -20,6 +20,8 @@ class Guard {
 
   /// Keeps web pages out. Errors: forbidden.
   [[nodiscard]] Result<void> check_page(const http::Request& request);
+  /// Refuses a password that has come in plain through a local proxy. Errors: forbidden.
+  [[nodiscard]] Result<void> check_encryption(const http::Request& request) const;
   /// Returns true if the request is from the same user as the one before, or needs no log-in.
   /// Otherwise call log_in().
   [[nodiscard]] bool knows_sender(const http::Request& request);
@@ -40,6 +42,7 @@ class Guard {
 
   Context& context_;
   accounts::Visitor visitor_;
+  bool is_encrypted_;
   std::string authorization_;  // the header with which visitor_ has logged in, if any
   std::optional<std::string> good_host_;
   Lifeline lifeline_;

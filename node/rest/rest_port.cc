@@ -1,5 +1,6 @@
 #include "node/rest/rest_port.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -16,6 +17,7 @@ namespace {
 struct NodeState {
   accounts::Accounts& accounts;
   HostRules hosts;
+  bool requires_tls = false;
   /// A register remembers each client that has changed it lately. So a node counts as one client.
   std::shared_ptr<service::ChangeNumbers> numbers =
       std::make_shared<service::ChangeNumbers>(random_bits());
@@ -39,7 +41,8 @@ class ShardServer final : public PortServer {
                  .view = [&shard = parts.shard]() -> const RingView& { return shard.view(); },
                  .value_bytes = parts.shard.options().value_bytes,
                  .unread_bytes = parts.shard.options().memory.unread_bytes,
-                 .is_short_of_memory = parts.shard.options().is_short_of_memory},
+                 .is_short_of_memory = parts.shard.options().is_short_of_memory,
+                 .requires_tls = node.requires_tls},
         server_(context_.loop, [this](ConnectionId id, const StreamEnds& ends) {
           return std::make_unique<Connection>(context_, id, ends);
         }) {}
@@ -70,8 +73,11 @@ HostRules hosts_of(Config config, IsOwnHost is_certified) {
 }  // namespace
 
 Port make_port(const Config& config, accounts::Accounts& accounts, IsOwnHost is_certified) {
-  const auto node =
-      std::make_shared<NodeState>(NodeState{accounts, hosts_of(config, std::move(is_certified))});
+  const Config::Tls& tls = config.tls;
+  const bool requires_tls = tls.mode == TlsMode::require && !tls.public_certificate.empty() &&
+                            std::ranges::count(tls.public_ports, "http") > 0;
+  const auto node = std::make_shared<NodeState>(
+      NodeState{accounts, hosts_of(config, std::move(is_certified)), requires_tls});
   return {
       .setting = "http.listen",
       .address = config.http.listen,

@@ -210,6 +210,36 @@ class WithPublicCertificate(unittest.TestCase):
         self.assertIn("certbot", self.cluster.try_admin("doctor")[1])
         self.assertEqual(old.client_id(), connection)
 
+    def test_a_local_proxy_passes_no_plain_password_on(self):
+        port, = free_ports(1)
+        self.start(f"http.listen=127.0.0.1:{port}", peers=1)
+        self.peer.ports["http"] = port
+        for port, path in (("admin", "/v1/status"), ("http", "/v1/buckets")):
+            def status(*words, scheme="http"):
+                return self.curl(port, path, *words, scheme=scheme)
+
+            proxy = "-HX-Forwarded-For: 192.0.2.1"
+            for header in (proxy, "-HForwarded: for=192.0.2.1", "-HX-Forwarded-Proto: http"):
+                self.assertEqual(status("-uann:secret", header), 403)
+            for words in (["-uann:secret"], [proxy], ["-uann:secret", "-HForwarded: proto=https"],
+                          ["-uann:secret", proxy, "-HX-Forwarded-Proto: https"]):
+                self.assertEqual(status(*words), 200)
+            self.assertEqual(status("-uann:secret", proxy, scheme="https"), 200)
+
+        self.peer.terminate()
+        self.cluster.append(self.peer, "[tls]\nplain_from_localhost = false\n")
+        self.peer.start(None)
+        public = ["--tls-public-authority", self.public.root]
+        wait_until(lambda: self.curl("admin", "/readyz") == 200, "the node")
+        self.assertIn("only a public certificate", self.status(*public))
+        for port in ("admin", "http", "s3"):
+            url = f"http://{self.peer.address(port)}/"
+            self.assertIn("only TLS", run(["curl", "-s", "--noproxy", "*", url])[1], port)
+        with self.assertRaisesRegex(redis.RedisError, "only TLS"):
+            redis.Redis("127.0.0.1", self.peer.ports["redis"], socket_timeout=PATIENCE).ping()
+        self.redis().set("greeting", "hello")
+        self.export(*public)
+
     def test_a_node_starts_with_an_expired_certificate(self):
         self.start(peers=1)
         self.peer.terminate()

@@ -144,7 +144,7 @@ Result<void> Tls::admit_plain(const Address& from, bool is_for_nodes) {
   // client and peer ports in plain anyway.
   const bool is_local =
       from.host == "127.0.0.1" || from.host == "::1" || from.host == "::ffff:127.0.0.1";
-  if (takes_plain() || (is_local && !has_own_certificate())) {
+  if (takes_plain() || (is_local && !has_own_certificate() && settings_.plain_from_localhost)) {
     const std::scoped_lock lock(mutex_);
     ++status_.plain;
     return {};

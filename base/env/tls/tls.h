@@ -39,7 +39,7 @@ class Tls : public std::enable_shared_from_this<Tls> {
   [[nodiscard]] std::shared_ptr<TlsSession> accept(const Address& from, bool is_for_nodes,
                                                    std::string_view port = {});
   /// Counts an incoming plaintext connection and checks whether it is allowed. Error: refused, if
-  /// the TLS mode is `require`. A node with only a public certificate admits its own machine.
+  /// the TLS mode is `require`. A node with only a public certificate may admit its own machine.
   [[nodiscard]] Result<void> admit_plain(const Address& from, bool is_for_nodes);
   [[nodiscard]] bool takes_plain() const { return settings_.mode != TlsMode::require; }
 

@@ -38,6 +38,8 @@ struct TlsSettings {
   std::vector<std::string> public_ports{};
   /// If true, Tls::load() takes a public certificate that has expired or is not valid yet.
   bool accepts_expired_public_certificate = false;
+  /// If true, a node with only a public certificate admits plain connections from its own machine.
+  bool plain_from_localhost = true;
   /// For tools: a file of authorities whose certificates need only name the dialled host.
   std::string public_authority{};
 };

@@ -93,6 +93,7 @@ constexpr std::size_t thrown_away_most = 16 * limits::admin_request_bytes;
 struct Visitor {
   Remote remote;
   Result<void> admitted{};
+  bool lacks_required_tls = false;  // it is admitted only as a local program
 };
 
 /// Returns the details of the connection that this thread is serving. They are thread-local because
@@ -162,7 +163,9 @@ class BoundedServer final : public httplib::Server {
     if (!first) return false;
     current_visitor() = {.remote = {.from = from}};
     if (!begins_tls(*first)) {
-      if (tls_ != nullptr) current_visitor().admitted = tls_->admit_plain(from, false);
+      if (tls_ == nullptr) return true;
+      current_visitor().admitted = tls_->admit_plain(from, false);
+      current_visitor().lacks_required_tls = !tls_->takes_plain();
       return true;
     }
     if (tls_ == nullptr) return false;
@@ -256,6 +259,14 @@ std::string_view whole_header(const httplib::Request& request, const std::string
   return first == end ? std::string_view() : std::string_view(first->second);
 }
 
+Result<void> check_encryption(const httplib::Request& request) {
+  const Visitor& visitor = current_visitor();
+  const bool has_password = lower_case(whole_header(request, "Authorization")).starts_with("basic");
+  if (!visitor.admitted || !visitor.lacks_required_tls || !has_password) return visitor.admitted;
+  return check_proxied_password(
+      [&request](const std::string& name) { return whole_header(request, name); });
+}
+
 /// Refuses requests that must not reach a handler, before their body is read. Also removes the
 /// Range header, which would make httplib send only a part of the answer. The const_cast for this
 /// is safe, because httplib's own request object is not const.
@@ -267,8 +278,9 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
                 [](const auto& header) { return header.second.empty(); });
   avoid_brotli(const_cast<httplib::Request&>(request));
   const auto fine = rules.check(whole_header(request, "Host"), whole_header(request, "Origin"));
-  if (const auto& admitted = current_visitor().admitted; !admitted) {
-    refuse(response, 400, admitted.error().code, admitted.error().message);
+  if (const auto admitted = check_encryption(request); !admitted) {
+    refuse(response, admitted.error().code == ErrorCode::forbidden ? 403 : 400,
+           admitted.error().code, admitted.error().message);
   } else if (request.get_header_value_count("Host") > 1) {
     refuse(response, 400, ErrorCode::invalid_argument, "the request has several Host headers");
   } else if (request.get_header_value_count("Origin") > 1) {
