@@ -4,8 +4,8 @@
 #include "node/s3/documents/arguments.h"
 #include "node/s3/documents/attributes.h"
 #include "node/s3/documents/cors.h"
-#include "node/s3/documents/lifecycle_rules.h"
 #include "node/s3/handlers/handlers.h"
+#include "node/s3/index/lifecycle_rules.h"
 
 namespace coterie::s3 {
 namespace {

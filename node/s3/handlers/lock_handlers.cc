@@ -1,9 +1,9 @@
 #include <utility>
 
 #include "node/s3/documents/arguments.h"
-#include "node/s3/documents/lifecycle_rules.h"
 #include "node/s3/documents/locks.h"
 #include "node/s3/handlers/handlers.h"
+#include "node/s3/index/lifecycle_rules.h"
 
 namespace coterie::s3 {
 namespace {

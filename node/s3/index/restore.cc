@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/s3_limits.h"
+#include "node/s3/index/lifecycle_rules.h"
 #include "node/s3/index/serve.h"
 #include "node/s3/index/versions.h"
 #include "ring/file_restore.h"
@@ -227,9 +228,9 @@ class RestoreStep {
     for (const Setting setting : {Setting::cors, Setting::lifecycle, Setting::tags}) {
       const auto document =
           index_.get<Bytes>(Kind::staged, sort_key(Kind::setting, encoded(setting)));
-      const auto rules = index_.get<std::vector<Rule>>(Kind::staged, sort_key(Kind::rules, {}));
-      (void)serve(index_, WriteSetting{setting, document.value_or(""),
-                                       rules.value_or(std::vector<Rule>())});
+      WriteSetting call{setting, document.value_or("")};
+      if (setting == Setting::lifecycle) call.rules = staged_rules(call.document);
+      (void)serve(index_, call);
     }
     // While the bucket has objects of both states, it allows only what both states allowed.
     const auto wanted = staged<Head>(Kind::head, {});
@@ -255,6 +256,17 @@ class RestoreStep {
         head.features.versioning != Versioning::enabled) {
       head.features.versioning = wanted.features.versioning;
     }
+  }
+
+  /// Earlier releases have stored the rules without their parts for old versions, as SetVersioning
+  /// explains. A bucket that has versions already gets no such call, so the document is read here.
+  std::vector<Rule> staged_rules(BytesView document) {
+    if (index_.head().features.versioning != Versioning::never) {
+      Element parsed = parse_xml(document).value_or(Element());
+      if (auto rules = read_lifecycle(parsed)) return *std::move(rules);
+    }
+    return index_.get<std::vector<Rule>>(Kind::staged, sort_key(Kind::rules, {}))
+        .value_or(std::vector<Rule>());
   }
 
   void add_to_block(const AccessBlock& theirs) {

@@ -305,6 +305,26 @@ TEST_CASE_FIXTURE(Versioned,
   CHECK(shown() == backup.shown());
 }
 
+TEST_CASE_FIXTURE(Versioned, "the rules of an old backup remove old versions after its restore") {
+  Versioned backup;
+  const Bytes document =
+      "<LifecycleConfiguration><Rule><ID>tidy</ID><Status>Enabled</Status>"
+      "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
+      "</NoncurrentVersionExpiration></Rule></LifecycleConfiguration>";
+  REQUIRE(backup(WriteSetting{Setting::lifecycle, document, {{.id = "tidy"}}}).has_value());
+  enable();
+  PaperRestore restore{backup, *this};
+  restore.prepare();
+  restore.repeat(Step::install);
+  put("a", 1);
+  put("a", 2);
+  expire();
+  CHECK(sizes().old_versions == 1);
+  stored.now += days(2);
+  expire();
+  CHECK(sizes().old_versions == 0);
+}
+
 TEST_CASE("a restore keeps the safer of the two settings for versions") {
   using enum Versioning;
   for (const Versioning ours : {never, suspended, enabled}) {

@@ -1,4 +1,4 @@
-#include "node/s3/documents/lifecycle_rules.h"
+#include "node/s3/index/lifecycle_rules.h"
 
 #include <set>
 #include <string>
