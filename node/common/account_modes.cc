@@ -1,16 +1,11 @@
 #include "node/common/account_modes.h"
 
-#include "node/common/shared_settings.h"
-
 namespace coterie {
-namespace {
 
 bool requires_accounts(const SharedSettings& settings) {
   const auto mode = settings.values.find("accounts.mode");
   return mode != settings.values.end() && mode->second == R"("required")";
 }
-
-}  // namespace
 
 AccountModes account_modes(const RingView& view, NodeId self) {
   AccountModes out;

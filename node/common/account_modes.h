@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/common/ring_view.h"
+#include "node/common/shared_settings.h"
 
 /// A cluster requires accounts from when most members' files say so, until no member's file says so
 /// any more (docs/guides/accounts.md).
@@ -30,6 +31,8 @@ struct AccountModes {
   /// Returns true if a node that requires accounts may go back to the mode in its own file.
   [[nodiscard]] bool may_open() const { return requiring.empty() && unknown.empty(); }
 };
+
+[[nodiscard]] bool requires_accounts(const SharedSettings& settings);
 
 /// Leaves out the node `self`.
 [[nodiscard]] AccountModes account_modes(const RingView& view, NodeId self);

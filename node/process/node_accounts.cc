@@ -1,5 +1,6 @@
 #include "node/process/node_accounts.h"
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <map>
@@ -61,6 +62,24 @@ std::map<std::string, std::string> former_settings(BytesView stored) {
     out[setting] = reader.sized();
   }
   return out;
+}
+
+/// Returns true if the first epoch says that a founder requires accounts (Birth::with_settings()).
+bool is_born_with_accounts(const Epoch& epoch) {
+  return epoch.number() == EpochNumber{.lineage = 1, .number = 1} &&
+         epoch.bucket(system_bucket_name) != nullptr;
+}
+
+/// Returns true if the members are still the founders, and one of them may require accounts without
+/// being able to say so. A live member that tells no settings at all runs an old release.
+bool lacks_mode_of_founder(const RingView& view, const AccountModes& others) {
+  const auto is_first = [](ConfigurationNumber number) { return number.value == 1; };
+  const auto is_away = [&view](NodeId id) {
+    return view.peer(id) == nullptr || view.peer(id)->liveness != wire::Liveness::alive;
+  };
+  return view.epoch->changes().empty() &&
+         std::ranges::all_of(view.epoch->contents().configurations, is_first) &&
+         (others.is_fetching || std::ranges::any_of(others.unknown, is_away));
 }
 
 AccountsMode recall_mode(Config& config) {
@@ -182,10 +201,18 @@ ViewVerdict NodeAccounts::review(const RingView& view, Node& node) {
   if (!first_review_) first_review_ = accounts_.now();
   const bool may_wait =
       accounts_.now() - *first_review_ < (others.is_fetching ? live_modes_timeout : modes_timeout);
-  if (others.must_require(is_empty_node_)) return begin_to_require(node);
+  if (others.must_require(is_empty_node_) ||
+      (is_born_with_accounts(*view.epoch) && !others.may_open())) {
+    return begin_to_require(node);
+  }
   if (others.unknown.empty()) is_empty_node_ = false;
-  if (others.unknown.empty() || !may_wait) return ViewVerdict::serve;
-  return view.epoch->bucket(system_bucket_name) != nullptr ? ViewVerdict::wait : ViewVerdict::serve;
+  if (others.unknown.empty() || view.epoch->bucket(system_bucket_name) == nullptr)
+    return ViewVerdict::serve;
+  if (may_wait) return ViewVerdict::wait;
+  // A founder that comes late has missed the first epoch.
+  const bool is_late_founder = is_empty_node_ && !node.config().cluster.initial_members.empty();
+  return is_late_founder && lacks_mode_of_founder(view, others) ? begin_to_require(node)
+                                                                : ViewVerdict::serve;
 }
 
 ViewVerdict NodeAccounts::begin_to_require(Node& node) {
@@ -193,10 +220,8 @@ ViewVerdict NodeAccounts::begin_to_require(Node& node) {
             "the cluster requires accounts, so this node does, too; set accounts.mode = "
             "\"required\" in its configuration");
   const bool is_stored = remember_required().has_value();
-  if (keeper_) {
-    accounts_.set_mode(AccountsMode::required);
-    return ViewVerdict::serve;
-  }
+  accounts_.set_mode(AccountsMode::required);
+  if (keeper_) return ViewVerdict::serve;
   if (is_stored) {
     log_.info("accounts", "this node starts again, to check log-ins");
   } else {

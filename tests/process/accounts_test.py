@@ -1,6 +1,7 @@
 """Accounts, roles and the audit log on all three doors, with real nodes."""
 
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ import threading
 import unittest
 import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 import redis
 
@@ -558,6 +560,31 @@ class WholeCluster(Checks):
         for mode in (None, "off"):
             cluster.restart_with(0, mode)
             self.assertEqual(cluster.admits_strangers(0), SHUT)
+
+    def test_one_founder_that_requires_accounts_decides_for_all(self):
+        cluster = self.enterContext(Guarded(peers=3))
+        for peer, mode in zip(cluster.peers, ("off", "optional")):
+            config = pathlib.Path(peer.config)
+            config.write_text(config.read_text().replace('"required"', f'"{mode}"'))
+        for peer in cluster.peers:
+            peer.start()
+        answers = []
+
+        def ask_as_stranger(at):
+            with contextlib.suppress(OSError, redis.RedisError):
+                answers.append(cluster.redis(at=at)("PING"))
+            return cluster.peers[at].is_ready()
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda at: wait_until(lambda: ask_as_stranger(at), "the peer"), (0, 1)))
+        self.assertNotIn(b"PONG", answers)
+        cluster.wait_ready()
+        cluster.make_root()
+        for at in range(3):
+            self.assertEqual(cluster.admits_strangers(at)[:2], SHUT[:2])
+            wait_until(lambda: cluster.admits_strangers(at) == SHUT, "the first user")
+        wait_until(lambda: re.search(r"accounts.mode is .*off.* at .*optional.* at .*required",
+                                     cluster.admin("status")[1]), "the names of the nodes")
 
     def test_accounts_end_when_no_file_requires_them_and_begin_when_most_do(self):
         cluster = self.start()

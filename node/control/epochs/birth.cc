@@ -7,11 +7,13 @@
 #include "base/hash.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
+#include "node/common/account_modes.h"
 #include "node/common/features.h"
 #include "node/common/shared_settings.h"
 #include "node/control/orders/settings_survey.h"
 #include "redis_formats/databases.h"
 #include "ring/birth.h"
+#include "ring/bucket_entries.h"
 #include "ring/feeds.h"
 #include "ring/transition/resize.h"
 
@@ -163,12 +165,24 @@ void Birth::propose_if_complete() {
 
 Result<Epoch> Birth::with_settings(const Epoch& bare) const {
   std::vector<redis::NodeFile> files;
+  std::size_t requiring = 0;
   for (const auto& [address, encoded] : settings_) {
     const auto settings = decode_settings(encoded);
     if (!settings) return bare;  // that member would refuse any other epoch
     files.push_back({.settings = settings->redis, .nodes = {infos_.at(address).id}});
+    if (requires_accounts(*settings)) ++requiring;
   }
   EpochContents first = bare.contents();
+  // A system bucket in the first epoch tells the other founders to require accounts, too. So none
+  // of them can serve before it knows.
+  if (requiring != 0 && requiring != settings_.size()) {
+    const std::uint32_t majority = first.replicas / 2 + 1;
+    const auto made = create_bucket(first, {.name = std::string(system_bucket_name),
+                                            .kind = BucketKind::linearizable,
+                                            .r = majority,
+                                            .w = majority});
+    if (!made) return std::unexpected(made.error());
+  }
   first.has_transactions = lacks_transactions(first);
   first.autopilot.policy.joins = options_.config.first_start.autopilot_joins;
   // A bucket that gets its number may end the dispute about another number.
@@ -227,8 +241,10 @@ Result<void> Birth::admits(const Epoch& epoch) const {
     held.redis_layout = own.redis_layout;
     return held == own;
   };
+  std::vector<Bucket> buckets = epoch.contents().buckets;
+  std::erase_if(buckets, [](const Bucket& bucket) { return bucket.is_system(); });
   if (epoch.replicas() != replicas || epoch.partitions() != config.cluster.partitions ||
-      !std::ranges::equal(epoch.buckets(), wanted.buckets, is_alike)) {
+      !std::ranges::equal(buckets, wanted.buckets, is_alike)) {
     return refuse("the epoch was made with another configuration than that of this node");
   }
   return {};

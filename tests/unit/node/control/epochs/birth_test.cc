@@ -64,6 +64,22 @@ TEST_CASE("an epoch is proposed once every member is empty and configured alike"
   CHECK(third.admits(*epoch));
 }
 
+TEST_CASE("the first epoch tells the founders if only some of them require accounts") {
+  for (const unsigned requiring : {0b000U, 0b001U, 0b110U, 0b111U}) {
+    const auto founder = [requiring](std::size_t index) {
+      Config config = sample_config(index);
+      if (((requiring >> index) & 1U) != 0) config.accounts.mode = AccountsMode::required;
+      return member(index, config);
+    };
+    Birth first = founder(0);
+    for (std::size_t i = 0; i < 3; ++i) first.on_info(gossip_address(i), founder(i).info(true));
+    const auto epoch = first.take_proposal();
+    REQUIRE(epoch != nullptr);
+    CHECK((epoch->bucket(system_bucket_name) != nullptr) == (requiring != 0 && requiring != 0b111));
+    for (std::size_t i = 0; i < 3; ++i) CHECK(founder(i).admits(*epoch));
+  }
+}
+
 TEST_CASE("it is asked about only once it is durable, and decided once all keep it") {
   Birth first = member(0);
   const auto epoch = proposal_of(first);
