@@ -96,6 +96,11 @@ export const loses = (page, text, times = 1) =>
 export const losesAnswer = (page, text) => page.route(url => url.href.includes(text),
   route => route.fetch().then(() => route.abort()), {times: 1});
 
+/** Gives the answer to the next such request another Date header. */
+export const datesAnswer = (page, text, date) => page.route(url => url.href.includes(text),
+  route => route.fetch().then(
+    response => route.fulfill({response, headers: {...response.headers(), date}})), {times: 1});
+
 let delayed = null;
 let network = null;
 

@@ -181,6 +181,10 @@ class Files(InChromium):
         self.user("searches", "22")
         self.user("countsNames", 10)
         self.user("follows", "photos")
+        # A file of the second in which the dialog opens may be newer than the question.
+        self.put("many/same second")
+        head = self.s3.head_object(Bucket="photos", Key="many/same second")["ResponseMetadata"]
+        self.user("datesAnswer", "prefix=many", head["HTTPHeaders"]["last-modified"])
         # A repeated delete keeps the files that were written after the dialog opened.
         self.user("loses", "delete=", 8)
         self.user("deletes", "many/", "more than 200 files")
@@ -191,7 +195,7 @@ class Files(InChromium):
         self.user("presses", "Try again")
         self.user("sees", "#jobs .bad", "written after you asked")
         self.user("misses", "#jobs button")
-        self.assertEqual(self.names(), ["..", "large", *later])
+        self.assertEqual(self.names(), ["..", "large", *later, "many/same second"])
 
     def bring_back(self):
         self.s3.put_bucket_versioning(Bucket="photos",
