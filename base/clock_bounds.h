@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 #include "base/instant.h"
 
@@ -12,7 +13,7 @@ namespace coterie {
 enum class ClockTrust : std::uint8_t {
   agreed,       ///< a majority of the members' clocks has agreed on it
   provisional,  ///< no majority is known, so the node follows the earliest clock that may be right
-  unverified,   ///< no other clock is known; only the lower bound has certainly passed
+  unverified,   ///< no other clock is known
 };
 
 /// The allowed range of the wall clock. The range advances with time: when the monotonic clock
@@ -20,6 +21,9 @@ enum class ClockTrust : std::uint8_t {
 struct ClockBounds {
   Duration least{0};
   Duration most{0};
+  /// Set unless a majority of the clocks has reached the range. Then only the wall time
+  /// `t + passed` has certainly passed.
+  std::optional<Duration> passed = std::nullopt;
 
   bool operator==(const ClockBounds&) const = default;
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 
@@ -32,12 +33,17 @@ class ClampedClock final : public Clock {
     if (holders_ > 0) held_wall_ = wall;
     return wall;
   }
-  /// Returns the latest time by which anything may be erased. That is WallTime::max(), unless
-  /// wall_now() has not been compared with any other clock.
+  /// Returns the latest time by which anything may be erased. That is WallTime::max() if a
+  /// majority of the clocks has reached wall_now().
   [[nodiscard]] WallTime trusted_until() const {
-    if (trust_ != ClockTrust::unverified) return WallTime::max();
-    return bounds_ ? bounds_->clamp(now(), WallTime()) : WallTime();
+    if (bounds_ && bounds_->passed) {
+      return WallTime(std::chrono::floor<std::chrono::milliseconds>(*bounds_->passed +
+                                                                    now().time_since_epoch()));
+    }
+    return is_verified() ? WallTime::max() : WallTime();
   }
+  /// Returns true if wall_now() has been compared with another clock, or needs none.
+  [[nodiscard]] bool is_verified() const { return trust_ != ClockTrust::unverified; }
   /// Returns a time that has certainly passed. Background work erases by this time.
   [[nodiscard]] WallTime passed() const { return std::min(wall_now(), trusted_until()); }
   [[nodiscard]] std::uint64_t readings_clamped() const { return readings_clamped_; }

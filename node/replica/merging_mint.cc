@@ -43,8 +43,8 @@ Result<void> check_expiry(const PartitionCopy& copy, const Record& record,
     return {};
   }
   return fail(ErrorCode::unavailable,
-              "this node has reached no other node since its start, so it cannot tell whether the "
-              "key has expired; use another node, or try again later");
+              "this node has not read a majority of the clocks since its start, so it cannot tell "
+              "whether the key has expired; use another node, or try again later");
 }
 
 }  // namespace

@@ -790,7 +790,7 @@ void Service::measure(const Client& client, Ending ending) {
 }
 
 coordinator::Now Service::now() const {
-  return {parts_.clock.now(), wall_now(), parts_.clock.trusted_until()};
+  return {parts_.clock.now(), wall_now(), parts_.clock.trusted_until(), parts_.clock.is_verified()};
 }
 
 }  // namespace coterie::service

@@ -248,7 +248,8 @@ FlushState CoordinatorPort::flush_state(BucketId bucket) const {
 coordinator::Now CoordinatorPort::now() const {
   return {.time = parts_.clock.now(),
           .wall = parts_.clock.wall_now(),
-          .trusted_until = parts_.clock.trusted_until()};
+          .trusted_until = parts_.clock.trusted_until(),
+          .is_clock_verified = parts_.clock.is_verified()};
 }
 
 }  // namespace coterie

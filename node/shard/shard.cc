@@ -535,8 +535,10 @@ void Shard::report_lost_links() {
 }
 
 coordinator::Now Shard::now() const {
-  return {
-      .time = env_.clock.now(), .wall = clock_.wall_now(), .trusted_until = clock_.trusted_until()};
+  return {.time = env_.clock.now(),
+          .wall = clock_.wall_now(),
+          .trusted_until = clock_.trusted_until(),
+          .is_clock_verified = clock_.is_verified()};
 }
 
 void Shard::drain(std::move_only_function<void()> done) {

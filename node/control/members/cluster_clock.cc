@@ -50,7 +50,8 @@ std::optional<Duration> agreed_at_peers(const ClockReadings& peers) {
 }
 
 /// Returns the latest time that a majority of the clocks has reached. If fewer clocks are known, it
-/// is that of the earliest. A clock before `passed` is wrong and does not count, unless all are.
+/// is that of the earliest, and only `passed` is certain. A clock before `passed` is wrong and does
+/// not count, unless all are.
 ClockBounds reached_by_most(Duration own, const ClockReadings& peers, std::size_t members,
                             std::optional<Duration> passed) {
   std::vector<ClockBounds> all = {{own, own}};
@@ -64,7 +65,9 @@ ClockBounds reached_by_most(Duration own, const ClockReadings& peers, std::size_
   if (passed && all.front().most >= *passed) {
     std::erase_if(all, [&passed](const ClockBounds& each) { return each.most < *passed; });
   }
-  return all[std::min(needed, all.size()) - 1];
+  if (all.size() >= needed) return all[needed - 1];
+  all.back().passed = passed.value_or(Duration{0});
+  return all.back();
 }
 
 Duration signed_distance(Duration value, Duration least, Duration most) {
@@ -75,7 +78,8 @@ Duration signed_distance(Duration value, Duration least, Duration most) {
 
 void ClusterClock::recall(Instant now, WallTime agreed) {
   passed_ = base_of(now, agreed) - limits::max_clock_skew;
-  bounds_ = ClockBounds{.least = *passed_, .most = std::max(*passed_, no_upper_bound)};
+  bounds_ =
+      ClockBounds{.least = *passed_, .most = std::max(*passed_, no_upper_bound), .passed = passed_};
 }
 
 bool ClusterClock::judge(Instant now, WallTime wall, const ClockReadings& peers,
@@ -109,8 +113,9 @@ bool ClusterClock::judge(Instant now, WallTime wall, const ClockReadings& peers,
 
 bool ClusterClock::follow(const ClockBounds& time, ClockTrust trust) {
   const ClockBounds fresh{.least = time.least - limits::max_clock_skew,
-                          .most = time.most + limits::max_clock_skew};
-  const bool is_same = bounds_ && trust == trust_ &&
+                          .most = time.most + limits::max_clock_skew,
+                          .passed = time.passed};
+  const bool is_same = bounds_ && trust == trust_ && bounds_->passed == fresh.passed &&
                        std::chrono::abs(bounds_->least - fresh.least) < limits::clock_step &&
                        std::chrono::abs(bounds_->most - fresh.most) < limits::clock_step;
   if (is_same) return false;

@@ -36,6 +36,7 @@ struct ClockStatus {
 /// 2. This node has known an agreed time since its start: that time, counted on.
 /// 3. A peer knows an agreed time: that time.
 /// 4. Other clocks are known: the earliest one that is not behind a time that has certainly passed.
+///    Unless they are a majority, the node erases only by that time (ClockBounds::passed).
 /// 5. Its own clock, which is then ClockTrust::unverified.
 ///
 /// The bounds advance with the monotonic clock, so a jump of the wall clock is noticed at once.

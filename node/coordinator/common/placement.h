@@ -17,8 +17,7 @@ struct Now {
   Instant time;
   WallTime wall;
   WallTime trusted_until = WallTime::max();  ///< see ClampedClock::trusted_until()
-
-  [[nodiscard]] bool is_clock_verified() const { return trusted_until == WallTime::max(); }
+  bool is_clock_verified = true;             ///< see ClampedClock::is_verified()
 };
 
 /// An estimate of how likely an owner is to answer, based on gossip and connection state. The

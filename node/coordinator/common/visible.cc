@@ -54,7 +54,9 @@ Bytes context_of(BytesView key, const Record& record) {
 }
 
 Bytes context_of_read(BytesView key, const Record& record, Resolver resolver, const Now& now) {
-  if (now.is_clock_verified() || resolver != Resolver::siblings) return context_of(key, record);
+  if (now.trusted_until == WallTime::max() || resolver != Resolver::siblings) {
+    return context_of(key, record);
+  }
   ClientContext out{.seen = {}, .greatest = greatest_timestamp(record)};
   for (const auto& [actor, sequence] : record.context.entries()) {
     Dot last{.actor = actor, .sequence = sequence};

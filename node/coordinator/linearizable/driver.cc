@@ -69,7 +69,7 @@ registers::Situation Driver::situation_of(Bytes own_copy, const Now& now) {
           .may_skip_promises = false,
           .is_clock_steady = shared_.clock_jumps.is_steady(now),
           .has_clock_jumped = shared_.clock_jumps.has_jumped(now),
-          .is_clock_verified = now.is_clock_verified(),
+          .is_clock_verified = now.is_clock_verified,
           .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
           .flush = round_.flush()};
 }

@@ -113,7 +113,9 @@ bool Collector::is_ours(const std::string& name) const {
 
 void Collector::next_bucket() {
   // By a clock that is ahead, garbage would go before its readers have ended.
-  if (view_().clock_trust == ClockTrust::unverified) queue_.clear();
+  const RingView& view = view_();
+  if (view.clock_trust == ClockTrust::unverified || (view.clock && view.clock->passed))
+    queue_.clear();
   if (queue_.empty()) return end_round();
   bucket_ = bucket_->other(std::move(queue_.back().first));
   listed_ = queue_.back().second;

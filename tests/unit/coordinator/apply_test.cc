@@ -226,12 +226,12 @@ TEST_CASE("a retry at another coordinator is executed once") {
 TEST_CASE("a coordinator with an unverified clock erases nothing as expired") {
   World world;
   (void)world.now_at(0, one({.action = Action::put, .value = "v", .time_to_live_ms = 60'000}), 1);
-  world.now.trusted_until = world.now.wall;
+  world.now.is_clock_verified = false;
   world.now.wall += 1h;
   const ClientAnswer& read = world.soon_at(1, reading);
   CHECK(read.times == 0);
   world.now.wall -= 1h;
-  world.now.trusted_until = WallTime::max();
+  world.now.is_clock_verified = true;
   for (int i = 0; i < 50 && read.times == 0; ++i) {
     world.pass(10ms);
     world.deliver_all();

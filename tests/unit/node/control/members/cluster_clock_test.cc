@@ -206,6 +206,27 @@ TEST_CASE("a node that is alone at its start erases only by a time that has cert
   CHECK(clock.trusted_until() == WallTime::max());
 }
 
+TEST_CASE("clocks that agree but are no majority erase only by a time that has certainly passed") {
+  SkewedClock own;
+  own.wrong_by = 1h;
+  ClampedClock clock(own);
+  for (const bool has_file : {false, true}) {
+    ClusterClock judge;
+    if (has_file) judge.recall(start, true_time(start) - 1min);
+    CHECK(judge.judge(start, own.wall_now(), peers({1h}), 4));
+    clock.set_bounds(judge.bounds(), judge.trust());
+    CHECK(clock.is_verified());
+    CHECK(clock.wall_now() == true_time(start) + 1h);
+    CHECK(clock.passed() <= true_time(start) - 1min);
+    if (has_file) CHECK(clock.passed() == true_time(start) - 1min - bound);
+
+    // Three of four clocks have reached the true time, although they do not agree.
+    CHECK(judge.judge(start, own.wall_now(), peers({1h, 0ms}), 4));
+    clock.set_bounds(judge.bounds(), judge.trust());
+    CHECK(clock.passed() == true_time(start) + bound + 1ms);
+  }
+}
+
 TEST_CASE("the shards hear of steps, not of every jitter") {
   ClusterClock clock;
   CHECK(clock.judge(start, true_time(start), peers({0ms, 0ms})));
