@@ -136,6 +136,8 @@ struct NodeFactsReply {
   std::vector<NodeAbsence> absences = {};
   bool has_staged = false;                // an operator has staged changes at this node
   std::vector<NodeId> staged_nodes = {};  // the nodes that those changes name
+  // If a disk has failed or hangs: the hints with records that the node's other shards keep.
+  std::uint64_t kept_writes = 0;
 };
 
 }  // namespace coterie::wire

@@ -327,9 +327,9 @@ void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes
   ask_shards<ShardSizes>(
       [with_partitions](const Shard& shard) { return measure(shard, with_partitions); },
       sizes_patience,
-      [this, with_partitions, done = std::move(done)](const std::vector<ShardSizes>& shards) {
+      [this, done = std::move(done)](const std::vector<ShardSizes>& shards) {
         NodeSizes sizes = sum_of(shards);
-        if (with_partitions) count_kept_writes(sizes, shards, disks_.trouble());
+        sizes.kept_writes = kept_writes(shards, disks_.trouble());
         sizes.free_bytes =
             parts_.disk_free ? parts_.disk_free() : parts_.files.free_bytes().value_or(0);
         done(std::move(sizes));

@@ -4,8 +4,6 @@
 #include <iterator>
 #include <map>
 
-#include "node/control/orders/kept_writes.h"
-
 namespace coterie {
 
 ShardSizes measure(const Shard& shard, bool with_partitions) {
@@ -42,15 +40,14 @@ NodeSizes sum_of(const std::vector<ShardSizes>& shards) {
   return out;
 }
 
-void count_kept_writes(NodeSizes& sizes, const std::vector<ShardSizes>& shards,
-                       const DiskTrouble& disks) {
+std::uint64_t kept_writes(const std::vector<ShardSizes>& shards, const DiskTrouble& disks) {
   const std::uint64_t bad = disks.failed | disks.hung;
-  if (bad == 0) return;
+  if (bad == 0) return 0;
   std::uint64_t writes = 0;
   for (const ShardSizes& each : shards) {
     if ((bad >> each.shard.value & 1) == 0) writes += each.kept_writes;
   }
-  add_kept_writes(sizes, writes);
+  return writes;
 }
 
 }  // namespace coterie

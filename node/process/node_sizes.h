@@ -24,8 +24,8 @@ struct ShardSizes {
 [[nodiscard]] ShardSizes measure(const Shard& shard, bool with_partitions);
 /// Adds up the sizes of all shards. The result's free disk space is left unset.
 [[nodiscard]] NodeSizes sum_of(const std::vector<ShardSizes>& shards);
-/// If a disk has failed or hangs, adds the writes that the other shards keep as a fallback.
-void count_kept_writes(NodeSizes& sizes, const std::vector<ShardSizes>& shards,
-                       const DiskTrouble& disks);
+/// If a disk has failed or hangs, returns the writes that the other shards keep as a fallback.
+[[nodiscard]] std::uint64_t kept_writes(const std::vector<ShardSizes>& shards,
+                                        const DiskTrouble& disks);
 
 }  // namespace coterie

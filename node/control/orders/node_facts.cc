@@ -66,7 +66,8 @@ NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features) {
                     .data_bytes = reply.data_bytes,
                     .stream_bytes_a_second = reply.stream_bytes_a_second,
                     .partitions = std::move(reply.partitions),
-                    .partition_bytes = std::move(reply.partition_bytes)},
+                    .partition_bytes = std::move(reply.partition_bytes),
+                    .kept_writes = reply.kept_writes},
           .settings = Bytes(reply.settings),
           .site = std::string(reply.site),
           .is_witness = reply.is_witness,
@@ -100,7 +101,8 @@ wire::NodeFactsReply reply_of(const NodeFacts& facts) {
           .requests = facts.requests,
           .absences = facts.absences,
           .has_staged = facts.has_staged,
-          .staged_nodes = facts.staged_nodes};
+          .staged_nodes = facts.staged_nodes,
+          .kept_writes = facts.sizes.kept_writes};
 }
 
 Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const Epoch& epoch,

@@ -36,6 +36,8 @@ struct NodeSizes {
   /// The requests that the node has coordinated since its shards started. Partitions without any
   /// are left out. Empty if the node was asked only for totals. Other nodes get only rates.
   std::vector<RequestCounts> request_counts = {};
+  /// If a disk has failed or hangs: the hints with records that the other shards keep.
+  std::uint64_t kept_writes = 0;
 };
 
 /// A node's description of itself, such as its cluster, epoch and zone. Unlike the message

@@ -529,6 +529,8 @@ void add_autopilot(std::vector<SampleFrame>& out) {
                                      .has_staged = true,
                                      .staged_nodes = {node_a}};
   out.push_back({"node_facts_reply_autopilot", encode(for_autopilot, envelope)});
+  out.push_back({"node_facts_reply_kept_writes",
+                 encode(NodeFactsReply{.node = node_b, .kept_writes = 56}, envelope)});
 }
 
 }  // namespace
