@@ -83,15 +83,16 @@ Result<void> check_proxied_password(
     const std::function<std::string_view(const std::string&)>& header) {
   const std::string scheme = lower_case(header("x-forwarded-proto"));
   const std::string forwarded = lower_case(cut_at(header("forwarded"), ',').first);
-  const bool is_proxied = !scheme.empty() || !forwarded.empty() ||
-                          !header("x-forwarded-for").empty() || !header("x-real-ip").empty();
-  const bool has_tls =
-      scheme.empty() ? forwarded.contains("proto=https") || forwarded.contains(R"(proto="https")")
-                     : scheme.starts_with("https");
-  if (!is_proxied || has_tls) return {};
+  const auto names = [&](const std::string& wanted) {
+    return scheme.empty()
+               ? forwarded.contains("proto=" + wanted) || forwarded.contains("proto=\"" + wanted)
+               : scheme.starts_with(wanted);
+  };
+  // Many proxies that end TLS name no scheme, so silence is no reason to refuse.
+  if (!names("http") || names("https")) return {};
   return fail(ErrorCode::forbidden,
-              "this node takes passwords only over TLS, but a proxy has passed this one on in "
-              "plain. Use https; a proxy that ends TLS must send X-Forwarded-Proto: https");
+              "this node takes passwords only over TLS, but a proxy says that it has got this one "
+              "in plain. Use https");
 }
 
 HostRules host_rules(const Config& config, const std::string& machine) {

@@ -47,8 +47,8 @@ class HostRules {
 };
 
 /// Checks a plain request with a password, at a port that takes such requests only from its own
-/// machine. `header` returns a header by its name in lower case. Errors: forbidden, if a proxy has
-/// passed the request on, and does not say that its client has used TLS.
+/// machine. `header` returns a header by its name in lower case. Errors: forbidden, if a proxy says
+/// that its client has used plain HTTP.
 [[nodiscard]] Result<void> check_proxied_password(
     const std::function<std::string_view(const std::string&)>& header);
 

@@ -219,12 +219,17 @@ class WithPublicCertificate(unittest.TestCase):
                 return self.curl(port, path, *words, scheme=scheme)
 
             proxy = "-HX-Forwarded-For: 192.0.2.1"
-            for header in (proxy, "-HForwarded: for=192.0.2.1", "-HX-Forwarded-Proto: http"):
+            for header in ("-HForwarded: for=192.0.2.1;proto=http", '-HForwarded: proto="http"',
+                           "-HX-Forwarded-Proto: http"):
                 self.assertEqual(status("-uann:secret", header), 403)
+            # A proxy that ends TLS need not name the scheme.
+            for header in (proxy, "-HX-Real-IP: 192.0.2.1", "-HForwarded: for=192.0.2.1"):
+                self.assertEqual(status("-uann:secret", header), 200)
             for words in (["-uann:secret"], [proxy], ["-uann:secret", "-HForwarded: proto=https"],
                           ["-uann:secret", proxy, "-HX-Forwarded-Proto: https"]):
                 self.assertEqual(status(*words), 200)
-            self.assertEqual(status("-uann:secret", proxy, scheme="https"), 200)
+            self.assertEqual(status("-uann:secret", "-HX-Forwarded-Proto: http", scheme="https"),
+                             200)
 
         self.peer.terminate()
         self.cluster.append(self.peer, "[tls]\nplain_from_localhost = false\n")
