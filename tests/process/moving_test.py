@@ -487,6 +487,9 @@ class Doubts(WithRedis):
         """Returns the address of a relay that loses the answers to the requests in `self.lost`."""
         def hook(sent):
             word = next((word for word in list(self.lost) if word in sent), None)
+            if word is not None and self.lost[word] is None:  # the request itself is lost
+                del self.lost[word]
+                return b""
             return None if word is None else lambda: self.lost[word](word)
 
         relay = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
@@ -528,6 +531,16 @@ class Doubts(WithRedis):
                                  self.DEADLINE, code=FAILED if counted == "failed" else DONE)
         self.assertEqual((counts, self.ours(database).get(key)), ({counted: 1}, last))
 
+    def over_an_old_value(self, source, database, bucket):
+        key, value = f"key{source}", b"first%d:" % source
+        self.theirs(source).set(key, value)
+        self.ours(database).set(key, "old")
+        self.lost[value] = None
+        counts, _ = self.imports(self.url, f"--database={source}", f"--bucket={bucket}",
+                                 "--overwrite")
+        self.assertNotIn(value, self.lost)
+        self.assertEqual((counts, self.ours(database).get(key)), ({"imported": 1}, value))
+
     def in_parts(self):
         self.theirs(15).rpush("large", *[b"x" * 100_000] * 12)
         self.lost[b"RENAME"] = lambda word: (self.lost.pop(word), self.ours().rpush("large", "x"))
@@ -543,7 +556,8 @@ class Doubts(WithRedis):
             for port in ("client", "redis"):
                 config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
         self.cluster.start()
-        cases = [(self.in_parts,)]
+        cases = [(self.in_parts,), (self.over_an_old_value, 13, PLAIN, "redis"),
+                 (self.over_an_old_value, 14, EVENTUAL, "redis-eventual")]
         for bucket in ("redis-eventual", "merging", "ordered"):
             cases += [(self.from_file, bucket), (self.from_file, bucket, "--overwrite")]
         for database, bucket in ((PLAIN, "redis"), (EVENTUAL, "redis-eventual"),

@@ -71,6 +71,10 @@ std::optional<Bytes> unfinished_name_of(const Bytes& key) {
   return redis::tag_of(name) == tag ? std::optional(name) : std::nullopt;
 }
 
+Words read_command(const Bytes& key, bool is_eventual) {
+  return {is_eventual ? "GET" : "DUMP", key};
+}
+
 Words expiry_command(const Bytes& key, std::uint64_t expires_ms) {
   return expires_ms == 0 ? Words{"PERSIST", key}
                          : Words{"PEXPIREAT", key, std::to_string(expires_ms)};
@@ -355,13 +359,21 @@ Result<void> KeyWriter::flush() {
   waiting_bytes_ = 0;
   std::vector<Words> commands;
   for (const Saved& saved : keys) commands.push_back(command_for(saved, options_.overwrites));
+  // Only the old value shows later that a write in doubt has not run.
+  std::vector<Words> reads;
+  if (options_.overwrites) {
+    for (const Saved& saved : keys) reads.push_back(read_command(saved.key, is_eventual_));
+  }
+  auto before = server_.ask_all(reads);
+  if (!before) return std::unexpected(before.error());
+  before->resize(keys.size());
   const bool replaces = options_.overwrites || is_eventual_;
   const auto answers = replaces ? server_.ask_at_most_once(commands) : server_.ask_all(commands);
   if (!answers) return std::unexpected(answers.error());
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const Answer& answer = (*answers)[i];
     if (answer.kind == Answer::Kind::in_doubt) {
-      if (auto good = settle_in_doubt(keys[i]); !good) return good;
+      if (auto good = settle_in_doubt(keys[i], (*before)[i]); !good) return good;
     } else if (!answer.is_error()) {
       ++tally_.moved;
     } else if (answer.text.starts_with("BUSYKEY")) {
@@ -386,25 +398,28 @@ Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
   return {};
 }
 
-/// Follows a command that replaces the key, and that may have run. Only an absent key is written
-/// again, because another client may have written any other value since.
-Result<void> KeyWriter::settle_in_doubt(const Saved& saved) {
+/// Follows a command that replaces the key, and that may have run. The key is written again only if
+/// it is absent or still has the value `before`, because another client may have written any other.
+Result<void> KeyWriter::settle_in_doubt(const Saved& saved, const Answer& before) {
   if (tally_.leaves_out(saved)) return {};
-  const auto found = server_.ask_all(
-      std::array{Words{is_eventual_ ? "GET" : "DUMP", saved.key}, Words{"PTTL", saved.key}});
+  const auto found =
+      server_.ask_all(std::array{read_command(saved.key, is_eventual_), Words{"PTTL", saved.key}});
   if (!found) return std::unexpected(found.error());
   const Answer& stored = found->front();
   bool is_moved = false;
-  if (stored.kind == Answer::Kind::null) {
-    const auto again = server_.ask_at_most_once(std::array{command_for(saved, false)});
-    if (!again) return std::unexpected(again.error());
-    is_moved = again->front().kind == Answer::Kind::value;
-  } else if (!stored.is_error()) {
+  if (stored.kind == Answer::Kind::value) {
     using Read = std::expected<Dumped, BytesView>;
     Read value = is_eventual_ ? Read(Dumped{.items = {stored.text}})
                               : redis::read_dump(stored.text, limits::redis_moved_bytes);
     is_moved = value && have_same_elements(*std::move(value), saved.value) &&
                (!options_.overwrites || is_expiry_of(saved, found->back().number));
+  }
+  const bool is_unchanged = before.kind == Answer::Kind::value && stored.kind == before.kind &&
+                            stored.text == before.text;
+  if (!is_moved && (is_unchanged || stored.kind == Answer::Kind::null)) {
+    const auto again = server_.ask_at_most_once(std::array{command_for(saved, is_unchanged)});
+    if (!again) return std::unexpected(again.error());
+    is_moved = again->front().kind == Answer::Kind::value;
   }
   if (is_moved) {
     ++tally_.moved;

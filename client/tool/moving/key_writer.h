@@ -53,7 +53,7 @@ class KeyWriter {
   Result<void> enter(std::uint32_t database, const Bytes& some_key);
   Result<void> leave_out_existing();
   Result<void> count_busy(const redis::Saved& saved, const Answer& refusal);
-  Result<void> settle_in_doubt(const redis::Saved& saved);
+  Result<void> settle_in_doubt(const redis::Saved& saved, const Answer& before);
   Result<Answer> rename_unfinished(const redis::Saved& saved, const Bytes& unfinished);
   Result<void> add_large(const redis::Saved& saved);
   Result<void> add_in_place(const redis::Saved& saved);
