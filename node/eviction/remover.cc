@@ -25,14 +25,14 @@ Bytes all_with(Fate fate, const Remover::Removal& removal) {
   return fates;
 }
 
-/// Returns the smallest R that finds every acknowledged write of a strict bucket.
-wire::Quorum r_meeting_writes(const Epoch& epoch, const Bucket& bucket) {
-  if (bucket.has_site_quorums()) return {wire::Quorum::each};
-  if (epoch.is_resizing()) return {};
-  return {static_cast<std::uint8_t>(epoch.replicas() + 1 - bucket.lowest_w())};
-}
-
 }  // namespace
+
+wire::Quorum r_meeting_writes(const Bucket& bucket, std::uint32_t replicas, bool is_resizing) {
+  if (bucket.has_site_quorums()) return {wire::Quorum::each};
+  const std::uint32_t majority = replicas / 2 + 1;
+  if (is_resizing) return bucket.r < majority ? wire::Quorum{wire::Quorum::quorum} : wire::Quorum{};
+  return {static_cast<std::uint8_t>(std::max(majority, replicas + 1 - bucket.lowest_w()))};
+}
 
 VersionVector expired_siblings(const Record& record, WallTime now) {
   const auto long_ago_ms = (now - limits::expired_before_purge).time_since_epoch().count();
@@ -134,7 +134,8 @@ void Remover::delete_siblings(const Running& removal, const VersionVector& expir
 /// Another owner may know a later expiry of a merging key. So a quorum must find the key expired.
 void Remover::read_and_delete(const Running& removal, const Bucket& bucket) {
   const KeyName name = name_in(removal->stored_key);
-  const wire::Quorum r = r_meeting_writes(*shard_.view().epoch, bucket);
+  const Epoch& epoch = *shard_.view().epoch;
+  const wire::Quorum r = r_meeting_writes(bucket, epoch.replicas(), epoch.is_resizing());
   // The delete must not need more owners than the read.
   const wire::Quorum w = r.count < bucket.w ? r : wire::Quorum{};
   requests_->get({.key = {.bucket = removal->bucket,

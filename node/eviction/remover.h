@@ -19,6 +19,11 @@ class Shard;
 
 namespace coterie::eviction {
 
+/// Returns the smallest R that finds every acknowledged write of a strict bucket. It is at least a
+/// majority, because clients ask for a lower W than "all" while an owner is away.
+[[nodiscard]] wire::Quorum r_meeting_writes(const Bucket& bucket, std::uint32_t replicas,
+                                            bool is_resizing);
+
 /// Returns a context that covers the siblings which expired long enough ago for a purge, and no
 /// other sibling. It is empty if there is no such sibling.
 [[nodiscard]] VersionVector expired_siblings(const Record& record, WallTime now);

@@ -53,6 +53,19 @@ TEST_CASE("the context of expired siblings covers none that lives or has only ju
   CHECK(expired_siblings(record, WallTime()).is_empty());
 }
 
+TEST_CASE("the read before the delete of an expired merging key asks at least a majority") {
+  Bucket bucket;
+  CHECK(r_meeting_writes(bucket, 3, false).count == 2);
+  bucket.r = 1;
+  bucket.w = 3;
+  CHECK(r_meeting_writes(bucket, 3, false).count == 2);
+  CHECK(r_meeting_writes(bucket, 3, true).count == wire::Quorum::quorum);
+  bucket.r = 3;
+  bucket.least_w = 1;
+  CHECK(r_meeting_writes(bucket, 3, false).count == 3);
+  CHECK(r_meeting_writes(bucket, 3, true).count == wire::Quorum::bucket_default);
+}
+
 TEST_CASE("a record that was written after its choice is not evicted") {
   Draft draft({}, {});
   for (const BytesView key : {"a", "b", "c"}) draft.put(key, "value", 0);
