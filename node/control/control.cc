@@ -135,7 +135,8 @@ Control::Control(Environment environment, Options options, Random random, OnView
                    [this](bool has_events) {
                      views_.on_step(has_events);
                      gossip_.note_agreed_time(views_.clock().time().agreed());
-                   }},
+                   },
+               .on_ping_refused = [this] { views_.on_step(views_.clock().give_up_check()); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
       names_({env_.files, env_.log, calls_, gossip_.gossip(), env_.worker}, own_name(options_)),

@@ -18,6 +18,8 @@ constexpr SealedFile clock_file{.name = "the file `clock` in the data directory"
 constexpr Duration clock_keep_interval = std::chrono::seconds(5);
 /// A much later time would overflow when it is converted to nanoseconds.
 constexpr std::uint64_t kept_time_most_ms = 8'000'000'000'000;
+/// The time in which a live member should have answered a ping over UDP.
+constexpr Duration clock_reading_timeout = std::chrono::seconds(3);
 
 /// Drops the clock readings of nodes that are not members, because a removed node's clock might no
 /// longer be synchronized. If there is no epoch yet, returns all readings.
@@ -63,6 +65,12 @@ bool ClockWatch::judge() {
   }
   keep(now);
   return has_changed;
+}
+
+bool ClockWatch::give_up_check() {
+  const Instant now = seams_.clock.now();
+  first_refusal_ = std::min(first_refusal_, now);
+  return now - first_refusal_ >= clock_reading_timeout && cluster_clock_.give_up_check();
 }
 
 void ClockWatch::keep(Instant now) {

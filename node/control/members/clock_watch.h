@@ -33,6 +33,9 @@ class ClockWatch {
   /// Compares this node's clock with the other members' clocks, if gossip has new readings of them
   /// or the members have changed. Returns true if the bounds or the trust have changed.
   bool judge();
+  /// Call this if a member cannot tell its time over TCP. Once UDP has had its chance, this does
+  /// ClusterClock::give_up_check(), and returns its result.
+  bool give_up_check();
 
   [[nodiscard]] const ClusterClock& time() const { return cluster_clock_; }
   /// Returns true once this node knows an agreed time, or has waited for limits::clock_patience.
@@ -52,6 +55,7 @@ class ClockWatch {
   std::uint64_t judged_ = 0;
   std::size_t judged_clocks_ = 0;  // voting_clocks() at that time
   Instant started_;
+  Instant first_refusal_ = Instant::max();
   Instant next_keep_ = Instant::min();  // Instant::max() while the file is being written
 };
 

@@ -111,6 +111,13 @@ bool ClusterClock::judge(Instant now, WallTime wall, const ClockReadings& peers,
   return !agreed_ && follow(reached_by_most(own, peers, members, passed_), ClockTrust::provisional);
 }
 
+bool ClusterClock::give_up_check() {
+  if (trust_ != ClockTrust::unverified) return false;
+  trust_ = ClockTrust::provisional;
+  if (!bounds_) bounds_ = ClockBounds{-no_upper_bound, no_upper_bound, Duration{0}};
+  return true;
+}
+
 bool ClusterClock::follow(const ClockBounds& time, ClockTrust trust) {
   const ClockBounds fresh{.least = time.least - limits::max_clock_skew,
                           .most = time.most + limits::max_clock_skew,

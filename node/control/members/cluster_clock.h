@@ -50,6 +50,9 @@ class ClusterClock {
   /// has changed, or if bounds() has moved by at least limits::clock_step.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers,
              std::size_t members = 0);
+  /// Ends ClockTrust::unverified without a reading, so that registers are served. The node's time
+  /// still has no majority (ClockBounds::passed). Returns true if trust() has changed.
+  bool give_up_check();
 
   /// Returns the range within which the wall clock counts as correct, or nullopt if there is
   /// nothing to compare it with.

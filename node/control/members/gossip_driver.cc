@@ -108,7 +108,10 @@ void GossipDriver::read_clock(const gossip::OutExchange& ping) {
                         {.request_id = id});
   };
   seams_.calls.call(ping.to, make, exchange_timeout, [this](auto reply) {
-    if (!reply) return;  // nodes of version 0.3 and older refuse the ping
+    if (!reply) {
+      if (reply.error().code == ErrorCode::corrupt) seams_.on_ping_refused();
+      return;
+    }
     const auto body = wire::decode<wire::PushPull>(reply->body);
     if (body) gossip_.on_stream_clock(seams_.clock.now(), body->state);
     seams_.on_step(false);

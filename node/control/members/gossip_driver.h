@@ -37,6 +37,8 @@ class GossipDriver {
     /// Called each time gossip has processed an input, such as a packet or a timer. Any events that
     /// the input caused have already gone to on_event.
     std::function<void(bool has_events)> on_step;
+    /// Called if a node of version 0.3 or older refuses to tell its time over TCP.
+    std::function<void()> on_ping_refused;
   };
   GossipDriver(Seams seams, gossip::Gossip::Options options,
                std::unique_ptr<gossip::PacketSeal> seal, Random random);

@@ -227,6 +227,19 @@ TEST_CASE("clocks that agree but are no majority erase only by a time that has c
   }
 }
 
+TEST_CASE("a node that cannot read the clocks of old nodes serves, but erases nothing") {
+  SkewedClock own;
+  own.wrong_by = 1h;
+  ClampedClock clock(own);
+  ClusterClock judge;
+  CHECK(judge.give_up_check());
+  CHECK_FALSE(judge.give_up_check());
+  clock.set_bounds(judge.bounds(), judge.trust());
+  CHECK(clock.is_verified());
+  CHECK(clock.wall_now() == own.wall_now());
+  CHECK(clock.passed() < true_time(start) - 24h);
+}
+
 TEST_CASE("the shards hear of steps, not of every jitter") {
   ClusterClock clock;
   CHECK(clock.judge(start, true_time(start), peers({0ms, 0ms})));
