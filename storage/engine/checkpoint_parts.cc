@@ -167,9 +167,10 @@ Result<void> CheckpointParts::commit_next() {
   if (done && is_last) is_done_ = true;
   if (done) part_entries_ = std::min(options_.part_entries, 2 * part_entries_);
   if (done || done.error().code != ErrorCode::read_only || options_.is_one_part) return done;
-  if (part.pieces > 1) {
+  if (part.pieces > 1 && part_entries_ > 1) {
     next_ = from;
-    part_entries_ = std::max<std::size_t>(1, part.entries.size() / 4);
+    // A part may exceed the limit by a whole partition, so its size alone may not lower the limit.
+    part_entries_ = std::clamp<std::size_t>(part.entries.size() / 4, 1, part_entries_ / 2);
     return {};
   }
   if (!has_records) return done;

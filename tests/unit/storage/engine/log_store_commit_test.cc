@@ -354,4 +354,27 @@ TEST_CASE("a part of a checkpoint ends with few entries where they are large") {
   CHECK(table.entries(Space::meta) == 16);
 }
 
+TEST_CASE("a checkpoint on a full table ends if a small partition comes before a large one") {
+  MemoryTable table;
+  table.set_capacity(0);
+  ForgetfulDisk disk;
+  auto frozen = std::make_shared<Frozen>(Frozen{.position = LogPosition{1}});
+  SUBCASE("the small one has a record") {
+    frozen->overlay.apply(frozen->position, Space::records, Bytes(9, '\0'), "value");
+  }
+  SUBCASE("the small one has only counts") {
+    frozen->counts[PartitionId{0}] = "counts";
+  }
+  for (int i = 0; i < 40; ++i) {
+    const Bytes key = Bytes(8, '\xff') + std::to_string(i);
+    frozen->overlay.apply(frozen->position, Space::records, key, "value");
+  }
+  CheckpointParts parts(std::move(frozen), no_value_files(disk, table), {},
+                        {.partitions = rig_partitions, .part_entries = 1000});
+  Result<void> result;
+  for (int tries = 0; tries < 100 && result; ++tries) result = parts.commit_next();
+  REQUIRE(!result);
+  CHECK(result.error().code == ErrorCode::read_only);
+}
+
 }  // namespace coterie
