@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "base/planted.h"
+
 namespace coterie {
 
 void DiskWatch::tick(ShardIndex shard) {
@@ -29,11 +31,11 @@ DiskTrouble DiskWatch::trouble() const {
   for (const auto& [shard, disk] : disks_) {
     const std::uint64_t bit = std::uint64_t{1} << shard.value;
     if (disk.last.has_failed) {
-      out.failed |= bit;
+      if (!is_planted("failed disk counts")) out.failed |= bit;
     } else if (disk.is_hung) {
-      out.hung |= bit;
+      if (!is_planted("hung disk counts")) out.hung |= bit;
     } else if (disk.last.is_full) {
-      out.full |= bit;
+      if (!is_planted("full disk counts")) out.full |= bit;
     }
   }
   return out;

@@ -48,14 +48,15 @@ endforeach
 sim_mix = executable('sim_mix',
   'autopilot/activity.cc', 'autopilot/presence.cc', 'autopilot/trials.cc', 'autopilot/watch.cc',
   'backups/activity.cc', 'backups/bank.cc',
+  'disks/activity.cc', 'disks/guard_checks.cc', 'disks/probes.cc', 'disks/status_watch.cc',
   'feed/activity.cc', 'feed/mirror.cc', 'feed/writers.cc',
   'files/activity.cc', 'files/journal.cc', 'files/server.cc', 'files/user.cc',
   'merging/activity.cc', 'merging/ledger.cc', 'merging/restore.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
   'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
   'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
-  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
-  link_with: sim_cluster_lib, dependencies: [backup, client, node, redis_commands, s3_store, sim_env, plant])
+  cpp_args: test_args, implicit_include_directories: false, override_options: one_unit + unhurried,
+  link_with: sim_cluster_lib, dependencies: [admin, backup, client, node, redis_commands, s3_store, sim_env, plant])
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
 foreach run : [
   ['mix', 'all', '8', '1'],
@@ -68,6 +69,7 @@ foreach run : [
   ['large changes', 'large', '6', '1'],
   ['merging', 'merging', '16', '2'],
   ['autopilot', 'autopilot', '11', '1'],
+  ['disks', 'disks', '20', '2'],
 ]
   test('sim ' + run[0], sim_mix, args: ['--focus', run[1], '--seeds', run[2], '--small', run[3]],
     suite: 'sim', timeout: 300)
@@ -89,6 +91,11 @@ foreach row : [
   ['autopilot', 'autopilot ignores staged changes', '8', '30'],
   ['autopilot', 'autopilot without a budget', '12', '30'],
   ['autopilot', 'autopilot swings', '14', '30'],
+  ['disks', 'failed disk counts', '1', '30'],
+  ['disks', 'hung disk counts', '1', '30'],
+  ['disks', 'full disk counts', '1', '30'],
+  ['disks', 'disputed clock', '1', '30'],
+  ['disks', 'lone clock', '1', '30'],
 ]
   plants += [['sim ' + row[0], row[1], sim_mix,
               ['--focus', row[0], '--first', row[2], '--seeds', row[3], '--until-failure']]]

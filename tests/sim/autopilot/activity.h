@@ -24,6 +24,7 @@ class AutopilotActivity final : public Activity {
   [[nodiscard]] bool is_idle() const override { return load_.is_idle(); }
 
   void play_trials();
+  [[nodiscard]] Trials& trials() { return trials_; }
   /// Checks that the healed cluster stops changing, and that it has all copies then.
   void settle();
 

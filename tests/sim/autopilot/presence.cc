@@ -17,7 +17,10 @@ void Presence::look(const Epoch& epoch) {
   const Instant now = cluster_.world().now();
   for (const auto& node : cluster_.nodes()) {
     Track& track = tracks_[node->index()];
-    const State state = state_of(*node, epoch);
+    const State of_disk = disk_state(*node, track);
+    State state = state_of(*node, epoch);
+    const bool is_member = epoch.member(node->id()) != nullptr;
+    if (state == State::there || (is_member && of_disk == State::away)) state = of_disk;
     if (state != track.state) track.since = now;
     track.state = state;
     if (now - track.since < noticed_after) continue;
@@ -26,6 +29,23 @@ void Presence::look(const Epoch& epoch) {
     track.record.away_at = now;
     track.record.away_for = now - track.since;
   }
+}
+
+Presence::State Presence::disk_state(const SimNode& node, Track& track) const {
+  const Instant now = cluster_.world().now();
+  const Faults& faults = cluster_.world().faults(node.index());
+  if (faults.disk.sync_error < 1 && faults.work_stalled_until <= now) {
+    track.bad_disk_since.reset();
+    const bool is_news =
+        track.bad_disk_until && now - *track.bad_disk_until < disk_noticed_after - noticed_after;
+    return is_news ? State::unclear : State::there;
+  }
+  const Duration lasted = now - track.bad_disk_since.value_or(now);
+  track.bad_disk_since = now - lasted;
+  // A sync may always take a few seconds.
+  if (lasted < noticed_after) return State::there;
+  track.bad_disk_until = now;
+  return lasted < disk_noticed_after - noticed_after ? State::unclear : State::away;
 }
 
 Presence::Record Presence::of(const SimNode& node) const {

@@ -19,6 +19,9 @@ class Trials {
   void play(Trial trial);
   /// Gives the order to the node, and waits for the answer. Gives up if there is none.
   std::optional<topology::Answer> order(SimNode& node, const topology::Order& order);
+  /// Makes sure that the other nodes could take over the copies of this one.
+  void provide_for(const SimNode& node);
+  void expect_removal(const SimNode& node);
 
  private:
   void nodes_arrive();
@@ -36,12 +39,9 @@ class Trials {
   /// Returns the members that own partitions, in a random order.
   [[nodiscard]] std::vector<SimNode*> owners();
   SimNode& start_newcomer(const SimNode& like, bool is_spare);
-  /// Makes sure that the other nodes could take over the copies of this one.
-  void provide_for(const SimNode& node);
   void block(const SimNode& node, bool outgoing, bool incoming);
   /// Waits until the autopilot has done something, and its change has ended.
   void expect(bool is_allowed, const std::function<bool()>& is_done, const std::string& what);
-  void expect_removal(const SimNode& node);
   /// Starts a node that was away. If it was removed meanwhile, it must stop serving.
   void let_return(SimNode& node);
   /// Waits for longer than the autopilot would need to give up a dead node.

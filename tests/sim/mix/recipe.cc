@@ -3,19 +3,20 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <utility>
 
 namespace coterie::sim {
 namespace {
 
 constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
                                       "files",     "feeds",     "backups",    "merging",
-                                      "autopilot", "large"};
+                                      "autopilot", "large",     "disks"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
-/// The autopilot makes a run much longer. The first seeds, which every check runs, leave it to its
-/// own focus.
-constexpr std::uint64_t first_with_autopilot = 100;
+/// Trials make a run much longer. The first seeds, which every check runs, leave them to their own
+/// focuses.
+constexpr std::uint64_t first_with_trials = 100;
 
 SiteScenario site_scenario(std::uint64_t number) {
   using Fate = SiteScenario::Fate;
@@ -147,6 +148,36 @@ void add_autopilot(Recipe& recipe, std::uint64_t seed) {
   }
 }
 
+/// Call this after add_autopilot().
+void add_disks(Recipe& recipe, std::uint64_t seed) {
+  Random random(seed ^ 0x7369636b);
+  recipe.features.insert(Feature::disks);
+  // A replaced node takes one copy with it, and the promises allow for one lost copy.
+  recipe.storm.destroys_data = false;
+  auto& episodes = recipe.episodes;
+  if (recipe.has(Feature::autopilot)) {
+    // The autopilot would remove the dead node beside a wrong clock.
+    recipe.disk_trials = {
+        static_cast<DiskTrial>(random.below(std::to_underlying(DiskTrial::clock_is_ahead)))};
+    episodes.insert(std::ranges::find(episodes, Episode::storm), Episode::disk_trials);
+    return;
+  }
+  // Neighbouring seeds begin with different trials, so that a few seeds have all kinds.
+  recipe.disk_trials = {static_cast<DiskTrial>(seed % disk_trial_kinds),
+                        static_cast<DiskTrial>(random.below(disk_trial_kinds))};
+  recipe.leisure *= 2;
+  episodes.insert(episodes.begin(), Episode::disk_trials);
+  if (recipe.sites) return;
+  if (is_of_clock(recipe.disk_trials.front())) {
+    // In a larger cluster, the right clocks are still a majority.
+    recipe.cluster.nodes = std::min<std::size_t>(recipe.cluster.nodes, 4);
+  } else if (random.chance(0.25)) {
+    // Two nodes of one zone share no partition, so one may be drained beside the other's bad disk.
+    recipe.cluster.zones = {"a", "b", "c"};
+    recipe.cluster.nodes = 6;
+  }
+}
+
 Recipe mix_without_autopilot(std::uint64_t seed) {
   Random random(seed ^ 0x6d6978);
   Recipe recipe = one_site(random, random.next());
@@ -196,8 +227,9 @@ std::vector<std::string> Recipe::traits() const {
 
 Recipe mixed_recipe(std::uint64_t seed) {
   Recipe recipe = mix_without_autopilot(seed);
-  const bool may_have = seed >= first_with_autopilot;
+  const bool may_have = seed >= first_with_trials;
   if (may_have && Random(seed ^ 0x6175746f).chance(0.4)) add_autopilot(recipe, seed);
+  if (may_have && Random(seed ^ 0x6469736b).chance(0.3)) add_disks(recipe, seed);
   return recipe;
 }
 
@@ -209,6 +241,24 @@ Recipe autopilot_recipe(std::uint64_t seed) {
   recipe.features = {Feature::records, *std::next(recipe.features.begin(), kept)};
   std::erase(recipe.episodes, Episode::stall);
   add_autopilot(recipe, seed);
+  return recipe;
+}
+
+Recipe disks_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x6469736b);
+  Recipe recipe = one_site(random, random.next());
+  recipe.features = {Feature::records};
+  if (random.chance(0.25)) recipe.features.insert(Feature::registers);
+  recipe.cluster.sloppy = recipe.cluster.nodes > 3 && random.chance(0.2);
+  const bool has_autopilot = seed % 6 == 0;
+  if (has_autopilot) add_autopilot(recipe, seed);
+  add_disks(recipe, seed);
+  if (!has_autopilot) return recipe;
+  // The autopilot gets only one trial, in which nothing holds it back.
+  recipe.trials.clear();
+  recipe.disk_trials = {seed % 12 == 0 ? DiskTrial::disk_fails : DiskTrial::disk_hangs};
+  recipe.policy.is_dry_run = false;
+  recipe.policy.percent_per_day = limits::autopilot_percent_most;
   return recipe;
 }
 

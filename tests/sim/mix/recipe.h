@@ -24,6 +24,7 @@ enum class Feature : std::uint8_t {
   merging,  // counters, sets and maps
   autopilot,
   large,  // changes that store their pages before they commit
+  disks,  // bad disks and wrong clocks, and the truth of status and guards
 };
 
 /// What happens to the cluster while the clients work.
@@ -36,8 +37,9 @@ enum class Episode : std::uint8_t {
   readers_leave,  // the readers of feeds stop until the end
   node_leaves,
   node_dies,
-  trials,  // each Trial of the recipe happens
-  storm,   // the Nemesis strikes while the ring changes; no episode may follow
+  trials,       // each Trial of the recipe happens
+  disk_trials,  // each DiskTrial of the recipe happens
+  storm,        // the Nemesis strikes while the ring changes; no episode may follow
 };
 
 /// A situation in which the autopilot must act, or must not.
@@ -55,6 +57,20 @@ enum class Trial : std::uint8_t {
   disk_is_lost,
 };
 inline constexpr std::uint64_t trial_kinds = 11;
+
+/// A fault of one machine. A wrong clock comes while another node is dead.
+enum class DiskTrial : std::uint8_t {
+  disk_fails,
+  disk_hangs,
+  disk_is_full,
+  clock_is_ahead,
+  clock_is_behind
+};
+inline constexpr std::uint64_t disk_trial_kinds = 5;
+
+[[nodiscard]] constexpr bool is_of_clock(DiskTrial trial) {
+  return trial >= DiskTrial::clock_is_ahead;
+}
 
 /// The sites of a cluster, and what its operator does.
 struct SiteScenario {
@@ -95,9 +111,12 @@ struct Recipe {
   Feeds feeds;
   autopilot::Policy policy;
   std::vector<Trial> trials;
+  std::vector<DiskTrial> disk_trials;
   bool restores_merging = false;  // the merging bucket is backed up and restored at the end
 
   [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
+  /// Trials make a run several times as long, and may change the ring.
+  [[nodiscard]] bool has_trials() const { return has(Feature::autopilot) || has(Feature::disks); }
   /// Returns the names of the features and of the cluster's properties.
   [[nodiscard]] std::vector<std::string> traits() const;
 };
@@ -114,6 +133,7 @@ struct Recipe {
 [[nodiscard]] Recipe large_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe merging_recipe(std::uint64_t seed);
 [[nodiscard]] Recipe autopilot_recipe(std::uint64_t seed);
+[[nodiscard]] Recipe disks_recipe(std::uint64_t seed);
 /// While the readers are stopped, a node leaves or notes are dropped. Another node then dies for
 /// good. The readers must not wait for it.
 [[nodiscard]] Recipe lost_notes_recipe(std::uint64_t seed);

@@ -14,7 +14,7 @@ bool has_storm(const Recipe& recipe) {
 }
 
 bool changes_owners(const Recipe& recipe) {
-  return recipe.sites || recipe.storm.change_chance > 0 || recipe.has(Feature::autopilot);
+  return recipe.sites || recipe.storm.change_chance > 0 || recipe.has_trials();
 }
 
 Workload::Settings workload_of(const Recipe& recipe) {
@@ -25,7 +25,7 @@ Workload::Settings workload_of(const Recipe& recipe) {
   settings.shares_buckets = recipe.has(Feature::feeds) || recipe.has(Feature::overwrites);
   // The oracles know only the first number of copies, so they could not judge other quorums.
   if (changes_owners(recipe)) settings.own_quorum = 0;
-  if ((changes_owners(recipe) && has_storm(recipe)) || recipe.has(Feature::autopilot)) {
+  if ((changes_owners(recipe) && has_storm(recipe)) || recipe.has_trials()) {
     // A put may be repeated only at an owner, and the workload knows only the first owners.
     settings.tries_most = 1;
     settings.doubled = 0;
@@ -81,8 +81,7 @@ Operation RecordActivity::ask(OperationKind kind, KeyIndex key, const SimNode& n
 
 void RegisterActivity::start() {
   clients_.start();
-  // These runs are several times as long as the others.
-  if (scene_.recipe.has(Feature::autopilot)) renew_keys_later();
+  if (scene_.recipe.has_trials()) renew_keys_later();
 }
 
 void RegisterActivity::stop() {

@@ -9,6 +9,7 @@
 #include "node/s3/index/function.h"
 #include "tests/sim/autopilot/activity.h"
 #include "tests/sim/backups/activity.h"
+#include "tests/sim/disks/activity.h"
 #include "tests/sim/feed/activity.h"
 #include "tests/sim/files/activity.h"
 #include "tests/sim/merging/activity.h"
@@ -93,6 +94,11 @@ class MixRun {
         autopilot_ = activity.get();
         return activity;
       }
+      case Feature::disks: {
+        auto activity = make_disks(scene_, autopilot_ == nullptr ? nullptr : &autopilot_->trials());
+        disks_ = activity.get();
+        return activity;
+      }
       case Feature::records:
         break;
     }
@@ -129,6 +135,8 @@ class MixRun {
         return episodes_.node_dies();
       case Episode::trials:
         return autopilot_->play_trials();
+      case Episode::disk_trials:
+        return disks_->play_trials();
       case Episode::storm:
         return episodes_.storm();
     }
@@ -155,6 +163,7 @@ class MixRun {
   std::vector<std::unique_ptr<Activity>> activities_;
   std::optional<SiteEpisodes> sites_;
   AutopilotActivity* autopilot_ = nullptr;
+  DiskActivity* disks_ = nullptr;
 };
 
 }  // namespace

@@ -257,6 +257,10 @@ std::shared_ptr<const RingView> SimNode::view() const {
   return running_ == nullptr ? nullptr : running_->lifecycle.control().view();
 }
 
+std::shared_ptr<const RingView> SimNode::fresh_view() const {
+  return running_->lifecycle.control().look();
+}
+
 const RunTable* SimNode::runs(ShardIndex shard) const {
   return running_ == nullptr ? nullptr : running_->shards.runs(shard);
 }

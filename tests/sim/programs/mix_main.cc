@@ -102,6 +102,14 @@ constexpr Floor autopilot_floors[] = {
     {"autopilot: reorder", 3}, {"removed nodes that return", 2}, {"runs with a dry run", 1},
     {"runs with sites", 1},    {"register calls judged", 300},   {"faults", 50},
 };
+constexpr Floor disks_floors[] = {
+    {"statuses with disk_failed", 20},      {"statuses with disk_hangs", 20},
+    {"statuses with disk_full", 20},        {"drains refused", 10},
+    {"nodes drained beside a bad disk", 1}, {"plans refused", 3},
+    {"bad disks replaced by hand", 1},      {"runs with autopilot", 2},
+    {"trial: a clock is ahead", 2},         {"starts with a wrong clock", 1},
+    {"living values read", 2000},           {"ended values read", 100},
+};
 constexpr Floor lost_notes_floors[] = {{"gaps", 8}, {"departures", 1}};
 
 struct Focus {
@@ -121,13 +129,13 @@ constexpr Focus focuses[] = {
     {"large", large_recipe, large_floors, 6},
     {"merging", merging_recipe, merging_floors, 16},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
+    {"disks", disks_recipe, disks_floors, 20},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
 };
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  large\n"
-    "  or lost-notes\n"
+    "  large, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 
