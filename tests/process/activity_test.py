@@ -1,6 +1,5 @@
 """/v1/activity, slow requests and the log in JSON, on real nodes."""
 
-import contextlib
 import json
 import signal
 import socket
@@ -87,19 +86,30 @@ class Activity(unittest.TestCase):
                     if line["operation"] == operation and line.get("owner") == self.ids[2]
                     and line["owners_ms"] > 200 and not line["forwarded"]]
 
-        frozen = self.cluster.peers[2]
-        self.cluster.peers[1].kill()
-        frozen.signal(signal.SIGSTOP)
-        with contextlib.ExitStack() as stack:
+        def freeze(meanwhile):
+            frozen.signal(signal.SIGSTOP)
             for number in range(30):
                 connection = socket.create_connection(("127.0.0.1", self.first.ports["redis"]))
-                stack.enter_context(connection).sendall(b"INCR my-key%d\r\n" % number)
+                self.enterContext(connection).sendall(b"INCR my-key%d\r\n" % number)
+            meanwhile()
+            frozen.signal(signal.SIGCONT)
+
+        def check_report():
             nodes = self.nodes()
             self.assertIsNone(nodes[0]["error"])
             self.assertLessEqual({node["error"]["code"] for node in nodes[1:]}, {"silent", "down"})
             wait_until(lambda: self.first.metric("coterie_requests_slow_total"), "a slow request")
-            frozen.signal(signal.SIGCONT)
-            wait_until(lambda: waited("change"), "a line that names the frozen node")
+
+        frozen = self.cluster.peers[2]
+        self.cluster.peers[1].kill()
+        freeze(check_report)
+        # The log takes few lines a second, and on a busy machine others may have used them up.
+        for _ in range(8):
+            time.sleep(2)
+            if waited("change"):
+                break
+            freeze(lambda: time.sleep(0.5))
+        wait_until(lambda: waited("change"), "a line that names the frozen node")
         line = waited("change")[0]
         self.assertEqual(line["bucket"], "redis")
         self.assertIn(f"(longest for {self.ids[2][:8]})", line["message"])

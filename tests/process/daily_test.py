@@ -110,8 +110,13 @@ class Daily(unittest.TestCase):
             self.assertEqual(roots.stat().st_uid, 0)
 
     def test_commands_take_names_and_status_shows_what_is_left_to_do(self):
-        self.tool(os.path.join(BUILD, "coterie-bench"), "--load-only", "--records=1")
+        self.tool(os.path.join(BUILD, "coterie-bench"), "--load-only", "--records=2000")
         newcomer = self.local("start", "--nodes", "4")[3]["addresses"]["gossip"]
+        # The newcomer fills slowly, so that its change can still be paused at the end.
+        self.local("kill", "4")
+        with open(self.directory / "node4/node.toml", "a") as config:
+            config.write("\n[streams]\nbytes_per_second = 1024\n")
+        self.local("start", "4")
         self.assertIn("(node4", self.tool(ADMIN, "join", newcomer, "--node", "node2"))
         self.assertRegex(self.status(), r"\(node2\) has 1 staged change")
         self.tool(ADMIN, "unstage", "node4", "--node", "node2")
