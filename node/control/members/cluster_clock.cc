@@ -114,7 +114,7 @@ bool ClusterClock::judge(Instant now, WallTime wall, const ClockReadings& peers,
 bool ClusterClock::give_up_check() {
   if (trust_ != ClockTrust::unverified) return false;
   trust_ = ClockTrust::provisional;
-  if (!bounds_) bounds_ = ClockBounds{-no_upper_bound, no_upper_bound, Duration{0}};
+  if (!bounds_) bounds_ = ClockBounds{Duration{0}, no_upper_bound, Duration{0}};
   return true;
 }
 

@@ -238,6 +238,12 @@ TEST_CASE("a node that cannot read the clocks of old nodes serves, but erases no
   CHECK(clock.is_verified());
   CHECK(clock.wall_now() == own.wall_now());
   CHECK(clock.passed() < true_time(start) - 24h);
+
+  // A second node is upgraded. Two of four clocks are still no majority.
+  CHECK(judge.judge(start, own.wall_now(), peers({0ms}), 4));
+  clock.set_bounds(judge.bounds(), judge.trust());
+  CHECK(clock.wall_now() == true_time(start) + bound + 1ms);
+  CHECK(clock.passed() < true_time(start) - 24h);
 }
 
 TEST_CASE("the shards hear of steps, not of every jitter") {
