@@ -43,17 +43,17 @@ Result<Environment> open_environment(const std::string& path, unsigned flags,
   Environment environment(raw);
   catch_assertions(raw);
   struct stat facts {};
-  const bool exists = ::stat(path.c_str(), &facts) == 0;
-  const auto bytes = exists ? static_cast<std::size_t>(facts.st_size) : 0;
-  // LMDB would take an empty file for a new one, and then read past its end.
-  if (exists && bytes == 0 && (flags & MDB_RDONLY) != 0) {
-    return refuse(MDB_INVALID, "cannot open " + path);
-  }
+  const auto bytes =
+      ::stat(path.c_str(), &facts) == 0 ? static_cast<std::size_t>(facts.st_size) : 0;
   int code = mdb_env_set_maxdbs(raw, databases_most);
   if (code == 0) code = mdb_env_set_mapsize(raw, bytes + spare_bytes);
   // MDB_NORDAHEAD stops the kernel from reading more pages than a random read needs.
   flags |= MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD;
   if (code == 0) code = guarded([&] { return mdb_env_open(raw, path.c_str(), flags, 0640); });
+  // A damaged page size can put the second meta page past the file's end. This call meets that
+  // fault without allocating; mdb_txn_begin() would leak its transaction.
+  MDB_stat unused{};
+  if (code == 0) code = guarded([&] { return mdb_env_stat(raw, &unused); });
   if (code != 0) return refuse(code, "cannot open " + path);
   return environment;
 }
