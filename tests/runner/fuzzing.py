@@ -37,7 +37,7 @@ def run_once(test, options, records):
         return f"sanitizers: {test.name}", Counts(passed=1), f"{note}, {passed.NOTE}"
     name, counts, note, output, again = \
         (run_planted if "planted" in test.suites else run_target)(test, options)
-    if not counts.failed:
+    if not counts.failed and not options.long:  # a long run has another seed
         records.add(key, note)
     return name, counts, note, output, again
 
