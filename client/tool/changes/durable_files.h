@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
 
