@@ -14,8 +14,8 @@ constexpr std::array feature_names = {"records",   "registers", "overwrites", "t
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
-/// Trials make a run much longer. The first seeds, which every check runs, leave them to their own
-/// focuses.
+/// Seeds below this one have no autopilot and no bad disks, because those make a run much longer.
+/// Every check runs the low seeds. It tries these two features in tests of their own.
 constexpr std::uint64_t first_with_trials = 100;
 
 SiteScenario site_scenario(std::uint64_t number) {
@@ -148,12 +148,11 @@ void add_autopilot(Recipe& recipe, std::uint64_t seed) {
   }
 }
 
-/// Call this after add_autopilot().
+/// Call this after add_autopilot(). The storm must destroy no data: a replaced node takes one copy
+/// with it, and the promises allow for only one lost copy.
 void add_disks(Recipe& recipe, std::uint64_t seed) {
   Random random(seed ^ 0x7369636b);
   recipe.features.insert(Feature::disks);
-  // A replaced node takes one copy with it, and the promises allow for one lost copy.
-  recipe.storm.destroys_data = false;
   auto& episodes = recipe.episodes;
   if (recipe.has(Feature::autopilot)) {
     // The autopilot would remove the dead node beside a wrong clock.
@@ -229,7 +228,9 @@ Recipe mixed_recipe(std::uint64_t seed) {
   Recipe recipe = mix_without_autopilot(seed);
   const bool may_have = seed >= first_with_trials;
   if (may_have && Random(seed ^ 0x6175746f).chance(0.4)) add_autopilot(recipe, seed);
-  if (may_have && Random(seed ^ 0x6469736b).chance(0.3)) add_disks(recipe, seed);
+  if (may_have && !recipe.storm.destroys_data && Random(seed ^ 0x6469736b).chance(0.3)) {
+    add_disks(recipe, seed);
+  }
   return recipe;
 }
 

@@ -115,7 +115,7 @@ struct Recipe {
   bool restores_merging = false;  // the merging bucket is backed up and restored at the end
 
   [[nodiscard]] bool has(Feature feature) const { return features.contains(feature); }
-  /// Trials make a run several times as long, and may change the ring.
+  /// Returns true if the run tries the autopilot or bad disks. It is then long, and may move data.
   [[nodiscard]] bool has_trials() const { return has(Feature::autopilot) || has(Feature::disks); }
   /// Returns the names of the features and of the cluster's properties.
   [[nodiscard]] std::vector<std::string> traits() const;
