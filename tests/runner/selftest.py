@@ -11,7 +11,7 @@ import tempfile
 import types
 import unittest
 
-from . import clang_tidy, lint_mark, occasional, script_lint, seconds, stages
+from . import clang_tidy, fuzzing, lint_mark, occasional, script_lint, seconds, stages
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
@@ -196,6 +196,23 @@ class Remembering(unittest.TestCase):
         for case in ({"script": "exit 1"}, {"script": "echo SKIP: why; exit 77"},
                      {"name": "unit env"}, {"name": "process crash"}):
             self.assertEqual([self.has_run(**case), self.has_run(**case)], [True, True], case)
+
+    def test_a_long_fuzzing_run_does_not_stand_in_for_the_usual_one(self):
+        self.enterContext(contextlib.chdir(self.top))
+        program = self.top / "program"
+        program.write_text("#!/bin/sh\necho stat::number_of_executed_units: 999999999\n")
+        program.chmod(0o700)
+        test = Test("fuzz x", [str(program), "corpus"], {}, ".", 1, 0, [], [],
+                    Build("b", "g++", []))
+
+        def is_remembered(is_long):
+            records = Passed(self.top / "passed", is_used=not is_long)
+            counts = fuzzing.run_once(test, types.SimpleNamespace(long=is_long), records)[1]
+            self.assertEqual(counts.passed, 1)
+            return bool(records.found)
+
+        self.assertEqual([is_remembered(is_long) for is_long in (True, False, False)],
+                         [False, False, True])
 
 
 class Units(unittest.TestCase):
