@@ -21,11 +21,11 @@ namespace {
 constexpr std::size_t least_page_bytes = limits::register_round_bytes / limits::register_step;
 /// A dropped link uses up this much, so that a round drops no more pages than it erases.
 constexpr std::size_t dropped_link_bytes = least_page_bytes / 8;
-/// A flush reads all heads of a register with at most so many records, to see which elements exist.
+/// A flush reads all heads to find their elements if the register has at most this many records.
 constexpr std::uint64_t small_register_records = 2000;
-/// It also reads all heads of a larger register that has at most so many.
+/// A flush also reads all heads of a larger register if there are at most this many heads.
 constexpr std::uint64_t few_heads = 100;
-/// Otherwise it passes so many ids of plain records at each end of the elements, and then bisects.
+/// span_of_collections() skips this many ids one by one at each end, then uses a binary search.
 constexpr std::size_t most_plain_ids = 8;
 
 bool is_redis_head(const RegisterEntry& entry) {
@@ -62,7 +62,7 @@ bool is_small_register(const Page& root) {
          counts.bytes <= limits::register_round_bytes;
 }
 
-/// Returns the size of the leaves with heads below this page. It reads no leaf.
+/// Returns the total size of the leaves below `page` that hold heads, without reading any leaf.
 std::uint64_t head_leaf_bytes(Pages& pages, const Page& page) {
   std::uint64_t bytes = 0;
   for (const PageLink& link : page.links) {
@@ -77,7 +77,7 @@ std::uint64_t head_leaf_bytes(Pages& pages, const Page& page) {
   return bytes;
 }
 
-/// Returns true if one round can read all heads, and so knows exactly which records are elements.
+/// Returns true if one round can read all heads. The heads say exactly which records are elements.
 bool can_read_heads(Pages& pages) {
   const Page& root = pages.root();
   if (is_small_register(root)) return true;
@@ -88,14 +88,14 @@ bool can_read_heads(Pages& pages) {
   return !pages.forgive_lost_page() && bytes <= limits::register_round_bytes;
 }
 
-/// The records with one id are those from `first` up to but not including `end`.
+/// The positions [first, end) of the records whose sort keys have the same collection id.
 struct IdRecords {
   std::size_t first = 0;
   std::size_t end = 0;
-  bool are_plain = false;  ///< judging by the first and the last of them
+  bool are_plain = false;  ///< true if neither the first nor the last looks like an element
 };
 
-/// Returns the records that share their id with the one at `index`. `Tree` is PageTree or Draft.
+/// Finds the records with the same id as record `index`. Finds none if that looks like an element.
 template <class Tree>
 IdRecords id_records_at(Tree& tree, std::size_t index) {
   const BytesView sort_key = tree.at(index).sort_key;
@@ -110,8 +110,8 @@ IdRecords id_records_at(Tree& tree, std::size_t index) {
                        !redis::has_element_form(tree.at(end - 1).sort_key)};
 }
 
-/// Returns the sort keys from the first to the last collection, without the plain records at both
-/// ends. Returns nullopt if there is no collection.
+/// Returns the range of sort keys from the first collection to the last, or nullopt if it finds
+/// none. Plain records before and after them are left out. `Tree` is PageTree or Draft.
 template <class Tree>
 std::optional<std::pair<Bytes, Bytes>> span_of_collections(Tree& tree) {
   std::size_t first = tree.position(elements.from);
@@ -140,8 +140,8 @@ std::optional<std::pair<Bytes, Bytes>> span_of_collections(Tree& tree) {
 /// The ranges of sort keys that a flush removes as elements. They do not overlap.
 class ElementRanges {
  public:
-  /// Returns one range with all elements, for a register with too many heads to read. It leaves out
-  /// the plain records at both ends.
+  /// Returns a single range from the first collection to the last. Use this if the register has too
+  /// many heads to read.
   template <class Tree>
   static ElementRanges without_heads(Tree& tree) {
     ElementRanges out;
@@ -156,7 +156,7 @@ class ElementRanges {
     return out;
   }
 
-  /// Adds the elements of this record, if it is a head that has some.
+  /// If `entry` is the head of a key with elements, adds the range of these elements.
   void add_owned(const RegisterEntry& entry) {
     const auto head = redis::head_in(entry.sort_key, entry.value);
     if (!head || head->text) return;
@@ -187,18 +187,18 @@ class ElementRanges {
     return {std::prev(next)->first, std::prev(next)->second};
   }
 
-  std::map<Bytes, Bytes, std::less<>> ends_;  // the end of each range, by its beginning
+  std::map<Bytes, Bytes, std::less<>> ends_;  // maps the start of each range to its end
 };
 
-/// The Redis keys of a draft, as remove_redis_keys() finds them.
+/// The ranges of elements and of heads in a draft, and the number of records in all these ranges.
 struct FoundKeys {
   ElementRanges ranges;
   std::vector<std::pair<Bytes, Bytes>> heads;
   std::size_t records = 0;
 };
 
-/// Finds the ranges that hold only heads. It reads a page only if its link leaves open what the
-/// page holds, or if `reads_heads` asks for the elements of each head.
+/// Finds the ranges of sort keys that hold only heads. It reads the pages that may mix heads with
+/// other records. With `reads_heads`, it reads all heads, and also finds their elements.
 class HeadSearch {
  public:
   HeadSearch(Pages& pages, bool reads_heads) : pages_(pages), reads_heads_(reads_heads) {}
@@ -219,7 +219,7 @@ class HeadSearch {
       const PageLink link = page.links[i];
       const Range below{i == 0 ? range.from : link.from,
                         i + 1 == page.links.size() ? range.to : page.links[i + 1].from};
-      // One change cannot read all pages of a release without counts.
+      // Old pages have no counts, and may be too many to read. Judge them by their key range.
       const bool has_only_heads =
           is_partly_counted(link) ? heads.covers(below) : link.counts.redis_keys == link.records;
       if (!below.meets(heads) || (!is_partly_counted(link) && link.counts.redis_keys == 0)) {
@@ -233,7 +233,7 @@ class HeadSearch {
     }
   }
 
-  /// Says whether the records from `key` on are heads. The keys must ascend.
+  /// Starts or ends a range of heads at `key`, unless nothing changes. Call this in key order.
   void note(BytesView key, bool are_heads) {
     if (are_heads == std::exchange(is_in_heads_, are_heads)) return;
     if (are_heads) {
@@ -343,7 +343,7 @@ class Sweep {
       spent_bytes_ += least_page_bytes;
       return Outcome::kept;
     }
-    // Nothing says which elements the heads of a lost page had.
+    // The heads on a lost page cannot be read, so any record in the range may be an element.
     if (target_ == Target::heads && std::exchange(reads_heads_, false))
       ranges_ = ElementRanges::all();
     // Users flush to get rid of such damage. Without a sign of Redis keys, it is not theirs.
@@ -372,7 +372,7 @@ class Sweep {
   Pages& pages_;
   std::size_t most_bytes_;
   std::size_t spent_bytes_;
-  bool reads_heads_ = false;  // true if ranges_ comes from the heads that this sweep removes
+  bool reads_heads_ = false;  // if true, each removed head adds its elements to ranges_
   ElementRanges ranges_;
   Target target_ = Target::heads;
   bool has_heads_ = false;
@@ -421,7 +421,7 @@ bool is_redis_record(BytesView sort_key, BytesView value) {
 }
 
 bool lies_in_redis_key(Draft& draft, BytesView sort_key) {
-  // Imports write elements as plain records.
+  // Imports write elements with ordinary puts, so these must be allowed.
   if (!elements.has(sort_key) || redis::has_element_form(sort_key)) return false;
   const Page& root = draft.pages().root();
   const auto leads_to_heads = [](const PageLink& link) { return link.counts.redis_keys != 0; };
@@ -429,7 +429,7 @@ bool lies_in_redis_key(Draft& draft, BytesView sort_key) {
       std::ranges::none_of(root.links, leads_to_heads)) {
     return false;
   }
-  // New collections get the highest ids, so a record above a collection may end up between two.
+  // A record after the last collection is unsafe, too: the next collection would come after it.
   const auto span = span_of_collections(draft);
   return span && sort_key >= span->first;
 }

@@ -35,8 +35,8 @@ class Outcomes {
   void forget_silent_clients();
   /// Makes forget_silent_clients() do nothing. Call this if the clock has jumped.
   void keep_silent_clients() { keeps_silent_ = true; }
-  /// Makes make_room() forget no silent client. It replaces their large answers by the error
-  /// unknown_outcome instead. Call this if the clock may have jumped unnoticed.
+  /// Call this if the clock may have jumped unnoticed. make_room() then keeps silent clients, and
+  /// frees room by replacing their long answers with the error unknown_outcome.
   void doubt_silent_clients() { doubts_silent_ = true; }
   /// Notes that `client` has ended, and that no attempt of its changes is under way. Its answers
   /// are discarded. Its id is kept for a while, but gives way to newer clients.

@@ -169,7 +169,7 @@ Result<void> CheckpointParts::commit_next() {
   if (done || done.error().code != ErrorCode::read_only || options_.is_one_part) return done;
   if (part.pieces > 1 && part_entries_ > 1) {
     next_ = from;
-    // A part may exceed the limit by a whole partition, so its size alone may not lower the limit.
+    // Partitions are not split, so a part can be far above the limit. At least halve the limit.
     part_entries_ = std::clamp<std::size_t>(part.entries.size() / 4, 1, part_entries_ / 2);
     return {};
   }

@@ -5,11 +5,11 @@
 #include "node/control/orders/node_survey.h"
 #include "ring/plan/plan.h"
 
-/// A node with a bad disk is removed like a dead one. But its sound shards may still keep
-/// acknowledged writes as a fallback, and can hand them over only while the node is a member.
+/// A plan removes a node with a bad disk as if it were dead. Its healthy shards may still hold the
+/// hints of acknowledged sloppy writes. They can deliver these only while the node is a member.
 namespace coterie {
 
-/// Says which of these writes the plan would give up. Returns an empty string if there are none.
+/// Returns a message if the plan removes a node with such hints. Otherwise returns an empty string.
 [[nodiscard]] std::string kept_writes_problem(const plan::Plan& plan,
                                               const FactsByAddress& answers);
 

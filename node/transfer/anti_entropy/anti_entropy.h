@@ -85,8 +85,8 @@ class AntiEntropy {
   /// then give its hints some time, so that records do not cross the link twice.
   void note_backlog(bool has_backlog) { unchecked_.note_backlog(has_backlog); }
   [[nodiscard]] const UncheckedCopies& unchecked() const { return unchecked_; }
-  /// Returns true if this shard has lost data, and has not checked all copies since. It may then
-  /// lack writes that it has confirmed to another site. This outlasts a restart.
+  /// Returns true from a loss of data until this shard has compared all its copies, even across a
+  /// restart. The shard may then lack writes that it has confirmed to another site.
   [[nodiscard]] bool has_unchecked_loss() const;
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how

@@ -101,7 +101,7 @@ class SimNode final {
   [[nodiscard]] bool is_broken() const;
   /// Returns null before the first epoch and while the node is down.
   [[nodiscard]] std::shared_ptr<const RingView> view() const;
-  /// Calls Control::look, which makes a new view as for `status`. The node must be up.
+  /// Builds an up-to-date view of the cluster, as `status` does. The node must be up.
   [[nodiscard]] std::shared_ptr<const RingView> fresh_view() const;
   /// Calls Control::propose. The node must be up.
   void propose(std::shared_ptr<const Epoch> next, Control::Decided done);

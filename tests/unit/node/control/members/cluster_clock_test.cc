@@ -239,7 +239,7 @@ TEST_CASE("a node that cannot read the clocks of old nodes serves, but erases no
   CHECK(clock.wall_now() == own.wall_now());
   CHECK(clock.passed() < true_time(start) - 24h);
 
-  // A second node is upgraded. Two of four clocks are still no majority.
+  // After its upgrade, one peer reports its time. Two clocks out of four are still no majority.
   CHECK(judge.judge(start, own.wall_now(), peers({0ms}), 4));
   clock.set_bounds(judge.bounds(), judge.trust());
   CHECK(clock.wall_now() == true_time(start) + bound + 1ms);
