@@ -71,11 +71,18 @@ namespace coterie::service {
       step.amount = static_cast<std::int64_t>(value_bytes);
       appends = true;
     }
-    // An import writes the records of Redis keys, which have limits of their own.
-    if (step.action == wire::Action::put && step.value.size() > value_bytes &&
-        !registers::is_redis_record(step.sort_key, step.value)) {
-      return value_too_large(step.value.size(), value_bytes);
+    if (step.action != wire::Action::put || step.value.size() <= value_bytes) continue;
+    // An import writes the records of Redis keys one at a time. They have limits of their own.
+    const bool may_be_import = is_batch && all->batch.steps.size() == 1 &&
+                               registers::is_redis_record(step.sort_key, step.value);
+    if (may_be_import && bucket->has_redis_settings()) continue;
+    auto refusal = value_too_large(step.value.size(), value_bytes);
+    if (may_be_import && bucket->is_linearizable()) {
+      refusal.error().message += "; to import Redis keys, first run `cluster-admin bucket set " +
+                                 bucket->name +
+                                 " --redis-layout tags` (or `atomic`, as the source has)";
     }
+    return refusal;
   }
   if (!appends) return apply;
   arguments = wire::encode(*all);

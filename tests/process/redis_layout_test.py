@@ -219,6 +219,29 @@ class Keys(WithCluster):
             self.assertEqual(code, 2, errors)
             self.assertIn("line 1", errors)
 
+    def test_only_a_bucket_for_redis_takes_redis_keys_above_the_limit_of_a_value(self):
+        self.start(1)
+        client, lines = self.client(), pathlib.Path(self.cluster.path("lines"))
+        large = "v" * ((1 << 20) + 1)
+        client.hset("hash", "field", large)
+        exported = self.tool("export", "--bucket=redis") + f"text\t\t{large}\tredis:string\n"
+        lines.write_text(exported)
+        self.admin("bucket", "create", "copy", "--kind", "linearizable")
+        code, _, errors = run([COTERIE, "import", "-b", "copy", str(lines), *self.cluster.seeds()])
+        self.assertNotEqual(code, 0)
+        self.assertRegex(errors, "limits.value_bytes.*bucket set copy --redis-layout")
+        self.assertFalse(large in self.tool("export", "--bucket=copy"))
+
+        self.admin("bucket", "set", "copy", "--redis-layout", "tags")
+        wait_until(lambda: run([COTERIE, "import", "-b", "copy", str(lines),
+                                *self.cluster.seeds()])[0] == 0, "the import")
+        self.admin("backup", self.cluster.path("backup"))
+        self.admin("restore", self.cluster.path("backup"), "--replace", "--bucket=copy")
+        self.admin("bucket", "set", "copy", "--redis-database", "3")
+        wait_until(lambda: client.config_get("databases") == {"databases": "4"}, "the database")
+        copy = self.client(3)
+        self.assertTrue(copy.get("text") == copy.hget("hash", "field") == large)
+
     def test_an_imported_collection_keeps_its_elements_for_as_long_as_its_key_lives(self):
         self.start(1)
         client, lines = self.client(ATOMIC), pathlib.Path(self.cluster.path("lines.jsonl"))

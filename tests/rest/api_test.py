@@ -66,6 +66,13 @@ class Api(WithCluster):
         self.assertIn("limits.value_bytes", out + errors)
         self.assertEqual(len(self.http.get("ordered", self.key).body), len(most))
 
+    def test_the_limit_of_a_value_holds_for_records_that_look_like_redis_data(self):
+        self.cluster.create("jobs", "--kind", "linearizable", "--redis-database", "4")
+        element = {"op": "put", "key": self.key, "sort_key": "o\0" + "position",
+                   "value": "v" * ((1 << 20) + 1)}
+        for bucket in ("ordered", "jobs"):
+            self.gives("too_large", self.http.transact(element, bucket=bucket), "value_bytes")
+
     def test_answers_from_a_redis_database_say_so(self):
         self.cluster.create("cache", "--kind", "linearizable", "--redis-database", "3")
         self.assertEqual(self.http.send("GET", "/v1/buckets/cache").json["redis_database"], 3)

@@ -10,6 +10,7 @@
 #include "node/rest/exchange.h"
 #include "node/rest/formats/texts.h"
 #include "node/rest/records.h"
+#include "node/service/put_checks.h"
 
 namespace coterie::rest {
 namespace {
@@ -112,6 +113,12 @@ void run_transaction(Exchange& exchange) {
     return exchange.refuse(invalid("transactions need a linearizable bucket: cluster-admin bucket "
                                    "create NAME --kind linearizable")
                                .error());
+  }
+  // The service exempts the records of imported Redis keys, but no import uses this port.
+  const std::size_t most = exchange.context().value_bytes;
+  for (const auto& step : transaction->steps) {
+    if (step.numbers.action == wire::Action::put && step.value.size() > most)
+      return exchange.refuse(service::value_too_large(step.value.size(), most).error());
   }
   exchange.run(std::make_unique<TransactionJob>(exchange, *transaction));
 }
