@@ -47,6 +47,25 @@ Result<StoredRecord> first_record(UserStore& store, const wire::Batch& batch) {
                       Bytes(reply->results[0].value)};
 }
 
+/// Returns true if a user was deleted or changed. Only such an edit can revoke something.
+bool may_revoke(const UserTable& before, const UserTable& after) {
+  return std::ranges::any_of(before.users, [&after](const auto& entry) {
+    const User* user = after.find(entry.first);
+    return user == nullptr || *user != entry.second;
+  });
+}
+
+/// The answers of Redis' ACL commands have no room for these names, so the log has them.
+void warn_of_unconfirmed(const std::vector<Unconfirmed>& members, Log& log) {
+  std::string nodes;
+  for (const Unconfirmed& member : members)
+    nodes += (nodes.empty() ? "" : ", ") + short_name(member.node);
+  if (nodes.empty()) return;
+  log.warn("accounts", "a change of users has not been confirmed by " + nodes +
+                           ", so what it has revoked may still work there; `cluster-admin user "
+                           "list` names these nodes until they confirm");
+}
+
 }  // namespace
 
 Keeper::Keeper(Accounts& accounts, UserStore& store, Log& log,
@@ -100,9 +119,12 @@ void Keeper::work(std::vector<Job>& jobs) {
   const auto followed = follow();
   report(followed);
   const std::uint64_t before = revision_;
+  const auto users_before = accounts_.table();
   for (Job& job : jobs) job.outcome = followed ? carry_out(job.edit) : followed;
   if (revision_ != before && store_.has_other_members()) {
     await_confirmations();
+    if (may_revoke(*users_before, *accounts_.table()))
+      warn_of_unconfirmed(accounts_.unconfirmed(), log_);
   } else if (followed) {
     exchange_confirmations();
   }

@@ -620,6 +620,13 @@ class WholeCluster(Checks):
         self.assertIn(node, json.loads(answer)["unconfirmed"])
         self.assertRegex(self.works(cluster.admin("user", "delete", "leaver")),
                          f"have not confirmed.*{node[:8]}")
+        # The answers of ACL have no room for a warning, so the node logs it.
+        warning = re.compile(f"has not been confirmed by .*{node[:8]}")
+        for command, answer, warnings in (("SETUSER guest on", b"OK", 0),
+                                          ("SETUSER guest off", b"OK", 1), ("DELUSER guest", 1, 2)):
+            self.assertEqual(cluster.redis("root", at=1)("ACL " + command), answer)
+            wait_until(lambda count=warnings: count == len(
+                warning.findall(cluster.peers[1].log_text())), f"{warnings} warnings")
         wait_until(lambda: "users_unconfirmed" in cluster.http("/v1/status", at=1)[1], "status")
         last.start()
         wait_until(lambda: not unconfirmed(), "the confirmation")
