@@ -23,8 +23,8 @@ using topology::Answer;
 namespace {
 
 /// Returns the change with this id, if it can still be aborted or paused. Otherwise the error says
-/// why not.
-Result<Change*> open_change(EpochContents& next, std::uint64_t id) {
+/// why not, and names the order with `participle`, such as "aborted".
+Result<Change*> open_change(EpochContents& next, std::uint64_t id, const char* participle) {
   const auto found = std::ranges::find(next.changes, id, &Change::id);
   const auto which = "change " + std::to_string(id);
   if (found == next.changes.end()) {
@@ -32,8 +32,8 @@ Result<Change*> open_change(EpochContents& next, std::uint64_t id) {
   }
   if (found->stage == Stage::cut_over) {
     return fail(ErrorCode::refused,
-                which +
-                    " cannot be aborted any more, because the new owners already answer reads; it "
+                which + " cannot be " + participle +
+                    " any more, because the new owners already answer reads; it "
                     "ends by itself, and you can change the ring back afterwards");
   }
   if (found->stage == Stage::aborting) {
@@ -43,14 +43,14 @@ Result<Change*> open_change(EpochContents& next, std::uint64_t id) {
 }
 
 Result<void> change_entry(EpochContents& next, const topology::Abort& order) {
-  if (const auto change = open_change(next, order.change); !change) {
+  if (const auto change = open_change(next, order.change, "aborted"); !change) {
     return std::unexpected(change.error());
   }
   return transition::take_step(next, order.change, transition::Step::abort);
 }
 
 Result<void> change_entry(EpochContents& next, const topology::Pause& order) {
-  const auto change = open_change(next, order.change);
+  const auto change = open_change(next, order.change, order.is_paused ? "paused" : "resumed");
   if (!change) return std::unexpected(change.error());
   if ((*change)->is_paused == order.is_paused) {
     return fail(ErrorCode::refused, "change " + std::to_string(order.change) +

@@ -337,6 +337,10 @@ TEST_CASE("an abort lets everybody stay; after the cut-over it is refused, and s
   REQUIRE(ring.at(1).control().changes().front().stage == Stage::cut_over);
   CHECK(has(ring.order(ring.at(1), topology::Abort{.change = second}).error().message,
             "cannot be aborted any more"));
+  CHECK(has(ring.order(ring.at(1), topology::Pause{.change = second}).error().message,
+            "cannot be paused any more"));
+  const topology::Pause resume{.change = second, .is_paused = false};
+  CHECK(has(ring.order(ring.at(1), resume).error().message, "cannot be resumed"));
 }
 
 TEST_CASE("buckets come and are raised, whatever else is decided at the time") {
