@@ -25,7 +25,11 @@ void StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
   } else if (table_.has_new_losses()) {
     stop("a file of the table was damaged, so the shard has stopped until the node starts again");
   } else if (const auto& full = committer.full()) {
-    enter(StoreState::read_only, "the disk is full: " + full->message);
+    // An I/O error or a lack of descriptors can also leave the log without a spare segment.
+    const bool lacks_room = full->code == ErrorCode::read_only;
+    enter(
+        StoreState::read_only,
+        (lacks_room ? "the disk is full: " : "the log cannot prepare a segment: ") + full->message);
   } else if (const auto& no_room = checkpointer.full()) {
     enter(StoreState::read_only, "the disk has no room for a checkpoint: " + no_room->message);
   } else if (is_table_nearly_full()) {

@@ -74,6 +74,17 @@ TEST_CASE("a full disk refuses puts, takes erasures, loses nothing and clears by
   check_trees(*rig.store);
 }
 
+TEST_CASE("an I/O error in a spare segment is not called a full disk") {
+  Rig rig;
+  rig.open();
+  rig.disk.set_write_fails(true);
+  rig.timers.advance(rig.options.fill_pause);
+  rig.settle();
+  REQUIRE(rig.state() == StoreState::read_only);
+  CHECK(rig.store->status().reason.contains("a planted failure"));
+  CHECK_FALSE(rig.store->status().reason.contains("full"));
+}
+
 TEST_CASE("a store starts on a disk that has hardly room, and takes what frees some") {
   Rig rig;
   rig.options.overlay_records = 1000000;
