@@ -14,38 +14,51 @@
 namespace coterie::rest {
 namespace {
 
-/// The cursor of a whole bucket holds this mark and the bucket's wire::key_order(). They lie where
-/// nodes of earlier releases accept them: a linearizable bucket defers them like a partition key
-/// without records, and other buckets have no use for `next_sort_key`.
-constexpr BytesView order_mark = "\xff\xfeorder:";
+// A cursor over a whole bucket is only valid for one order of the partition keys, and a restore
+// changes that order. So the cursor carries an *order tag*: this prefix and wire::key_order().
+//
+// Nodes of earlier releases must accept the cursor, so it cannot have a further field. The tag
+// therefore lies in a field of RangePlace where it does no harm to these nodes:
+// - In a linearizable bucket, it is the last of the `deferred` keys. An old node reads it as a
+//   partition key, and finds no records.
+// - In other buckets, it is `next_sort_key`, which they do not use.
+// Only encode_cursor() and decode_cursor() see the tag. Cursors of old nodes may have none.
+constexpr BytesView order_tag_prefix = "\xff\xfeorder:";
 
-Bytes marked_order(const Exchange& exchange) {
-  Bytes out(order_mark);
-  ByteWriter(out).u64(wire::key_order(exchange.epoch(), exchange.bucket().id));
-  return out;
+Bytes order_tag(const Exchange& exchange) {
+  Bytes tag(order_tag_prefix);
+  ByteWriter(tag).u64(wire::key_order(exchange.epoch(), exchange.bucket().id));
+  return tag;
 }
 
-RangePlace with_order(RangePlace place, Exchange& exchange) {
-  if (!exchange.parameters().key.empty()) return place;
+void add_order_tag(RangePlace& place, const Exchange& exchange) {
   if (!exchange.bucket().is_linearizable()) {
-    place.next_sort_key = marked_order(exchange);
+    place.next_sort_key = order_tag(exchange);
   } else if (place.deferred.size() < limits::rest_deferred_keys) {
-    place.deferred.push_back(marked_order(exchange));
+    place.deferred.push_back(order_tag(exchange));
   }
-  return place;
 }
 
-/// Removes the order from a cursor's place, if it has one. Refuses another order than the bucket's.
-Result<RangePlace> without_order(RangePlace place, Exchange& exchange) {
-  if (!exchange.parameters().key.empty()) return place;
-  Bytes order;
-  if (place.deferred.empty()) {
-    order = std::exchange(place.next_sort_key, {});
-  } else if (place.deferred.back().starts_with(order_mark)) {
-    order = std::move(place.deferred.back());
-    place.deferred.pop_back();
-  }
-  if (order.empty() || order == marked_order(exchange)) return place;
+/// Undoes add_order_tag(). Returns the tag, or an empty string if the place has none.
+Bytes take_order_tag(RangePlace& place) {
+  if (place.deferred.empty()) return std::exchange(place.next_sort_key, {});
+  if (!place.deferred.back().starts_with(order_tag_prefix)) return {};
+  Bytes tag = std::move(place.deferred.back());
+  place.deferred.pop_back();
+  return tag;
+}
+
+Bytes encode_cursor(RangePlace place, Exchange& exchange) {
+  if (exchange.parameters().key.empty()) add_order_tag(place, exchange);
+  return encode(place);
+}
+
+/// Decodes the request's cursor. Fails if it was made for another order of the partition keys.
+Result<RangePlace> decode_cursor(Exchange& exchange) {
+  auto place = decode_range_place(exchange.parameters().cursor);
+  if (!place || !exchange.parameters().key.empty()) return place;
+  const Bytes tag = take_order_tag(*place);
+  if (tag.empty() || tag == order_tag(exchange)) return place;
   return std::unexpected(wire::cursor_of_another_order());
 }
 
@@ -77,8 +90,7 @@ class RangeJob final : public Job {
 
   void answer() {
     json_.close(']').key("cursor");
-    is_at_end() ? json_.raw("null")
-                : json_.text(cursor_text(encode(with_order(place_, exchange_))));
+    is_at_end() ? json_.raw("null") : json_.text(cursor_text(encode_cursor(place_, exchange_)));
     json_.close('}');
     exchange_.respond(std::move(body_));
   }
@@ -119,7 +131,7 @@ class RangeJob final : public Job {
     const auto deferred = std::ranges::count_if(
         reply.entries, [this](const auto& entry) { return is_deferred(entry); });
     // A scan counts the partition keys of a linearizable bucket, and each may have many records.
-    // The cursor keeps one place among the deferred keys for the order.
+    // The cursor's order tag counts as one of the deferred keys, so leave room for it.
     const bool is_too_much = std::cmp_greater_equal(deferred, limits::rest_deferred_keys) ||
                              reply.entries.size() > room();
     if (is_too_much && records > 1) return scan(std::max(records / 4, 1U));
@@ -198,8 +210,7 @@ Result<RangePlace> place_of(Exchange& exchange) {
     first = {.deferred = {asked.key}, .next_sort_key = asked.from, .is_scanned = true};
   }
   if (asked.cursor.empty()) return first;
-  auto place = decode_range_place(asked.cursor);
-  if (place) place = without_order(*std::move(place), exchange);
+  auto place = decode_cursor(exchange);
   if (!place) return place;
   // The user's rights were checked for the parameters, so a cursor must not lead to other keys.
   const bool is_foreign =
