@@ -45,7 +45,10 @@ Visitor::Loss Visitor::look_up() {
     return former == nullptr || user_->may_as_much_as(*former) ? Loss::nothing : Loss::some_rights;
   }
   user_ = user_without_log_in(accounts_.mode());
-  if (!was_logged_in) return Loss::nothing;
+  if (!was_logged_in) {
+    // An anonymous client loses its rights when the mode becomes `required`.
+    return former != nullptr && user_ == nullptr ? Loss::some_rights : Loss::nothing;
+  }
   due_ = accounts_.now() + limits::log_in_time;
   early_requests_ = 0;
   return Loss::log_in;

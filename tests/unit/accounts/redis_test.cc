@@ -152,6 +152,16 @@ TEST_CASE_FIXTURE(RedisBench, "a right that is lost between MULTI and EXEC stops
   CHECK(rig.requests->sent == 0);
 }
 
+TEST_CASE_FIXTURE(RedisBench, "an anonymous monitor ends when a log-in becomes required") {
+  accounts.set_mode(AccountsMode::optional);
+  CHECK(rig("MONITOR\n") == "+OK ");
+  rig.write("", 2);
+  CHECK_FALSE(is_closed());
+  accounts.set_mode(AccountsMode::required);
+  CHECK(is_closed());
+  CHECK_FALSE(rig.clients[2].is_closed);  // an idle client may still log in
+}
+
 TEST_CASE_FIXTURE(RedisBench, "a connection ends if the outcome of its AUTH is lost") {
   log_in("AUTH app other\n");
   CHECK_FALSE(is_closed());
