@@ -489,6 +489,7 @@ class Doubts(WithRedis):
             word = next((word for word in list(self.lost) if word in sent), None)
             if word is not None and self.lost[word] is None:  # the request itself is lost
                 del self.lost[word]
+                self.held[word] = sent
                 return b""
             return None if word is None else lambda: self.lost[word](word)
 
@@ -541,6 +542,31 @@ class Doubts(WithRedis):
         self.assertNotIn(value, self.lost)
         self.assertEqual((counts, self.ours(database).get(key)), ({"imported": 1}, value))
 
+    def over_an_old_set(self, source):
+        key, member = f"key{source}", b"first%d:" % source
+        self.theirs(source).sadd(key, member)
+        self.ours(MERGING).sadd(key, "old")
+        self.lost[member] = None
+        began = time.monotonic()
+        counts, _ = self.imports(self.url, f"--database={source}", "--bucket=merging",
+                                 "--overwrite", self.DEADLINE)
+        self.assertEqual((counts, self.ours(MERGING).smembers(key)), ({"imported": 1}, {member}))
+        self.assertGreater(time.monotonic() - began, 12, "the first attempt could still run")
+
+    def arrives_late(self, source, old):
+        """The relay delivers the first attempt after the import, and after another write."""
+        key, value = f"key{source}", b"first%d:" % source
+        self.theirs(source).set(key, value)
+        if old:
+            self.ours().rpush(key, old)
+        self.lost[value] = None
+        counts, _ = self.imports(self.url, f"--database={source}", "--bucket=redis", "--overwrite")
+        self.assertEqual((counts, self.ours().getset(key, "later")), ({"imported": 1}, value))
+        with socket.create_connection(("127.0.0.1", self.cluster.redis_ports[0]), PATIENCE) as late:
+            late.sendall(self.held[value])
+            self.assertTrue(late.recv(MIB))
+        self.assertEqual(self.ours().get(key), b"later")
+
     def in_parts(self):
         self.theirs(15).rpush("large", *[b"x" * 100_000] * 12)
         self.lost[b"RENAME"] = lambda word: (self.lost.pop(word), self.ours().rpush("large", "x"))
@@ -548,7 +574,7 @@ class Doubts(WithRedis):
         self.assertEqual((counts, self.ours().llen("large")), ({"imported": 1}, 13))
 
     def test_no_import_undoes_the_write_in_between(self):
-        self.lost = {}
+        self.lost, self.held = {}, {}
         self.cluster = self.enterContext(with_merging(peers=1, partitions=16))
         peer = self.cluster.peers[0]
         with open(peer.config, "a", encoding="utf-8") as config:
@@ -557,7 +583,9 @@ class Doubts(WithRedis):
                 config.write(f'{port} = "{self.relay(peer.ports[port])}"\n')
         self.cluster.start()
         cases = [(self.in_parts,), (self.over_an_old_value, 13, PLAIN, "redis"),
-                 (self.over_an_old_value, 14, EVENTUAL, "redis-eventual")]
+                 (self.over_an_old_value, 14, EVENTUAL, "redis-eventual"),
+                 (self.over_an_old_value, 12, MERGING, "merging"), (self.over_an_old_set, 3),
+                 (self.arrives_late, 4, "old"), (self.arrives_late, 5, None)]
         for bucket in ("redis-eventual", "merging", "ordered"):
             cases += [(self.from_file, bucket), (self.from_file, bucket, "--overwrite")]
         for database, bucket in ((PLAIN, "redis"), (EVENTUAL, "redis-eventual"),
@@ -609,6 +637,39 @@ class Detours(WithRedis):
             self.assertEqual((counts, trouble), ({"existed": 1}, []))
             self.assertEqual("can no longer run" in errors, pause > 0)
             self.assertGreater(time.monotonic() - began, pause)
+
+    def test_an_overwrite_reads_only_few_bytes_of_the_old_values_at_once(self):
+        ours, theirs, heard = self.ours(), self.theirs(), []
+        self.addCleanup(ours.flushdb)
+        ours.mset({f"middle{n}": "x" * 400_000 for n in range(5)})
+        ours.rpush("large list", "x", "x" * 2 * MIB, *["x"] * 20)  # a sample misses the long one
+        for key in ("large string", "large}odd"):
+            ours.setrange(key, 20 * MIB, "x")
+        new = {f"middle{n}": b"new" for n in range(5)}
+        new |= {"large list": b"", "large string": b"new", "large}odd": b"new"}
+        theirs.mset(new)
+        self.relay.target, self.relay.hook = self.cluster.redis_ports[0], heard.append
+        self.assertEqual(self.imports(self.url, "--overwrite")[0], {"imported": len(new)})
+        self.assertEqual({key: ours.get(key) for key in new}, new)
+        self.assertEqual(ours.keys("*:coterie-import"), [])
+        reads = [sent for sent in heard if b"\r\nDUMP\r\n" in sent]
+        self.assertEqual(max(sent.count(b"middle") for sent in reads), 2)
+        self.assertNotIn(b"large", b"".join(reads))
+
+    def test_an_overwrite_goes_on_if_a_key_changes_after_its_read(self):
+        ours = self.ours()
+        self.addCleanup(ours.flushdb)
+        ours.set("changed", "old")
+        self.theirs().mset({"changed": "new", "created": "new"})
+        changes = [{"changed": "other", "created": "other"}]
+
+        def change(sent):
+            if b"RESTORE" in sent and changes:
+                ours.mset(changes.pop())
+
+        self.relay.target, self.relay.hook = self.cluster.redis_ports[0], change
+        self.assertEqual(self.imports(self.url, "--overwrite")[0], {"imported": 2})
+        self.assertEqual((changes, ours.mget("changed", "created")), ([], [b"new", b"new"]))
 
     def test_a_command_in_doubt_resets_its_link_and_is_not_repeated_at_once(self):
         self.theirs().set("doubt", "old")

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <limits>
+#include <numeric>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/moving/limits.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
@@ -30,6 +33,10 @@ constexpr const char* unfinished_mark_life_ms = "172800000";
 /// A time to live begins when its command runs, which may be this long after it was sent.
 constexpr std::uint64_t expiry_tolerance_ms = 16'000;
 constexpr const char* unfinished_suffix = ":coterie-import";
+/// Runs RESTORE if the key has the dump ARGV[3]. Otherwise it answers with null.
+constexpr const char* restore_if_unchanged_script =
+    "if redis.call('DUMP', KEYS[1]) ~= ARGV[3] then return false end "
+    "return redis.call('RESTORE', KEYS[1], ARGV[1], ARGV[2], 'ABSTTL', 'REPLACE')";
 
 std::size_t weight_of(std::span<const Bytes> items) {
   std::size_t sum = 0;
@@ -153,6 +160,7 @@ class PartWriter {
   }
 
   std::size_t text(BytesView whole) {
+    if (whole.empty()) send({"SET", key_, "", "PX", unfinished_life_ms});
     for (std::size_t at = 0; at < whole.size() && outcome_; at += limits::redis_moved_part_bytes) {
       const BytesView part = whole.substr(at, limits::redis_moved_part_bytes);
       const bool is_last = at + part.size() == whole.size();
@@ -337,6 +345,57 @@ Words KeyWriter::command_for(const Saved& saved, bool replaces) const {
   return command;
 }
 
+/// Returns a write that takes effect only while the key is as `before` shows it. So the write
+/// undoes nothing if it arrives late. An eventual database has no conditions.
+Words KeyWriter::guarded_command(const Saved& saved, const Answer& before) const {
+  if (is_eventual_ || before.kind != Answer::Kind::value) {
+    return command_for(saved, before.kind != Answer::Kind::null);
+  }
+  return {"EVAL",     restore_if_unchanged_script,      "1",
+          saved.key,  std::to_string(saved.expires_ms), redis::write_dump(saved.value),
+          before.text};
+}
+
+/// Returns how many bytes each key has in the cluster, without fetching the values. A size
+/// above `exact_bytes` may be an estimate.
+Result<std::vector<std::size_t>> KeyWriter::stored_sizes(std::span<const Saved> keys,
+                                                         std::size_t exact_bytes) {
+  std::vector<std::size_t> sizes(keys.size());
+  std::vector<std::size_t> open(keys.size());
+  std::iota(open.begin(), open.end(), std::size_t{0});
+  // STRLEN refuses collections. A sample finds the large ones, and the others are measured whole.
+  for (const BytesView samples : {"", "5", "0"}) {
+    std::vector<Words> commands;
+    for (const std::size_t i : open) {
+      commands.push_back(samples.empty()
+                             ? Words{"STRLEN", keys[i].key}
+                             : Words{"MEMORY", "USAGE", keys[i].key, "SAMPLES", Bytes(samples)});
+    }
+    const auto answers = server_.ask_all(commands);
+    if (!answers) return std::unexpected(answers.error());
+    const std::vector<std::size_t> asked = std::exchange(open, {});
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      const Answer& answer = (*answers)[i];
+      const std::size_t size = answer.is_error() ? std::numeric_limits<std::uint32_t>::max()
+                                                 : static_cast<std::size_t>(answer.number);
+      sizes[asked[i]] = size;
+      if (samples.empty() ? answer.is_error() : size <= exact_bytes) {
+        open.push_back(asked[i]);
+      }
+    }
+    if (open.empty() || is_eventual_) break;
+  }
+  return sizes;
+}
+
+/// Reads the value that the key has in the cluster. The answer is `missing` if it is too large.
+Result<Answer> KeyWriter::read_stored(const Saved& saved) {
+  const auto sizes = stored_sizes({&saved, 1}, limits::value_bytes_most);
+  if (!sizes) return std::unexpected(sizes.error());
+  if (sizes->front() > limits::value_bytes_most) return Answer();
+  return server_.ask(read_command(saved.key, is_eventual_));
+}
+
 Result<void> KeyWriter::leave_out_existing() {
   std::vector<Words> commands;
   for (const Saved& saved : waiting_) commands.push_back({"EXISTS", saved.key});
@@ -355,32 +414,84 @@ Result<void> KeyWriter::flush() {
   if (is_eventual_ && !options_.overwrites) {
     if (auto good = leave_out_existing(); !good) return good;
   }
-  const std::vector<Saved> keys = std::exchange(waiting_, {});
+  std::vector<Saved> keys = std::exchange(waiting_, {});
   waiting_bytes_ = 0;
+  if (options_.overwrites) return overwrite(std::move(keys));
   std::vector<Words> commands;
-  for (const Saved& saved : keys) commands.push_back(command_for(saved, options_.overwrites));
-  // Only the old value shows later that a write in doubt has not run.
-  std::vector<Words> reads;
-  if (options_.overwrites) {
-    for (const Saved& saved : keys) reads.push_back(read_command(saved.key, is_eventual_));
-  }
-  auto before = server_.ask_all(reads);
-  if (!before) return std::unexpected(before.error());
-  before->resize(keys.size());
-  const bool replaces = options_.overwrites || is_eventual_;
-  const auto answers = replaces ? server_.ask_at_most_once(commands) : server_.ask_all(commands);
+  for (const Saved& saved : keys) commands.push_back(command_for(saved, false));
+  const auto answers =
+      is_eventual_ ? server_.ask_at_most_once(commands) : server_.ask_all(commands);
   if (!answers) return std::unexpected(answers.error());
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    const Answer& answer = (*answers)[i];
-    if (answer.kind == Answer::Kind::in_doubt) {
-      if (auto good = settle_in_doubt(keys[i], (*before)[i]); !good) return good;
-    } else if (!answer.is_error()) {
-      ++tally_.moved;
-    } else if (answer.text.starts_with("BUSYKEY")) {
-      if (auto good = count_busy(keys[i], answer); !good) return good;
+    if (auto good = count_answer(keys[i], (*answers)[i], {}); !good) return good;
+  }
+  return {};
+}
+
+/// Writes the keys in groups whose old values fit into limits::import_old_value_bytes.
+Result<void> KeyWriter::overwrite(std::vector<Saved> keys) {
+  const auto sizes = stored_sizes(keys, limits::import_old_value_bytes);
+  if (!sizes) return std::unexpected(sizes.error());
+  std::vector<Saved> group;
+  std::size_t group_bytes = 0;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const std::size_t size = (*sizes)[i];
+    Result<void> outcome;
+    if (size > limits::import_old_value_bytes && !is_eventual_ && unfinished_name_of(keys[i].key)) {
+      outcome = add_large(keys[i]);  // a rename is safe to repeat, so it needs no old value
     } else {
-      tally_.complain(keys[i], answer.text);
+      if (group_bytes + size > limits::import_old_value_bytes) {
+        outcome = replace(std::exchange(group, {}), std::exchange(group_bytes, 0));
+      }
+      group.push_back(std::move(keys[i]));
+      group_bytes += size;
     }
+    if (!outcome) return outcome;
+  }
+  return replace(group, group_bytes);
+}
+
+/// Reads the old values and replaces them. Only they show later that a write in doubt has not run.
+Result<void> KeyWriter::replace(std::span<const Saved> keys, std::size_t old_bytes) {
+  if (keys.empty()) return {};
+  const bool is_readable = old_bytes <= limits::value_bytes_most;
+  std::vector<Words> commands;
+  for (const Saved& saved : keys) commands.push_back(read_command(saved.key, is_eventual_));
+  const auto before =
+      is_readable ? server_.ask_all(commands) : std::vector<Answer>(commands.size());
+  if (!before) return std::unexpected(before.error());
+  commands.clear();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    commands.push_back(guarded_command(keys[i], (*before)[i]));
+  }
+  auto answers = server_.ask_at_most_once(commands);
+  if (!answers) return std::unexpected(answers.error());
+  // The key has changed since the read, or the script was refused. The import must still write it.
+  std::vector<std::size_t> refused;
+  commands.clear();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (!(*answers)[i].is_error() && (*answers)[i].kind != Answer::Kind::null) continue;
+    refused.push_back(i);
+    commands.push_back(command_for(keys[i], true));
+  }
+  const auto forced = server_.ask_at_most_once(commands);
+  if (!forced) return std::unexpected(forced.error());
+  for (std::size_t i = 0; i < refused.size(); ++i) (*answers)[refused[i]] = (*forced)[i];
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (auto good = count_answer(keys[i], (*answers)[i], (*before)[i]); !good) return good;
+  }
+  return {};
+}
+
+Result<void> KeyWriter::count_answer(const Saved& saved, const Answer& answer,
+                                     const Answer& before) {
+  if (answer.kind == Answer::Kind::in_doubt) return settle_in_doubt(saved, before);
+  if (!answer.is_error()) {
+    ++tally_.moved;
+  } else if (answer.text.starts_with("BUSYKEY")) {
+    return count_busy(saved, answer);
+  } else {
+    tally_.complain(saved, answer.text);
   }
   return {};
 }
@@ -389,7 +500,7 @@ Result<void> KeyWriter::flush() {
 Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
   bool is_own = false;
   if (refusal.is_repeat) {
-    const auto dump = server_.ask({"DUMP", saved.key});
+    const auto dump = read_stored(saved);
     if (!dump) return std::unexpected(dump.error());
     auto value = redis::read_dump(dump->text, limits::redis_moved_bytes);
     is_own = value && have_same_elements(*std::move(value), saved.value);
@@ -402,22 +513,26 @@ Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
 /// it is absent or still has the value `before`, because another client may have written any other.
 Result<void> KeyWriter::settle_in_doubt(const Saved& saved, const Answer& before) {
   if (tally_.leaves_out(saved)) return {};
-  const auto found =
-      server_.ask_all(std::array{read_command(saved.key, is_eventual_), Words{"PTTL", saved.key}});
+  const auto found = read_stored(saved);
   if (!found) return std::unexpected(found.error());
-  const Answer& stored = found->front();
+  const auto life = server_.ask({"PTTL", saved.key});
+  if (!life) return std::unexpected(life.error());
+  const Answer& stored = *found;
   bool is_moved = false;
   if (stored.kind == Answer::Kind::value) {
     using Read = std::expected<Dumped, BytesView>;
     Read value = is_eventual_ ? Read(Dumped{.items = {stored.text}})
                               : redis::read_dump(stored.text, limits::redis_moved_bytes);
     is_moved = value && have_same_elements(*std::move(value), saved.value) &&
-               (!options_.overwrites || is_expiry_of(saved, found->back().number));
+               (!options_.overwrites || is_expiry_of(saved, life->number));
   }
   const bool is_unchanged = before.kind == Answer::Kind::value && stored.kind == before.kind &&
                             stored.text == before.text;
   if (!is_moved && (is_unchanged || stored.kind == Answer::Kind::null)) {
-    const auto again = server_.ask_at_most_once(std::array{command_for(saved, is_unchanged)});
+    auto again = server_.ask_at_most_once(std::array{guarded_command(saved, stored)});
+    if (again && again->front().is_error() && is_unchanged) {  // the script was refused
+      again = server_.ask_at_most_once(std::array{command_for(saved, true)});
+    }
     if (!again) return std::unexpected(again.error());
     is_moved = again->front().kind == Answer::Kind::value;
   }

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -52,12 +53,19 @@ class KeyWriter {
  private:
   Result<void> enter(std::uint32_t database, const Bytes& some_key);
   Result<void> leave_out_existing();
+  Result<std::vector<std::size_t>> stored_sizes(std::span<const redis::Saved> keys,
+                                                std::size_t exact_bytes);
+  Result<Answer> read_stored(const redis::Saved& saved);
+  Result<void> overwrite(std::vector<redis::Saved> keys);
+  Result<void> replace(std::span<const redis::Saved> keys, std::size_t old_bytes);
+  Result<void> count_answer(const redis::Saved& saved, const Answer& answer, const Answer& before);
   Result<void> count_busy(const redis::Saved& saved, const Answer& refusal);
   Result<void> settle_in_doubt(const redis::Saved& saved, const Answer& before);
   Result<Answer> rename_unfinished(const redis::Saved& saved, const Bytes& unfinished);
   Result<void> add_large(const redis::Saved& saved);
   Result<void> add_in_place(const redis::Saved& saved);
   [[nodiscard]] Words command_for(const redis::Saved& saved, bool replaces) const;
+  [[nodiscard]] Words guarded_command(const redis::Saved& saved, const Answer& before) const;
 
   Server& server_;
   Options options_;

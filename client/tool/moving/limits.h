@@ -2,10 +2,16 @@
 
 #include <cstddef>
 
-/// The limits of `coterie export --format rdb`, besides those in base/redis_limits.h.
+/// The limits of imports and exports of Redis data, besides those in base/redis_limits.h.
 namespace coterie::limits {
 
 /// The memory for the names of one register's collections. More names go to a temporary file.
 inline constexpr std::size_t export_name_bytes = 8U << 20;
+
+/// `import --overwrite` holds at most this much of the old values, or else one larger value of up
+/// to `value_bytes_most`.
+inline constexpr std::size_t import_old_value_bytes = 1U << 20;
+/// An import reads this many keys of a merging bucket at a time. It keeps only their contexts.
+inline constexpr std::size_t import_merging_reads = 128;
 
 }  // namespace coterie::limits

@@ -1,14 +1,21 @@
 #include "client/tool/moving/merging_keys.h"
 
+#include <thread>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "base/wire/merging_limits.h"
 #include "client/core/lock_rules.h"
+#include "client/tool/moving/limits.h"
 
 namespace coterie::tool {
 namespace {
+
+/// The window of a write ends at most a second after its deadline (client/core/write_attempts.cc).
+/// The clock of one node may be ahead, and that of another behind.
+constexpr auto window_after_deadline = std::chrono::seconds(1) + 2 * limits::max_clock_skew;
 
 client::TypedValue typed_value_of(const redis::Saved& saved) {
   const std::vector<Bytes>& items = saved.value.items;
@@ -81,7 +88,7 @@ Result<void> MergingWriter::add(redis::Saved saved) {
     return {};
   }
   for (const Bytes& item : saved.value.items) waiting_bytes_ += item.size();
-  waiting_.push_back(std::move(saved));
+  waiting_.push_back({std::move(saved)});
   const bool is_full =
       waiting_.size() >= options_.keys.batch || waiting_bytes_ >= limits::redis_moved_part_bytes;
   return is_full ? flush() : Result<void>();
@@ -90,9 +97,7 @@ Result<void> MergingWriter::add(redis::Saved saved) {
 Result<void> MergingWriter::flush() {
   waiting_bytes_ = 0;
   Outage outage("the cluster", options_.patience);
-  if (!options_.keys.overwrites) {
-    if (auto good = outage.insist([this] { return leave_out_existing(); }); !good) return good;
-  }
+  if (auto good = outage.insist([this] { return read_waiting(); }); !good) return good;
   return outage.insist([this] {
     const auto settled = settle_in_doubt();
     return settled ? write_waiting() : settled;
@@ -100,13 +105,17 @@ Result<void> MergingWriter::flush() {
 }
 
 Result<void> MergingWriter::settle_in_doubt() {
+  while (!in_doubt_.empty() && SystemClock().now() < doubt_ends_) {
+    if (options_.patience.is_interrupted()) return fail(ErrorCode::closed, "interrupted");
+    std::this_thread::sleep_for(outage_retry_pause);
+  }
   while (!in_doubt_.empty()) {
-    redis::Saved& saved = in_doubt_.back();
+    const redis::Saved& saved = in_doubt_.back().saved;
     const auto read = client_.get({options_.bucket, saved.key}, {.r = options_.w});
     if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
     const bool is_found = read && read->is_found();
-    if (read && read->context.is_empty()) {
-      waiting_.push_back(std::move(saved));
+    if (read && (read->context.is_empty() || read->context == in_doubt_.back().before)) {
+      waiting_.push_back(std::move(in_doubt_.back()));
     } else if (is_found && is_value_of(saved, read->siblings.front(), options_.keys.overwrites)) {
       ++tally_.moved;
     } else if (is_found && !options_.keys.overwrites) {
@@ -119,49 +128,75 @@ Result<void> MergingWriter::settle_in_doubt() {
   return {};
 }
 
-Result<void> MergingWriter::leave_out_existing() {
-  std::vector<client::Key> keys;
-  keys.reserve(waiting_.size());
-  for (const redis::Saved& saved : waiting_) keys.push_back({options_.bucket, saved.key});
-  const auto reads =
-      client_.get_many(keys, {.r = options_.w});  // needs no more owners than a write
+Result<void> MergingWriter::read_waiting() {
+  struct Found {
+    bool exists = false;
+    client::Context context;
+  };
+  // Each value is dropped when it arrives. The old values may be much larger than the new ones.
+  std::vector<Result<Found>> reads(waiting_.size());
+  for (std::size_t i = 0; i < waiting_.size(); ++i) {
+    const auto keep = [&place = reads[i]](Result<client::GetResult> read) {
+      place = read ? Result<Found>(Found{read->is_found(), std::move(read->context)})
+                   : std::unexpected(read.error());
+    };
+    // The read needs no more owners than a write.
+    client_.get({options_.bucket, waiting_[i].saved.key}, {.r = options_.w}, keep);
+    if ((i + 1) % limits::import_merging_reads == 0) client_.run_until_idle();
+  }
+  client_.run_until_idle();
   for (const auto& read : reads) {
     if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
   }
-  std::vector<redis::Saved> all = std::exchange(waiting_, {});
+  std::vector<Pending> all = std::exchange(waiting_, {});
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (!reads[i]) {
-      tally_.complain(all[i], reads[i].error().message);
-    } else if (reads[i]->is_found()) {
+    if (options_.keys.overwrites || (reads[i] && !reads[i]->exists)) {
+      if (reads[i]) all[i].before = std::move(reads[i]->context);
+      waiting_.push_back(std::move(all[i]));
+    } else if (reads[i]) {
       ++tally_.existed;
     } else {
-      waiting_.push_back(std::move(all[i]));
+      tally_.complain(all[i].saved, reads[i].error().message);
     }
   }
   return {};
 }
 
 Result<void> MergingWriter::write_waiting() {
-  std::vector<redis::Saved> all = std::exchange(waiting_, {});
+  std::vector<Pending> strings;
+  std::vector<Pending> collections;
+  for (Pending& each : std::exchange(waiting_, {})) {
+    (each.saved.value.type == redis::Type::string ? strings : collections)
+        .push_back(std::move(each));
+  }
+  // Only the repetition of a string can replace a first attempt that lies on an absent owner.
+  const auto first = write(std::move(strings), {.w = options_.w, .replaces_in_doubt = true});
+  const auto second = write(std::move(collections), {.w = options_.w});
+  return first ? second : first;
+}
+
+Result<void> MergingWriter::write(std::vector<Pending> keys, const client::PutOptions& options) {
+  if (keys.empty()) return {};
   std::vector<client::Write> writes;
-  writes.reserve(all.size());
-  for (const redis::Saved& saved : all) {
+  writes.reserve(keys.size());
+  for (const Pending& each : keys) {
     client::ValueChange change;
-    change.assign(typed_value_of(saved));
+    change.assign(typed_value_of(each.saved));
     // A retry can come a minute after the key was found absent. What others wrote since must stay.
     if (!options_.keys.overwrites) change.only_seen({});
-    writes.push_back(change.of({options_.bucket, saved.key}));
+    writes.push_back(change.of({options_.bucket, each.saved.key}));
   }
-  const auto results = client_.write_many(std::move(writes), {.w = options_.w});
+  const auto results = client_.write_many(std::move(writes), options);
+  doubt_ends_ = SystemClock().now() + options_.deadline + window_after_deadline;
   Result<void> outcome;
-  for (std::size_t i = 0; i < all.size(); ++i) {
+  for (std::size_t i = 0; i < keys.size(); ++i) {
     if (results[i]) {
       ++tally_.moved;
     } else if (client::may_pass(results[i].error())) {
       outcome = std::unexpected(results[i].error());
-      (client::in_doubt(results[i].error()) ? in_doubt_ : waiting_).push_back(std::move(all[i]));
+      (client::in_doubt(results[i].error()) ? in_doubt_ : waiting_).push_back(std::move(keys[i]));
     } else {
-      tally_.complain(all[i], results[i].error().message);
+      tally_.complain(keys[i].saved, results[i].error().message);
     }
   }
   return outcome;

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/instant.h"
 #include "base/wire/messages.h"
 #include "client/client.h"
 #include "client/tool/moving/key_writer.h"
@@ -26,6 +29,7 @@ class MergingWriter {
     KeyWriter::Options keys;
     client::Quorum w;
     Patience patience;
+    std::chrono::milliseconds deadline;  ///< of the client's calls
   };
 
   MergingWriter(client::Client& client, Options options, KeyTally& tally)
@@ -36,17 +40,27 @@ class MergingWriter {
   [[nodiscard]] Result<void> flush();
 
  private:
-  Result<void> leave_out_existing();
-  /// Reads the keys in doubt. Only those that have no record wait for another write.
+  struct Pending {
+    redis::Saved saved;
+    /// The key's context before the first attempt. Each change of a key alters its context.
+    std::optional<client::Context> before = {};
+  };
+
+  /// Notes the contexts of the waiting keys. Without `overwrites`, it drops the keys that exist.
+  Result<void> read_waiting();
+  /// Waits until the writes in doubt can no longer run, and reads their keys. Only those that are
+  /// unchanged, or have no record, wait for another write.
   Result<void> settle_in_doubt();
   /// Tries each waiting key once. It goes on waiting if its error may pass.
   Result<void> write_waiting();
+  Result<void> write(std::vector<Pending> keys, const client::PutOptions& options);
 
   client::Client& client_;
   Options options_;
   KeyTally& tally_;
-  std::vector<redis::Saved> waiting_;
-  std::vector<redis::Saved> in_doubt_;
+  std::vector<Pending> waiting_;
+  std::vector<Pending> in_doubt_;
+  Instant doubt_ends_;  // after this time, no owner begins a write in doubt
   std::size_t waiting_bytes_ = 0;
 };
 

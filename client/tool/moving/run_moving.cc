@@ -1,6 +1,7 @@
 #include "client/tool/moving/run_moving.h"
 
 #include <array>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
@@ -229,8 +230,9 @@ class DatabaseWriters {
         others_(cluster, options_, tally) {
     for (const auto& [bucket, number] : client.redis_databases()) {
       if (!client.is_merging(bucket)) continue;
-      merging_.try_emplace(number, client,
-                           MergingWriter::Options{bucket, options_, arguments.w, patience}, tally);
+      const MergingWriter::Options options{bucket, options_, arguments.w, patience,
+                                           std::chrono::milliseconds(arguments.deadline_ms)};
+      merging_.try_emplace(number, client, options, tally);
     }
   }
 
