@@ -223,6 +223,11 @@ Result<void> ShardPlace::give_up() const {
   return note ? (*files)->sync_directory("") : std::unexpected(note.error());
 }
 
+bool ShardPlace::is_given_up() const {
+  std::error_code unknown;
+  return !folder.empty() && std::filesystem::exists(folder / on_drives::given_up_name, unknown);
+}
+
 Result<std::filesystem::path> ShardPlace::set_aside() const {
   if (on_drives::folders_in(folder, on_drives::set_aside_prefix).size() >=
       on_drives::set_aside_most) {
@@ -324,11 +329,7 @@ std::vector<ShardPlace> given_up_shards(const Config& config, const Identity& id
   std::vector<ShardPlace> places;
   for (std::uint16_t shard = 0; shard < identity.shards; ++shard) {
     ShardPlace place = on_drives::find(config, identity.node, shard);
-    std::error_code unknown;
-    if (!place.folder.empty() &&
-        std::filesystem::exists(place.folder / on_drives::given_up_name, unknown)) {
-      places.push_back(std::move(place));
-    }
+    if (place.is_given_up()) places.push_back(std::move(place));
   }
   return places;
 }

@@ -28,6 +28,8 @@ struct ShardPlace {
   /// Notes that the shard's table is beyond repair, so that the next start sets its files aside.
   /// Errors: read_only, io.
   [[nodiscard]] Result<void> give_up() const;
+  /// Returns true from give_up() until set_aside() has succeeded.
+  [[nodiscard]] bool is_given_up() const;
   /// Moves the files of a shard that was given up into a subfolder, and returns that.
   /// Errors: refused if that has happened too often; read_only, io.
   [[nodiscard]] Result<std::filesystem::path> set_aside() const;

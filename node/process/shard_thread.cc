@@ -40,13 +40,6 @@ Error too_many_connections() {
           .retry_after_ms = 1000};
 }
 
-/// Returns true if the note of ShardPlace::give_up() is still there, because the start could not
-/// set the shard's files aside.
-bool is_given_up(const ShardPlace& place) {
-  std::error_code unknown;
-  return std::filesystem::exists(place.folder / "damaged", unknown);
-}
-
 /// Notes that the shard's table is beyond repair, so that the next start refills the shard. The
 /// error is also written to the log.
 Result<void> note_given_up(const ShardPlace& place, Log& log) {
@@ -204,7 +197,8 @@ void ShardThread::Running::give_up() {
 }
 
 void ShardThread::Running::close_as_failed() const {
-  // This write lets the store notice its failure, and tell the shard. The key never exists.
+  // As in DiskProbe, only the store decides that it has failed, and it notices that at a write.
+  // It then tells the shard why. This write deletes a key that never exists.
   Write nothing{.space = Space::meta, .key = "?"};
   if (life->store().append({&nothing, 1})) life->store().request_sync();
   life->close([] {});
@@ -215,7 +209,8 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   const std::string name = place.link.filename().string();
   std::string why =
       name + " has a damaged table, and its files could not be set aside; the node's log says why";
-  if (!is_given_up(place)) {
+  // The shard is still given up if this start could not set its files aside.
+  if (!place.is_given_up()) {
     auto out = std::make_unique<Running>(*this);
     const auto opened = out->open_files();
     if (opened) return out;
