@@ -215,7 +215,8 @@ void Keeper::exchange_confirmations() {
   std::erase_if(members, [this](const auto& member) { return confirmed_[member.id] >= revision_; });
   read_confirmations(members);
   const auto self = std::ranges::find_if(members, &UserStore::Member::is_self);
-  if (self != members.end() && confirmed_[self->id] < revision_) {
+  // With an old copy on its disk, this node would start with the old users again.
+  if (self != members.end() && confirmed_[self->id] < revision_ && !is_copy_old_) {
     const Bytes key = confirmation_record(self->id);
     Bytes value;
     ByteWriter(value).u64(revision_);

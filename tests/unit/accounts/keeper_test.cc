@@ -79,7 +79,10 @@ TEST_CASE("users outlast a full disk, a lost quorum and a lost system bucket") {
 struct MemberStore final : UserStore {
   MemberStore(StoreInMemory& shared, std::uint64_t number) : bucket(shared), self(number) {}
   Result<Bytes> apply(const wire::Batch& batch) override { return bucket.apply(batch); }
-  Result<void> keep_copy(BytesView) override { return {}; }
+  Result<void> keep_copy(BytesView) override {
+    if (is_read_only) return fail(ErrorCode::io, "read-only file system");
+    return {};
+  }
   bool has_other_members() const override { return true; }
   std::vector<Member> members() const override {
     std::vector<Member> out;
@@ -89,7 +92,30 @@ struct MemberStore final : UserStore {
 
   StoreInMemory& bucket;
   std::uint64_t self;
+  bool is_read_only = false;
 };
+
+TEST_CASE("a member confirms no change that its own restart would undo") {
+  StoreInMemory bucket;
+  MemberStore own(bucket, 1);
+  MemberStore theirs(bucket, 2);
+  KeeperBench first(own);
+  KeeperBench second(theirs);
+  const auto is_confirmed = [&] {
+    first.clock.time += std::chrono::seconds(5);
+    for (KeeperBench* node : {&second, &first}) {
+      REQUIRE(node->keeper.follow());
+      node->keeper.exchange_confirmations();
+    }
+    return first.accounts.unconfirmed().at(0).node.low == 3;
+  };
+  theirs.is_read_only = true;
+  REQUIRE(first.add("a"));
+  CHECK_FALSE(is_confirmed());
+  CHECK(second.users() == 1);
+  theirs.is_read_only = false;
+  CHECK(is_confirmed());
+}
 
 TEST_CASE("a member is unconfirmed until it has the last change of users") {
   StoreInMemory bucket;
