@@ -345,8 +345,8 @@ Words KeyWriter::command_for(const Saved& saved, bool replaces) const {
   return command;
 }
 
-/// Returns a write that takes effect only while the key is as `before` shows it. So the write
-/// undoes nothing if it arrives late. An eventual database has no conditions.
+/// Returns a write that takes effect only while the key has the value `before`. So it replaces no
+/// other value if it arrives late. An eventual database has no conditions.
 Words KeyWriter::guarded_command(const Saved& saved, const Answer& before) const {
   if (is_eventual_ || before.kind != Answer::Kind::value) {
     return command_for(saved, before.kind != Answer::Kind::null);
@@ -357,7 +357,7 @@ Words KeyWriter::guarded_command(const Saved& saved, const Answer& before) const
 }
 
 /// Returns how many bytes each key has in the cluster, without fetching the values. A size
-/// above `exact_bytes` may be an estimate.
+/// above `exact_bytes` may be an estimate. A size that cannot be read counts as 4 GiB.
 Result<std::vector<std::size_t>> KeyWriter::stored_sizes(std::span<const Saved> keys,
                                                          std::size_t exact_bytes) {
   std::vector<std::size_t> sizes(keys.size());
@@ -451,7 +451,7 @@ Result<void> KeyWriter::overwrite(std::vector<Saved> keys) {
   return replace(group, group_bytes);
 }
 
-/// Reads the old values and replaces them. Only they show later that a write in doubt has not run.
+/// Replaces the keys. It first reads their old values, to tell later if a write in doubt has run.
 Result<void> KeyWriter::replace(std::span<const Saved> keys, std::size_t old_bytes) {
   if (keys.empty()) return {};
   const bool is_readable = old_bytes <= limits::value_bytes_most;

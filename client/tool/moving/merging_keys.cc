@@ -115,6 +115,7 @@ Result<void> MergingWriter::settle_in_doubt() {
     if (!read && client::may_pass(read.error())) return std::unexpected(read.error());
     const bool is_found = read && read->is_found();
     if (read && (read->context.is_empty() || read->context == in_doubt_.back().before)) {
+      in_doubt_.back().is_repeated = true;
       waiting_.push_back(std::move(in_doubt_.back()));
     } else if (is_found && is_value_of(saved, read->siblings.front(), options_.keys.overwrites)) {
       ++tally_.moved;
@@ -183,7 +184,12 @@ Result<void> MergingWriter::write(std::vector<Pending> keys, const client::PutOp
     client::ValueChange change;
     change.assign(typed_value_of(each.saved));
     // A retry can come a minute after the key was found absent. What others wrote since must stay.
-    if (!options_.keys.overwrites) change.only_seen({});
+    if (!options_.keys.overwrites) {
+      change.only_seen({});
+    } else if (each.is_repeated) {
+      // The read in between may have met only a stale owner, so remove no more than the old value.
+      change.only_seen(each.before.value_or(client::Context{}));
+    }
     writes.push_back(change.of({options_.bucket, each.saved.key}));
   }
   const auto results = client_.write_many(std::move(writes), options);

@@ -44,6 +44,7 @@ class MergingWriter {
     redis::Saved saved;
     /// The key's context before the first attempt. Each change of a key alters its context.
     std::optional<client::Context> before = {};
+    bool is_repeated = false;
   };
 
   /// Notes the contexts of the waiting keys. Without `overwrites`, it drops the keys that exist.

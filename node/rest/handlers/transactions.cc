@@ -114,7 +114,7 @@ void run_transaction(Exchange& exchange) {
                                    "create NAME --kind linearizable")
                                .error());
   }
-  // The service exempts the records of imported Redis keys, but no import uses this port.
+  // For imports, the service exempts records in the form of Redis data. No import uses this port.
   const std::size_t most = exchange.context().value_bytes;
   for (const auto& step : transaction->steps) {
     if (step.numbers.action == wire::Action::put && step.value.size() > most)
