@@ -107,6 +107,11 @@ class Index {
   [[nodiscard]] std::uint64_t confirmed_ms() const {
     return asker_ ? std::min(asker_->confirmed_ms, now_ms()) : 0;
   }
+  /// Returns the time by which lifecycle rules and the collector erase. It is no later than the
+  /// asker's time, if there is one, because this node may not have read enough clocks yet.
+  [[nodiscard]] std::uint64_t passed_ms() const {
+    return confirmed_ms() != 0 ? confirmed_ms() : now_ms();
+  }
 
   [[nodiscard]] UploadId new_id(std::uint64_t salt) const;
   /// Makes whole uploads garbage.

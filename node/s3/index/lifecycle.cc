@@ -45,7 +45,7 @@ void expire_multipart(Index& index, const std::vector<Rule>& rules, const Index:
   const std::uint64_t began_ms = index.decode<Stamp>(row.value).modified_ms;
   const auto is_due = [&](const Rule& rule) {
     return rule.unfinished_days && row.name.starts_with(rule.prefix) &&
-           days_after(began_ms, *rule.unfinished_days) <= index.now_ms();
+           days_after(began_ms, *rule.unfinished_days) <= index.passed_ms();
   };
   if (std::ranges::any_of(rules, is_due)) abort_multipart(index, row.name);
 }
@@ -56,7 +56,7 @@ void expire_object(Index& index, const std::vector<Rule>& rules, const Index::Ro
     return;
   const auto object = index.decode<Object>(row.value);
   const auto expiry = first_expiry(rules, row.name, object);
-  if (expiry && expiry->time_ms <= index.now_ms()) delete_current(index, row.name, object);
+  if (expiry && expiry->time_ms <= index.passed_ms()) delete_current(index, row.name, object);
 }
 
 /// `position` is that of the row.
@@ -72,10 +72,10 @@ void expire_version(Index& index, const std::vector<Rule>& rules, const Index::R
       const auto next = index.at(Kind::version, position + 1);
       if (next && cut_at(next->name, '\0').first == name) return false;
       return rule.removes_markers ||
-             (rule.days && days_after(object.stamp.modified_ms, *rule.days) <= index.now_ms());
+             (rule.days && days_after(object.stamp.modified_ms, *rule.days) <= index.passed_ms());
     }
     if (!rule.old_days && !rule.kept_versions) return false;
-    if (rule.old_days && days_after(object.version.replaced_ms, *rule.old_days) > index.now_ms())
+    if (rule.old_days && days_after(object.version.replaced_ms, *rule.old_days) > index.passed_ms())
       return false;
     const std::size_t first = index.seek(Kind::version, Bytes(name) + '\0');
     const std::size_t latest = index.has(Kind::object, name) ? 0 : 1;

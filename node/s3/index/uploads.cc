@@ -114,7 +114,7 @@ Outcome<Tended> serve(Index& index, const Tend& call) {
       index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, open.is_given_up});
     }
     const std::uint64_t due_ms = open.time_ms + (open.is_given_up ? call.wait_ms : call.silence_ms);
-    if (due_ms > index.now_ms()) continue;
+    if (due_ms > index.passed_ms()) continue;
     if (!open.is_given_up) {
       index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, true});
     } else if (++uploads <= limits::s3_step / 2) {
@@ -126,7 +126,7 @@ Outcome<Tended> serve(Index& index, const Tend& call) {
   uploads = 0;
   for (std::size_t i = index.seek(Kind::garbage); uploads < limits::s3_step; ++i) {
     const auto row = index.at(Kind::garbage, i);
-    if (!row || ByteReader(row->name).u64_sorted() + call.wait_ms > index.now_ms()) break;
+    if (!row || ByteReader(row->name).u64_sorted() + call.wait_ms > index.passed_ms()) break;
     out.garbage.emplace_back(sort_key(Kind::garbage, row->name), index.decode<Extents>(row->value));
     uploads += std::max<std::size_t>(out.garbage.back().second.size(), 1);
   }

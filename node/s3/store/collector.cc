@@ -122,6 +122,8 @@ void Collector::next_bucket() {
   queue_.pop_back();
   Duration wait = parts_.options.garbage_wait;
   if (is_hurried_) wait = std::min<Duration>(wait, limits::s3_garbage_wait_full);
+  // A majority of the clocks has reached this time. Another node may coordinate the call.
+  const Asker asker{.confirmed_ms = whole_ms(parts_.clock.wall_now().time_since_epoch())};
   bucket_->call(Tend{whole_ms(parts_.options.upload_silence), whole_ms(wait)},
                 step([this](Tended tended) {
                   if (tended.garbage.empty()) return report(tended.head);
@@ -132,7 +134,8 @@ void Collector::next_bucket() {
                       step([this, found = std::move(tended)](const Catalog& catalog) mutable {
                         catalog.is_held ? report(found.head) : erase_garbage(std::move(found));
                       }));
-                }));
+                }),
+                asker);
 }
 
 /// Gives the current bucket another turn after the others, unless the time of this round is over.

@@ -136,6 +136,32 @@ TEST_CASE("garbage does not wait for the time of a clock that ran ahead") {
   CHECK(bucket.is_clean());
 }
 
+TEST_CASE("a coordinator whose clock is ahead erases only by the collector's time") {
+  PaperBucket bucket;
+  const std::vector<Rule> rules = {{.days = 1, .unfinished_days = 1}};
+  REQUIRE(bucket(WriteSetting{Setting::lifecycle, "rules", rules}).has_value());
+  bucket.put("deleted", 1);
+  REQUIRE(bucket(Delete{{{"deleted", {}}}}).has_value());
+  REQUIRE(bucket(Abandon{bucket.open(2), 2}).has_value());
+  const UploadId running = bucket.open(4);
+  bucket.put("object", 8);
+  bucket.upload_parts("unfinished", 1, 16);
+  const auto written_ms = static_cast<std::uint64_t>(bucket.stored.now.time_since_epoch().count());
+  const Tend tend{.silence_ms = 1000, .wait_ms = 1000};
+
+  bucket.stored.now += days(3);
+  bucket.asker = Asker{.confirmed_ms = written_ms};
+  CHECK(bucket(tend).value().garbage.empty());
+  CHECK(bucket(Renew{running, 4}).has_value());
+  bucket.expire();
+  CHECK(bucket.names() + bucket.names(true) == "object unfinished ");
+
+  bucket.asker->confirmed_ms += 3 * ms_a_day;
+  CHECK(bucket(tend).value().garbage.size() == 2);
+  bucket.expire();
+  CHECK((bucket.names() + bucket.names(true)).empty());
+}
+
 // Never change these records. Clusters have stored such bytes.
 Pairs sample_of_format_1() {
   return {
