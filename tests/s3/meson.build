@@ -6,5 +6,5 @@ foreach name, suites : {
   'access': 'asan', 'clients': [], 'edges': [], 'guards': 'asan', 'operations': ['asan', 'tsan'], 'restore': [],
   'readiness': 'asan', 'policies': 'asan', 'versions': 'asan', 'web': 'asan',
 }
-  process_tests += [['s3 ' + name, files(name + '_test.py'), {'suites': suites}]]
+  process_tests += [['s3 ' + name, files(name + '_test.py'), {'suites': suites, 'needs': wrong_clock}]]
 endforeach

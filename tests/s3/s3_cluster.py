@@ -12,7 +12,7 @@ import urllib.parse
 
 try:
     import boto3
-    from botocore.auth import SigV4Auth
+    from botocore.auth import S3SigV4QueryAuth, SigV4Auth
     from botocore.awsrequest import AWSRequest
     from botocore.config import Config
     from botocore.credentials import Credentials
@@ -146,6 +146,12 @@ class S3Cluster(SafeCluster):
         request = AWSRequest(method, self.endpoint(at) + path, usual | dict(headers))
         SigV4Auth(Credentials(*(key or self.key)), "s3", REGION).add_auth(request)
         return dict(request.headers)
+
+    def presigned(self, method, path, at=0):
+        """Returns a URL that is valid for a week."""
+        request = AWSRequest(method, self.endpoint(at) + path)
+        S3SigV4QueryAuth(Credentials(*self.key), "s3", REGION, 7 * 86400).add_auth(request)
+        return request.url
 
     def send(self, data, method="GET", at=0):
         with self.connect(at) as connection:

@@ -2,6 +2,7 @@
 
 import contextlib
 import datetime
+import re
 import unittest
 
 from s3_cluster import MIB, S3Cluster, WithBucket, noise
@@ -122,6 +123,71 @@ class Versions(WithBucket):
             self.cluster.try_admin("bucket", "set", "absent", "--max-size=1GB")[0], 0)
         self.cluster.admin("bucket", "set", self.bucket, "--s3", "--max-size", "none")
         self.put("b")
+
+
+class BesideDeadNode(WithBucket):
+    def restart(self, at, days_ahead):
+        peer = self.cluster.peers[at]
+        if peer.is_running():
+            peer.kill()
+        peer.spawn([peer.program],
+                   {"LD_PRELOAD": WRONG_CLOCK, "COTERIE_HOURS_AHEAD": str(24 * days_ahead)})
+        wait_until(peer.is_ready, "the start")
+
+    def answer(self, method, name, at, body=b""):
+        """Repeats a request while the cluster cannot serve it. Its URL is valid for a week."""
+        url, answers = self.cluster.presigned(method, f"/{self.bucket}/{name}", at), []
+        wait_until(lambda: answers.append(self.cluster.request(method, url, body=body, at=at)) or
+                   answers[-1].status < 500, "an answer")
+        return answers[-1]
+
+    def contents(self, at):
+        """Returns the kind and name of each version, delete marker and unfinished upload."""
+        pages = b"".join(self.answer("GET", query, at).body for query in ("?versions", "?uploads"))
+        return re.findall(r"<(Version|DeleteMarker|Upload)>.*?<Key>(\w+)</Key>", pages.decode())
+
+    def apply_rules(self, at):
+        """New rules start a pass. It has ended when an object that is long overdue has gone."""
+        rules = "".join(f"<Rule><Status>Enabled</Status>{rule}</Rule>" for rule in (
+            "<Prefix>overdue</Prefix><Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>",
+            "<Prefix>current</Prefix><Expiration><Days>1</Days></Expiration>",
+            "<Prefix>replaced</Prefix><NoncurrentVersionExpiration><NoncurrentDays>1"
+            "</NoncurrentDays></NoncurrentVersionExpiration>",
+            "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation>"
+            "</AbortIncompleteMultipartUpload>"))
+        self.assertEqual(self.answer("PUT", "overdue", at).status, 200)
+        document = f"<LifecycleConfiguration>{rules}</LifecycleConfiguration>".encode()
+        self.assertEqual(self.answer("PUT", "?lifecycle", at, document).status, 200)
+        wait_until(lambda: self.answer("HEAD", "overdue", at).status == 404, "a pass")
+        return [each for each in self.contents(at) if each[1] != "overdue"]
+
+    def test_one_wrong_clock_ends_nothing(self):
+        self.call("put_bucket_versioning", VersioningConfiguration={"Status": "Enabled"})
+        self.call("put_object_lock_configuration",
+                  ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        for name in ("current", "replaced", "replaced"):
+            self.put(name)
+        self.call("create_multipart_upload", "unfinished")
+        locked = "locked?versionId=" + self.put(
+            "locked", ObjectLockMode="COMPLIANCE",
+            ObjectLockRetainUntilDate=after(days=1))["VersionId"]
+        before = self.contents(0)
+        self.assertEqual(len(before), 5)
+        self.cluster.peers[2].kill()
+        # Each live node is wrong in turn, so the one that applies the rules is among them.
+        for wrong in (0, 1):
+            self.restart(wrong, days_ahead=3)
+            self.assertEqual(self.apply_rules(wrong), before)
+            self.assertIn(b"the object lock protects", self.answer("DELETE", locked, wrong).body)
+            self.restart(wrong, days_ahead=0)
+
+        # When most clocks have gone on, the same steps erase.
+        for at in (2, 1, 0):
+            self.restart(at, days_ahead=3)
+        wait_until(lambda: self.answer("DELETE", locked, 0).status == 204, "the retention ends")
+        wait_until(lambda: self.apply_rules(0) == [
+            ("DeleteMarker", "current"), ("Version", "current"), ("Version", "replaced")],
+            "the rules erase")
 
 
 if __name__ == "__main__":
