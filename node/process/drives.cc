@@ -5,8 +5,10 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <set>
 #include <system_error>
@@ -401,6 +403,44 @@ std::vector<std::filesystem::path> links_of_missing_shards(const Config& config,
     }
   }
   return links;
+}
+
+FolderWatch::FolderWatch(const std::vector<std::filesystem::path>& paths, Timers& timers,
+                         Worker& commit, OnLost on_lost)
+    : timers_(timers), commit_(commit), on_lost_(std::move(on_lost)) {
+  for (const std::filesystem::path& path : paths) {
+    struct stat facts {};
+    if (::stat(path.c_str(), &facts) != 0) continue;
+    watched_.push_back({.path = path, .device = facts.st_dev, .inode = facts.st_ino});
+  }
+  check_later();
+}
+
+bool FolderWatch::Watched::is_lost() const {
+  // stat() needs no descriptor. Other errors, such as a lack of memory, prove no loss.
+  struct stat facts {};
+  if (::stat(path.c_str(), &facts) != 0) {
+    return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
+  }
+  return facts.st_dev != device || facts.st_ino != inode;
+}
+
+void FolderWatch::check_later() {
+  timers_.start(std::chrono::seconds(1), lifeline_.guard([this] { check_paths(); }));
+}
+
+void FolderWatch::check_paths() {
+  const auto lost = std::make_shared<std::string>();
+  commit_.submit(
+      [watched = watched_, lost] {
+        for (const Watched& each : watched) {
+          if (lost->empty() && each.is_lost()) *lost = each.path.string();
+        }
+      },
+      lifeline_.guard([this, lost] {
+        if (lost->empty()) return check_later();
+        on_lost_("'" + *lost + "' was removed, renamed or hidden by a mount");
+      }));
 }
 
 }  // namespace coterie

@@ -1,11 +1,17 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/env/posix/posix_file.h"
+#include "base/env/timers.h"
+#include "base/env/worker.h"
+#include "base/lifeline.h"
 #include "base/log.h"
 #include "node/common/identity.h"
 #include "node/config/config.h"
@@ -59,6 +65,37 @@ class Drives {
   std::vector<ShardPlace> places_;
   std::vector<std::filesystem::path> unused_;
   std::vector<DirectoryLock> locks_;
+};
+
+/// Notices that the folder of a shard was removed, renamed, or hidden by a mount. Writes and syncs
+/// of open files still succeed then, but the next start would not find them.
+class FolderWatch {
+ public:
+  using OnLost = std::function<void(const std::string& why)>;
+
+  /// Checks once a second that each of `paths` still leads to the same file or folder as now, and
+  /// calls `on_lost` once if not. `commit` is the thread that syncs the log, so a check that hangs
+  /// counts as a disk that hangs. The references must outlive this object.
+  FolderWatch(const std::vector<std::filesystem::path>& paths, Timers& timers, Worker& commit,
+              OnLost on_lost);
+
+ private:
+  struct Watched {
+    std::filesystem::path path;
+    dev_t device = 0;
+    ino_t inode = 0;
+
+    [[nodiscard]] bool is_lost() const;
+  };
+
+  void check_later();
+  void check_paths();
+
+  Timers& timers_;
+  Worker& commit_;
+  OnLost on_lost_;
+  std::vector<Watched> watched_;
+  Lifeline lifeline_;
 };
 
 /// Makes an empty folder and a link for each shard that has no link. A recovery must call this.

@@ -6,6 +6,7 @@
 #include <limits>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/env/posix/posix_file.h"
 #include "base/env/posix/system.h"
@@ -21,6 +22,8 @@
 
 namespace coterie {
 namespace {
+
+constexpr const char* table_folder = "lmdb";
 
 /// Returns a function that reports the free disk space in bytes. The store calls that function
 /// after every log write, so the result is cached and refreshed at most ten times a second.
@@ -73,6 +76,8 @@ struct ShardThread::Running {
   /// Closes the store while the node runs on. The shard then counts as failed, and asks for no new
   /// start. Nor does it report its log, so other nodes never hear of the log on a FailedDisk.
   void close_as_failed() const;
+  /// Stops the store as soon as a new start would not find its files.
+  void watch_folder();
 
   ShardThread& thread;
   bool is_beyond_repair = false;            // the shard is being given up
@@ -91,6 +96,7 @@ struct ShardThread::Running {
   // The shard's connections with clients and other nodes. nullptr until the shard starts serving
   // requests.
   std::unique_ptr<UvTransport> transport;
+  std::unique_ptr<FolderWatch> folder_watch;
   UvLoop::HookId flush;
 };
 
@@ -123,7 +129,7 @@ Result<void> ShardThread::Running::open_files() {
   const std::uint64_t share =
       unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / place.sharers;
   sorted_files = std::make_unique<LmdbFiles>(place.folder);
-  RunTable::Options of_table{.directory = "lmdb",
+  RunTable::Options of_table{.directory = table_folder,
                              .filter_bytes = options.filter_bytes,
                              .disk_free = disk_free(*files, clock),
                              .has_other_copies = options.shard.has_other_copies};
@@ -204,6 +210,16 @@ void ShardThread::Running::close_as_failed() const {
   life->close([] {});
 }
 
+void ShardThread::Running::watch_folder() {
+  const std::filesystem::path& link = thread.options_.place.link;
+  // The subfolders are gone if someone has only emptied the shard's folder.
+  const std::vector paths{link, link / thread.options_.shard.store.directory, link / table_folder};
+  folder_watch = std::make_unique<FolderWatch>(
+      paths, thread.loop_.timers(), *commit, [this](const std::string& why) {
+        if (!life->is_closing()) life->store().stop(why + ", so the shard has stopped");
+      });
+}
+
 Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   const ShardPlace& place = options_.place;
   const std::string name = place.link.filename().string();
@@ -246,7 +262,11 @@ Transport& ShardThread::connect(Shard& shard) {
   if (options_.prepare) options_.prepare(parts());
   running_->transport = std::make_unique<UvTransport>(
       loop_, shard, UvTransport::Options{.tls = options_.tls, .cut = options_.cut});
-  if (running_->failed_disk != nullptr) running_->close_as_failed();
+  if (running_->failed_disk != nullptr) {
+    running_->close_as_failed();
+  } else {
+    running_->watch_folder();
+  }
   return *running_->transport;
 }
 

@@ -353,6 +353,12 @@ void LogStore::flush() {
   if (written() != told_.written || has_failed || is_full) on_progress();
 }
 
+void LogStore::stop(std::string reason) {
+  if (health_.state() == StoreState::stopped) return;
+  health_.stop(std::move(reason));
+  on_progress();
+}
+
 /// Begins a checkpoint of the overlay and of the changed leaves of the Merkle trees. Does nothing
 /// while another checkpoint runs. When that one ends, on_progress() calls this again if a
 /// checkpoint is due.

@@ -84,6 +84,10 @@ class LogStore final : public Store {
   /// loop turn; otherwise a timer calls it right afterwards.
   void flush();
 
+  /// Stops the store as a failed write would, unless it has stopped already. Calls the progress
+  /// handler. Use this for a loss that writes and syncs do not report.
+  void stop(std::string reason);
+
   /// Returns true if the table has lost entries through damage. The store has then stopped. When
   /// it is opened again, it marks the partitions that must be copied from other owners.
   [[nodiscard]] bool needs_restart() const { return parts_.table.has_new_losses(); }

@@ -102,6 +102,37 @@ class Drives(unittest.TestCase):
             self.assertNotIn(str(away), run([ADMIN, "status", *asked])[1])
             self.assertEqual(cluster.lines_of(peer), lines)
 
+    def test_a_folder_that_vanishes_under_a_running_node_is_a_failed_disk(self):
+        with DriveCluster() as cluster:
+            cluster.start()
+            first, second, third = cluster.peers
+
+            def wait_for_failure(peer, shards):
+                wait_until(lambda: peer.log_text().count("' was removed") >= shards, "shards stop")
+                wait_until(lambda: peer.get("/readyz") is None, "the node is not ready")
+                wait_until(lambda: "disk_failed" in str(first.get("/v1/status")), "all know")
+
+            drive = cluster.drives[third.name][1]
+            away = drive.rename(cluster.path("away"))
+            wait_for_failure(third, 2)
+            self.assertNotIn("shard-0' was removed", third.log_text())
+            cluster.coterie("put", "key", "value")
+            third.terminate()
+            away.rename(drive)
+            cluster.start_again(third)
+
+            shutil.rmtree(second.data, ignore_errors=True)  # the node may add a file meanwhile
+            wait_for_failure(second, 4)
+            self.assertNotEqual(run([COTERIE, "put", "a", "b", "--w", "3", *cluster.seeds()])[0], 0)
+
+            # Another folder takes the place of a shard, as after a mount.
+            link = pathlib.Path(third.data, "shard-0")
+            os.symlink(cluster.directory, cluster.path("link"))
+            os.replace(cluster.path("link"), link)
+            os.rename(f"{third.data}/shard-2/log", cluster.path("old log"))
+            third.wait_for_log("shard-0' was removed")
+            third.wait_for_log("shard-2/log' was removed")
+
     def test_the_shards_of_a_former_node_are_named(self):
         with DriveCluster(peers=1) as cluster:
             peer, = cluster.peers
