@@ -334,6 +334,14 @@ std::string node_table(const Json& status, bool use_color) {
   return table.text(use_color);
 }
 
+Cell site_alive_cell(const Json& site) {
+  const auto alive = number(site, "nodes_alive");
+  const auto bad = site.value("nodes_with_bad_disk", std::uint64_t{0});
+  const std::string text = with_commas(alive) + "/" + with_commas(number(site, "nodes"));
+  if (bad == 0) return {text, alive == 0 ? Color::bad : Color::none};
+  return {text + ", " + with_commas(bad) + " with a bad disk", Color::bad};
+}
+
 Cell at_risk_cell(const Json& site) {
   const auto seconds = number(site, "seconds_at_risk");
   if (site.at("at_risk_is_complete").get<bool>()) return {seconds_text(seconds)};
@@ -355,11 +363,9 @@ std::string site_table(const Json& status, bool use_color) {
     const auto answer = [&site](const char* field, const char* yes, const char* no) {
       return site.at(field).get<bool>() ? Cell{yes} : Cell{no, Color::warning};
     };
-    const auto alive = number(site, "nodes_alive");
     table.add({{site.at("name").get<std::string>()},
                {with_commas(number(site, "copies"))},
-               {with_commas(alive) + "/" + with_commas(number(site, "nodes")),
-                alive == 0 ? Color::bad : Color::none},
+               site_alive_cell(site),
                answer("may_fail", "yes", "no"),
                answer("local_quorums_survive", "go on", "stop"),
                answer("voters_survive", "majority", "no majority"),

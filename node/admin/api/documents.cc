@@ -284,6 +284,7 @@ Json sites_of(std::span<const Site> sites) {
 void add_site_health(Json& out, const SiteHealth& site) {
   out["nodes"] = site.nodes;
   out["nodes_alive"] = site.nodes_alive;
+  out["nodes_with_bad_disk"] = site.nodes_with_bad_disk;
   out["may_fail"] = site.may_fail;
   out["local_quorums_survive"] = site.local_quorums_survive;
   out["voters_survive"] = site.voters_survive;

@@ -29,6 +29,14 @@ bool hides_risk_gaps(const RingView& view) {
   });
 }
 
+void count_in_site(const MemberFacts& member, SiteHealth& out) {
+  ++out.nodes;
+  if (member.is_reachable()) ++out.nodes_alive;
+  if (member.is_reachable() && member.has_bad_disk()) ++out.nodes_with_bad_disk;
+  // A shard on a bad disk can neither report nor deliver its writes.
+  if (member.sight != Sight::alive || member.has_bad_disk()) out.is_at_risk_complete = false;
+}
+
 SiteHealth members_in_site(const Facts& facts, const Site& site) {
   SiteHealth out{.name = site.name, .copies = site.copies};
   const auto voters = facts.epoch->voters();
@@ -45,9 +53,7 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
     if (member.site != site.name) {
       if (each.is_reachable() && std::ranges::binary_search(voters, each.node)) ++voters_left;
     } else if (!member.is_witness) {
-      ++out.nodes;
-      if (each.is_reachable()) ++out.nodes_alive;
-      if (each.sight != Sight::alive) out.is_at_risk_complete = false;
+      count_in_site(each, out);
       const WallTime since = each.unconfirmed_since.value_or(now);
       oldest = std::min(oldest, since);
       if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);

@@ -27,9 +27,12 @@ struct SiteHealth {
   /// Some other site is not away, and each such site keeps its local quorums without this one.
   bool local_quorums_survive = true;
   bool voters_survive = false;  ///< a majority of the voters is alive outside of this site
+  /// Those of `nodes_alive` that have a disk that has failed or hangs.
+  std::uint32_t nodes_with_bad_disk = 0;
   /// The age of the oldest write of this site that no other site has confirmed, or 0.
   std::chrono::seconds at_risk{0};
-  /// False if more writes may be at risk: a node is not alive or still starts, or `is_unchecked`.
+  /// False if more writes may be at risk: a node is not alive, has a bad disk or still starts, or
+  /// `is_unchecked`.
   bool is_at_risk_complete = true;
   /// Copies must be compared or refilled before all writes at risk are known.
   bool is_unchecked = false;

@@ -257,6 +257,29 @@ TEST_CASE("sites: the seconds at risk are unknown while a node of another site s
   CHECK_FALSE(at_noon(status).sites.at(0).is_at_risk_complete);
 }
 
+TEST_CASE("sites: a bad disk is shown, and makes the writes at risk of its site unknown") {
+  const auto with_disks = [](const DiskTrouble& disks) {
+    auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
+    auto view = std::make_shared<RingView>(*status.view);
+    view->peers.at(3).meta.disks = disks;
+    status.view = std::move(view);
+    return status_text(status);
+  };
+  for (const DiskTrouble& disks : {DiskTrouble{.failed = 1}, DiskTrouble{.hung = 1}}) {
+    const std::string text = with_disks(disks);
+    const auto sites = nlohmann::json::parse(text).at("cluster").at("sites");
+    CHECK(sites.at(0).at("at_risk_is_complete") == true);
+    CHECK(sites.at(1).at("at_risk_is_complete") == false);
+    CHECK(sites.at(1).at("nodes_alive") == 3);
+    CHECK(sites.at(1).value("nodes_with_bad_disk", 0) == 1);
+    const std::string shown = admin_tool::status_view(text, false).value().text;
+    CHECK(shown.contains("3/3, 1 with a bad disk"));
+    CHECK(shown.contains(" unknown\n"));
+  }
+  const auto full = nlohmann::json::parse(with_disks({.full = 1}));
+  CHECK(full.at("cluster").at("sites").at(1).at("at_risk_is_complete") == true);
+}
+
 TEST_CASE("sites: the oldest unconfirmed write of a site gives its seconds at risk") {
   auto status = status_with_sites({"east", "west"}, SiteQuorum::local);
   announce(status, 1, seconds(-5));  // This node's clock is ahead.
