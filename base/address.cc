@@ -21,6 +21,7 @@ Result<Address> Address::parse(std::string_view text) {
                                                  "' is not an address: " + std::string(why) +
                                                  "; write host:port, as in 127.0.0.1:7101");
   };
+  if (text.contains("://")) return wrong("leave out the scheme, such as https://");
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return wrong("it has no port");
   std::string_view host = text.substr(0, colon);

@@ -44,6 +44,14 @@ TEST_CASE("hosts are numbers or names") {
   CHECK(is_host_name("3com.example"));
 }
 
+TEST_CASE("an address with a scheme is told to leave it out") {
+  for (const auto* text : {"https://127.0.0.1:7101", "http://a", "http://[::1]:7101/"}) {
+    const auto address = Address::parse(text);
+    REQUIRE_FALSE(address);
+    CHECK(address.error().message.contains("leave out the scheme"));
+  }
+}
+
 TEST_CASE("what is no address says why") {
   for (const auto* text : {"", "127.0.0.1", ":7101", "host:", "host:65536", "host:7x", "::1:7101",
                            "10.0.0.300:1", "a b:1", "http://a:1", "*:1"}) {
