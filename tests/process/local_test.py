@@ -45,6 +45,14 @@ class Local(unittest.TestCase):
         self.assertEqual(code, 0, errors)
         return out.strip()
 
+    def test_a_start_does_not_wait_for_failed_disks(self):
+        nodes = self.local("start --free-ports")
+        for node in nodes[:2]:
+            log = pathlib.Path(node["log"])
+            (log.parent / "data").rename(log.parent / "away")
+            wait_until(lambda: "' was removed" in log.read_text(), "the disk has failed")
+        self.assertEqual(running(self.local("start --nodes 4")), [1, 2, 3, 4])
+
     def test_five_nodes_are_killed_restarted_and_stopped(self):
         nodes = self.local("start --nodes 5 --free-ports")
         self.assertEqual(running(nodes), [1, 2, 3, 4, 5])

@@ -40,6 +40,10 @@ bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& 
   });
 }
 
+bool has_failed_disk(const nlohmann::ordered_json& node) {
+  return node.contains("disk") && node.at("disk") == "failed";
+}
+
 /// Given a /v1/status document, returns why the cluster is not ready, or an empty string if it is.
 std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes,
                        std::uint8_t side) {
@@ -49,7 +53,8 @@ std::string unready_in(const nlohmann::ordered_json& status, std::span<const Loc
     const auto door = other.at("addresses").at("gossip").get<std::string>();
     const bool runs = runs_with_gossip_door(nodes, door, side);
     if (runs && other.at("state") != "alive") return "it does not see the node at " + door;
-    do_all_run = do_all_run && runs;
+    // Waiting does not help against a failed disk, or against the problems that it causes.
+    do_all_run = do_all_run && runs && !has_failed_disk(other);
   }
   if (!do_all_run) return "";
   for (const auto& problem : status.at("problems")) {
@@ -82,8 +87,9 @@ std::string why_unready(const Options& options, const LocalNode& asked_node,
     return config.initial_members.empty() ? "" : status.at("verdict").at("text").get<std::string>();
   }
   for (const auto& node : status.at("nodes")) {
-    // A node that has left the cluster no longer serves requests, so do not wait for it.
-    if (node.at("self").get<bool>() && !node.at("member").get<bool>()) return "";
+    if (!node.at("self").get<bool>()) continue;
+    // Do not wait for a node that no longer serves requests: it has left, or its disk has failed.
+    if (!node.at("member").get<bool>() || has_failed_disk(node)) return "";
   }
   return unhealthy.empty() ? unready_in(status, nodes, asked_node.side) : unhealthy;
 }
@@ -93,6 +99,7 @@ std::string why_unready(const Options& options, const LocalNode& asked_node,
 Result<void> wait_for_local_nodes(const Options& options, std::span<const LocalNode> nodes) {
   const auto began = std::chrono::steady_clock::now();
   auto printed = began;
+  std::string last_printed;
   while (true) {
     std::string waits_for;
     for (const auto& node : nodes) {
@@ -108,9 +115,10 @@ Result<void> wait_for_local_nodes(const Options& options, std::span<const LocalN
       return fail(ErrorCode::unavailable,
                   "the nodes run, but are not ready after a minute; " + waits_for);
     }
-    if (now - printed > local_progress_pause) {
+    if (now - printed > local_progress_pause && waits_for != last_printed) {
       std::fprintf(stderr, "waiting for %s\n", waits_for.c_str());
       printed = now;
+      last_printed = waits_for;
     }
     std::this_thread::sleep_for(local_look_again);
   }
