@@ -462,7 +462,12 @@ void Gets::drop(Operation& operation, std::uint8_t owner, const Error& error) {
   Answer& answer = operation.answers[owner];
   answer.read = Read::failed;
   answer.may_be_bare = error.code == ErrorCode::unsure || error.code == ErrorCode::corrupt;
-  operation.last_error = error.message;
+  // An owner that is away must not hide an owner that cannot read its record, nor the reverse.
+  const bool has_other_cause = std::ranges::any_of(operation.asked(), [&](const Answer& other) {
+    return other.read == Read::failed && other.may_be_bare != answer.may_be_bare;
+  });
+  if (!has_other_cause) operation.last_error.clear();
+  operation.last_error += (operation.last_error.empty() ? "" : "; ") + error.message;
 }
 
 void Gets::add_hedge_timer(std::uint64_t id, const Operation& operation, const Now& now) {

@@ -143,11 +143,13 @@ TEST_CASE("a read does not bring back what was overwritten") {
 TEST_CASE("an owner that fails, here or there, is replaced by a further one") {
   Cluster cluster(3, 2, 2);
   cluster.put_now(0, key, "v");
+  std::string causes = "unsure";
   SUBCASE("a peer that is unsure") {
     cluster.nodes[1]->replica_error = Error{.code = ErrorCode::unsure, .message = "unsure"};
   }
   SUBCASE("a peer that cannot be sent to") {
     cluster.nodes[0]->cut_from = {1};
+    causes = "an owner cannot be reached; unsure";
   }
   SUBCASE("this node's copy") {
     cluster.nodes[0]->copy.set_state(replica::CopyState::unsure);
@@ -165,7 +167,7 @@ TEST_CASE("an owner that fails, here or there, is replaced by a further one") {
   } else {
     CHECK(answer.code() == ErrorCode::unavailable);
     CHECK(executed(ErrorCode::unavailable) == Executed::no);
-    CHECK(answer.error->message == "1 of 3 owners answered, but R=2: unsure");
+    CHECK(answer.error->message == "1 of 3 owners answered, but R=2: " + causes);
   }
 }
 
