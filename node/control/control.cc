@@ -366,9 +366,11 @@ void Control::on_unheard(const Address& door, std::optional<Silence> why) {
   if (why) unheard_nodes_.claims().claim(door, *why);
 }
 
-void Control::note_copies(const WeakCopies& copies) {
+void Control::note_copies(const WeakCopies& copies, std::vector<PartitionId> damaged) {
   const auto partitions = epochs_.newest()->partitions();
-  gossip_.note_unsure(mark_partitions(copies.unsure, partitions),
+  std::vector<PartitionId> unsure = std::move(damaged);
+  unsure.insert(unsure.end(), copies.unsure.begin(), copies.unsure.end());
+  gossip_.note_unsure(mark_partitions(unsure, partitions),
                       mark_partitions(copies.without_votes, partitions));
   if (!is_member() || restored()) return;
   fences_.look(copies);

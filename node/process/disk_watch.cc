@@ -41,4 +41,20 @@ DiskTrouble DiskWatch::trouble() const {
   return out;
 }
 
+void DiskWatch::note_damaged(ShardIndex shard, const std::vector<PartitionId>& waiting) {
+  Disk& disk = disks_[shard];
+  auto before = std::exchange(disk.waiting, {});
+  for (const PartitionId partition : waiting) disk.waiting[partition] = before[partition] + 1;
+}
+
+std::vector<PartitionId> DiskWatch::damaged() const {
+  std::vector<PartitionId> out;
+  for (const auto& [shard, disk] : disks_) {
+    for (const auto& [partition, reports] : disk.waiting) {
+      if (reports >= damaged_after_reports) out.push_back(partition);
+    }
+  }
+  return out;
+}
+
 }  // namespace coterie

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/log.h"
@@ -10,8 +11,9 @@
 
 namespace coterie {
 
-/// Finds the shards whose disks have failed, hang or are full. It runs on the control loop, because
-/// a disk that hangs can also block the loop of its shard.
+/// Finds the shards whose disks have failed, hang or are full, and the copies whose records stay
+/// unreadable. It runs on the control loop, because a disk that hangs can also block the loop of
+/// its shard.
 ///
 /// It counts ticks instead of time. So a process that was frozen does not blame its disks.
 class DiskWatch {
@@ -22,6 +24,9 @@ class DiskWatch {
   /// The hang is over once two syncs have returned within this many ticks. A disk that is always
   /// near the first limit does not come and go.
   static constexpr unsigned recovered_within_ticks = 5;
+  /// A copy is damaged once this many reports in a row have named it. So a record that is repaired
+  /// at once changes nothing.
+  static constexpr unsigned damaged_after_reports = 3;
 
   explicit DiskWatch(Log& log) : log_(log) {}
 
@@ -30,11 +35,18 @@ class DiskWatch {
   void note(ShardIndex shard, const DiskReport& report);
   [[nodiscard]] DiskTrouble trouble() const;
 
+  /// Call this once a second for each shard. `waiting` has the partitions in which unreadable
+  /// records wait for a good copy.
+  void note_damaged(ShardIndex shard, const std::vector<PartitionId>& waiting);
+  /// Returns the partitions whose copies must not count, because their records still wait.
+  [[nodiscard]] std::vector<PartitionId> damaged() const;
+
  private:
   struct Disk {
     DiskReport last;
     unsigned quiet_ticks = 0;  // since a sync has returned
     bool is_hung = false;
+    std::map<PartitionId, unsigned> waiting;  // the number of reports in a row that named each
   };
 
   Log& log_;

@@ -297,14 +297,17 @@ void Lifecycle::note_unreached(ShardIndex shard, std::vector<Unreached> nodes) {
 
 void Lifecycle::look_at_copies() {
   for_each_shard([this](ShardIndex shard) {
-    (void)post(shard, [this, shard](const Shard& running) {
+    (void)post(shard, [this, shard](Shard& running) {
       const auto& held = running.copies();
       WeakCopies weak{.epoch = held.epoch().number(),
                       .unsure = held.unsure_partitions(),
                       .without_votes = held.partitions_without_votes(),
                       .catching_up = held.partitions_catching_up()};
-      (void)parts_.mailbox.post([this, shard, weak = std::move(weak)]() mutable {
-        if (!is_stopping_) note_copies(shard, std::move(weak));
+      (void)parts_.mailbox.post([this, shard, weak = std::move(weak),
+                                 damaged = running.anti_entropy().damaged_partitions()]() mutable {
+        if (is_stopping_) return;
+        disks_.note_damaged(shard, damaged);
+        note_copies(shard, std::move(weak));
       });
     });
   });
@@ -320,7 +323,7 @@ void Lifecycle::note_copies(ShardIndex shard, WeakCopies copies) {
     std::ranges::copy(some.without_votes, std::back_inserter(all.without_votes));
     std::ranges::copy(some.catching_up, std::back_inserter(all.catching_up));
   }
-  control_.note_copies(all);
+  control_.note_copies(all, disks_.damaged());
 }
 
 void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done) {

@@ -16,6 +16,10 @@ def files_of(peer, pattern="**/*"):
     return [path for path in pathlib.Path(peer.data).glob(pattern) if path.is_file()]
 
 
+def id_of(peer):
+    return next(node["id"] for node in peer.get("/v1/status")["nodes"] if node["self"])
+
+
 def value_space(peer):
     """Returns the space of the value files that are no longer part of the log."""
     try:
@@ -124,6 +128,39 @@ class BadSectors(unittest.TestCase):
             action(cluster)
             wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 100_000, "the refill")
             self.assertEqual(cluster.lines("b"), lines)
+
+    def test_a_copy_does_not_count_while_its_unreadable_record_waits(self):
+        with ValueCluster(partitions=16) as cluster:
+            cluster.start()
+            lines = cluster.fill("default", [100_000])
+            good, bad, away = cluster.peers
+            wait_until(lambda: bad.metric("coterie_store_overlay_bytes") > 100_000, "the copy")
+            self.assertEqual(bad.terminate(), 0)
+            bad.before = ["env", f"COTERIE_BAD_FILE={min(files_of(bad, 'shard-0/values/*'))}",
+                          "ASAN_OPTIONS=verify_asan_link_order=0"]
+            bad.start(os.path.abspath(os.path.join(BUILD, "tests/process/libbad_sector.so")))
+            cluster.wait_ready()
+            wait_until(lambda: cluster.states(1) == ["alive"] * 3, "all nodes alive")
+            self.assertEqual(away.terminate(), 0)
+            cluster.admin("scrub", id_of(bad))
+            wait_until(lambda: "no quorum for 1 partition of 16" in cluster.admin("status"),
+                       "a status that does not count the copy")
+            self.assertTrue(bad.is_ready())
+
+            # The next attempt at a repair is half a minute away.
+            away.start()
+            cluster.wait_ready()
+            wait_until(lambda: "15 complete, 1 lack a copy" in cluster.admin("status"),
+                       "one partition that is short of a copy")
+            code, _, errors = run([ADMIN, "drain", id_of(good), "--node", good.address("admin")])
+            self.assertNotEqual(code, 0)
+            self.assertIn("1 of 16 partitions would have no quorum", errors)
+            self.assertTrue(bad.is_ready())
+            wait_until(lambda: cluster.states(1) == ["alive"] * 3, "all nodes alive")
+            problems = str(bad.get("/v1/status")["problems"])
+            self.assertIn("no further node may fail", problems)
+            self.assertNotIn("that are away", problems)
+            self.assertEqual(cluster.lines("default"), lines)
 
     def test_a_scrub_refills_the_value(self):
         self.refilled_after(lambda cluster: cluster.admin("scrub"))

@@ -51,10 +51,30 @@ std::optional<std::string_view> trouble_with_disks(const NodeStatus& status) {
   return std::nullopt;
 }
 
+/// Returns true if this node announces copies as unsure only because of unreadable records. It
+/// still serves all other keys. The announcement outlasts a repair by a moment, so this function
+/// also counts damage that is already repaired.
+bool has_only_damaged_records(const NodeStatus& status) {
+  const PeerView* self = status.view->peer(status.node);
+  if (self == nullptr || self->meta.unsure == all_partitions) return false;
+  bool has_met_damage = false;
+  for (const ShardStatus& shard : status.shards) {
+    if (shard.unsure_copies > 0) return false;
+    if (shard.held.damaged_records + shard.anti_entropy.damaged_waiting > 0) has_met_damage = true;
+  }
+  return has_met_damage;
+}
+
+/// Returns a view in which this node's unreadable records are no trouble.
+RingView without_own_damage(const NodeStatus& status) {
+  RingView view = *status.view;
+  std::ranges::find(view.peers, status.node, &PeerView::node)->meta.unsure.clear();
+  return view;
+}
+
 /// A few copies that lack the owners to catch up from are excused. Otherwise one damaged partition
 /// could take all nodes away from their clients.
-bool must_catch_up(const NodeStatus& status) {
-  const RingView& view = *status.view;
+bool must_catch_up(const NodeStatus& status, const RingView& view) {
   std::size_t owned = 0;
   std::size_t stuck = 0;
   for (PartitionId at{0}; at.value < view.epoch->partitions(); ++at.value) {
@@ -85,7 +105,10 @@ std::optional<std::string_view> why_unready(const NodeStatus& status) {
   for (const ShardStatus& shard : status.shards) {
     if (shard.standing != service::Standing::serving) return text_of(shard.standing);
   }
-  if (!must_catch_up(status)) return std::nullopt;
+  const bool is_behind = has_only_damaged_records(status)
+                             ? must_catch_up(status, without_own_damage(status))
+                             : must_catch_up(status, *status.view);
+  if (!is_behind) return std::nullopt;
   return "some copies of this node do not count or vote until they are checked or refilled; see: "
          "cluster-admin status";
 }

@@ -226,8 +226,8 @@ void judge_refills(const Facts& facts, const Availability& now, const Impact& im
   out.push_back({impact.level,
                  "copies_refilling",
                  "copies of " + number(now.refilling, "partition") + " at " + names +
-                     " answer no reads yet, because the node is starting or still copies their "
-                     "data from other nodes; " +
+                     " do not count yet, because the node is starting, or must still fetch missing "
+                     "or unreadable records from other nodes; " +
                      impact.text + "; do not stop or remove another node until this has ended",
                  {}});
 }
@@ -314,12 +314,15 @@ void judge_scrub(const Facts& facts, const ShardFacts& shard, std::vector<Proble
       "node " + short_name(facts.self) + ", shard " + std::to_string(shard.shard) + ": ";
   if (shard.damaged_records > 0) {
     const bool is_one = shard.damaged_records == 1;
-    out.push_back({Level::degraded, "records_damaged",
-                   which + number(shard.damaged_records, "record") + " with a bad checksum wait" +
-                       (is_one ? "s" : "") +
-                       " for a good copy from another owner; start the nodes that are away, and "
-                       "check the disk of this node",
-                   facts.self});
+    const bool are_all_there = std::ranges::all_of(facts.members, &MemberFacts::is_reachable);
+    out.push_back(
+        {Level::degraded, "records_damaged",
+         which + number(shard.damaged_records, "record") +
+             " with a read error or a bad checksum wait" + (is_one ? "s" : "") +
+             " for a good copy from another owner; " +
+             (are_all_there ? "" : "start the nodes that are away, and ") +
+             "check the disk of this node; see docs/guides/operations.md, \"A bad sector\"",
+         facts.self});
   }
   if (shard.unreadable > 0) {
     out.push_back(

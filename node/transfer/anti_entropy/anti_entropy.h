@@ -107,6 +107,10 @@ class AntiEntropy {
 
   /// Returns the number of records with a bad checksum that are not repaired yet.
   [[nodiscard]] std::size_t damaged_waiting() const { return damaged_.size(); }
+  /// Returns the partitions of those records.
+  [[nodiscard]] std::vector<PartitionId> damaged_partitions() const {
+    return damaged_.partitions();
+  }
   [[nodiscard]] AntiEntropyStatus status() const;
 
  private:

@@ -73,6 +73,14 @@ Result<std::size_t> DamagedRecords::give_up(PartitionId partition) {
   return dropped;
 }
 
+std::vector<PartitionId> DamagedRecords::partitions() const {
+  std::vector<PartitionId> out;
+  for (const auto& [partition, key] : keys_) {
+    if (out.empty() || out.back() != partition) out.push_back(partition);
+  }
+  return out;
+}
+
 void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
   if (reply.answers.size() != 1) return;
   const auto& answer = reply.answers.front();

@@ -64,6 +64,8 @@ class DamagedRecords {
   /// Returns the time at which failed repairs will be retried. Meaningful only if size() is not 0.
   [[nodiscard]] Instant due() const { return retry_at_; }
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
+  /// Returns the partitions of the queued keys, each once, in ascending order.
+  [[nodiscard]] std::vector<PartitionId> partitions() const;
   [[nodiscard]] std::uint64_t refilled() const { return refilled_; }
 
  private:

@@ -78,6 +78,21 @@ TEST_CASE("if the disks of all live nodes hang, these nodes stay ready for reads
   CHECK(why_unready(status).value_or("").contains("has failed"));
 }
 
+TEST_CASE("a node stays ready while unreadable records wait, and just after their repair") {
+  NodeStatus status = status_of();
+  auto view = std::make_shared<RingView>(*status.view);
+  view->peers.at(0).meta.unsure = mark_partitions(std::vector{PartitionId{1}}, 64);
+  status.view = std::move(view);
+  CHECK(why_unready(status));
+  status.shards[1].held.damaged_records = 1;
+  for (const std::size_t waiting : {1U, 0U}) {
+    status.shards[1].anti_entropy.damaged_waiting = waiting;
+    CHECK_FALSE(why_unready(status));
+  }
+  status.shards[0].unsure_copies = 1;
+  CHECK(why_unready(status));
+}
+
 TEST_CASE("a site may not fail if the other sites need the copies of a bad disk") {
   NodeStatus status = status_with_sites({"a", "b", "c"});
   announce(status, 4, {.failed = 1});

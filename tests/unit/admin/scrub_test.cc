@@ -79,7 +79,7 @@ TEST_CASE("the status tells of bad records that wait and of a table that cannot 
   CHECK(verdict.level == Level::degraded);
   REQUIRE(verdict.problems.size() == 2);
   CHECK(verdict.problems[0].code == "records_damaged");
-  CHECK(verdict.problems[0].text.find("1 record with a bad checksum waits") != std::string::npos);
+  CHECK(verdict.problems[0].text.contains("1 record with a read error or a bad checksum waits"));
   CHECK(verdict.problems[1].code == "table_unreadable");
   CHECK(verdict.problems[1].text.find("MDB_CORRUPTED") != std::string::npos);
 }

@@ -260,9 +260,10 @@ TEST_CASE("copies that are being refilled count to no quorum") {
   CHECK(verdict.level == Level::degraded);
   CHECK(codes(verdict) == Codes{"copies_refilling"});
   CHECK(verdict.text ==
-        "copies of 2 partitions at 33333333 answer no reads yet, because the node is starting or "
-        "still copies their data from other nodes; all 64 partitions keep their quorum, but no "
-        "further node may fail; do not stop or remove another node until this has ended");
+        "copies of 2 partitions at 33333333 do not count yet, because the node is starting, or "
+        "must still fetch missing or unreadable records from other nodes; all 64 partitions keep "
+        "their quorum, but no further node may fail; do not stop or remove another node until this "
+        "has ended");
   CHECK(verdict.availability.refilling == 2);
   CHECK(verdict.availability.short_of_copies == 2);
   CHECK(verdict.availability.full == 62);

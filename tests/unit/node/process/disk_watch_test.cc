@@ -68,4 +68,22 @@ TEST_CASE("a full disk and a failed one are told apart from one that hangs") {
   CHECK(disks.lines.empty());
 }
 
+TEST_CASE("a copy counts as damaged only while its records wait for some seconds") {
+  using Partitions = std::vector<PartitionId>;
+  Watched disks;
+  const auto report = [&disks](const Partitions& waiting) {
+    disks.watch.note_damaged(ShardIndex{0}, {});
+    disks.watch.note_damaged(ShardIndex{1}, waiting);
+    return disks.watch.damaged();
+  };
+  const PartitionId brief{1};
+  const PartitionId lasting{3};
+  CHECK(report({brief, lasting}).empty());
+  CHECK(report({lasting}).empty());
+  CHECK(report({brief, lasting}) == Partitions{lasting});
+  CHECK(report({brief, lasting}) == Partitions{lasting});
+  CHECK(disks.watch.trouble() == DiskTrouble{});
+  CHECK(report({}).empty());
+}
+
 }  // namespace coterie::disk_watch_test
