@@ -10,6 +10,7 @@
 #include "base/siphash.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
+#include "node/common/copy_health.h"
 #include "node/config/cluster_settings.h"
 #include "ring/flush/steps.h"
 #include "ring/transition/entries.h"
@@ -25,6 +26,14 @@ constexpr auto wide_area_call_timeout = std::chrono::seconds(2);
 bool spans_sites(const Epoch& epoch) {
   return std::ranges::any_of(epoch.members(), [&epoch](const Member& member) {
     return member.is_witness || member.site != epoch.members().front().site;
+  });
+}
+
+/// Returns true if an owner of the partition is away, or has the partition on a bad disk.
+bool has_lost_owner(const RingView& view, PartitionId partition) {
+  return std::ranges::any_of(view.epoch->owners(partition), [&](NodeId owner) {
+    const CopyHealth health = copy_health(view, owner, partition);
+    return health.trouble == CopyTrouble::away || health.has_bad_disk();
   });
 }
 
@@ -368,10 +377,14 @@ void Control::on_unheard(const Address& door, std::optional<Silence> why) {
 
 void Control::note_copies(const WeakCopies& copies, std::vector<PartitionId> damaged) {
   const auto partitions = epochs_.newest()->partitions();
-  std::vector<PartitionId> unsure = std::move(damaged);
-  unsure.insert(unsure.end(), copies.unsure.begin(), copies.unsure.end());
-  gossip_.note_unsure(mark_partitions(unsure, partitions),
-                      mark_partitions(copies.without_votes, partitions));
+  // A repair waits until a lost owner is removed, and the mark would block that removal.
+  std::erase_if(damaged, [this](PartitionId partition) {
+    return view() == nullptr || has_lost_owner(*view(), partition);
+  });
+  if (!damaged.empty()) damaged.insert(damaged.end(), copies.unsure.begin(), copies.unsure.end());
+  gossip_.note_unsure(mark_partitions(copies.unsure, partitions),
+                      mark_partitions(copies.without_votes, partitions),
+                      mark_partitions(damaged, partitions));
   if (!is_member() || restored()) return;
   fences_.look(copies);
   orders_.look_at_versions();

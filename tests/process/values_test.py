@@ -143,8 +143,8 @@ class BadSectors(unittest.TestCase):
             wait_until(lambda: cluster.states(1) == ["alive"] * 3, "all nodes alive")
             self.assertEqual(away.terminate(), 0)
             cluster.admin("scrub", id_of(bad))
-            wait_until(lambda: "no quorum for 1 partition of 16" in cluster.admin("status"),
-                       "a status that does not count the copy")
+            wait_until(lambda: "records_damaged" in str(bad.get("/v1/status")["problems"]),
+                       "a status that names the record")
             self.assertTrue(bad.is_ready())
 
             # The next attempt at a repair is half a minute away.

@@ -251,7 +251,7 @@ void GossipDriver::note_disks(const DiskTrouble& disks) {
   seams_.on_step(true);
 }
 
-void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
+void GossipDriver::note_unsure(BytesView marks, BytesView without_votes, BytesView wider_marks) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
@@ -263,6 +263,10 @@ void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   const std::size_t room =
       limits::gossip_meta_bytes - (encode_meta(fullest).size() - encode_meta(*meta).size());
   if (encode_meta(*meta).size() > room) meta->unreached.clear();
+  if (!wider_marks.empty()) {
+    meta->unsure = wider_marks;
+    if (encode_meta(*meta).size() > room) meta->unsure = marks;
+  }
   Bytes bytes = encode_meta(*meta);
   for (Bytes* list : {&meta->without_votes, &meta->unsure}) {
     if (bytes.size() <= room || list->empty()) continue;

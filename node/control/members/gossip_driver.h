@@ -66,7 +66,8 @@ class GossipDriver {
   void on_epoch(const Epoch& epoch);
   /// Tells the other nodes which of this node's copies are unsure and must not count towards a
   /// quorum, and which do not vote in linearizable buckets. Both are made by mark_partitions().
-  void note_unsure(BytesView marks, BytesView without_votes = {});
+  /// `wider_marks` is announced in place of `marks` if it is not empty, and if there is room.
+  void note_unsure(BytesView marks, BytesView without_votes = {}, BytesView wider_marks = {});
   /// Tells the other nodes which live nodes this node cannot reach, as many as fit.
   void note_unreached(std::vector<Unreached> unreached);
   /// Announces the nodes that answer this node late, as far as there is room.

@@ -50,6 +50,22 @@ TEST_CASE("a copy without votes is known to all, and gets a fence for its partit
   CHECK(fences_at(ring.at(1)) == 1);
 }
 
+TEST_CASE("a copy with unreadable records is announced only while all its owners are there") {
+  RingWorld ring;
+  const std::vector damaged{PartitionId{3}};
+  const auto is_announced = [&] {
+    ring.at(2).control().note_copies({.epoch = epoch_at(ring.at(2)).number()}, damaged);
+    ring.run_for(3s);
+    return ring.at(1).control().look()->peer(node_id(2))->meta.unsure ==
+           mark_partitions(damaged, 16);
+  };
+  ring.run_for(3s);
+  CHECK(is_announced());
+  ring.at(3).crash();
+  ring.run_for(30s);
+  CHECK_FALSE(is_announced());
+}
+
 TEST_CASE("a fence waits for the end of a refill, but not for ever") {
   RingWorld ring;
   report(ring, ring.at(2), 100, {PartitionId{4}});
