@@ -444,10 +444,11 @@ std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms
   if (!state || !state->is_running) return std::nullopt;
   // A last step far in the future also counts as silence. Otherwise a wrong clock would keep the
   // blocks of the restore until that time.
-  const std::uint64_t now_ms = index.now_ms();
-  if (std::max(now_ms, state->time_ms) - std::min(now_ms, state->time_ms) < silence_ms) {
-    return state->run;
-  }
+  const auto is_recent = [&](std::uint64_t now_ms) {
+    return std::max(now_ms, state->time_ms) - std::min(now_ms, state->time_ms) < silence_ms;
+  };
+  // This node's clock may be ahead, so the collector's time must agree.
+  if (is_recent(index.now_ms()) || is_recent(index.passed_ms())) return state->run;
   state->is_running = false;
   index.put(Kind::restoration, {}, *state);
   drop_staged(index);
