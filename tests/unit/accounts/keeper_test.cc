@@ -102,9 +102,9 @@ TEST_CASE("a member confirms no change that its own restart would undo") {
   KeeperBench first(own);
   KeeperBench second(theirs);
   const auto is_confirmed = [&] {
-    first.clock.time += std::chrono::seconds(5);
     for (KeeperBench* node : {&second, &first}) {
       REQUIRE(node->keeper.follow());
+      node->clock.time += std::chrono::seconds(5);
       node->keeper.exchange_confirmations();
     }
     return first.accounts.unconfirmed().at(0).node.low == 3;
@@ -113,6 +113,7 @@ TEST_CASE("a member confirms no change that its own restart would undo") {
   REQUIRE(first.add("a"));
   CHECK_FALSE(is_confirmed());
   CHECK(second.users() == 1);
+  CHECK(second.accounts.unconfirmed().size() == 3);  // it also names itself
   theirs.is_read_only = false;
   CHECK(is_confirmed());
 }
