@@ -447,8 +447,10 @@ std::optional<std::uint64_t> tend_restore(Index& index, std::uint64_t silence_ms
   const auto is_recent = [&](std::uint64_t now_ms) {
     return std::max(now_ms, state->time_ms) - std::min(now_ms, state->time_ms) < silence_ms;
   };
-  // This node's clock may be ahead, so the collector's time must agree.
-  if (is_recent(index.now_ms()) || is_recent(index.passed_ms())) return state->run;
+  // This node's clock may be wrong, so the collector's time must agree.
+  if (is_recent(index.now_ms()) || (index.asker() && is_recent(index.asker()->confirmed_ms))) {
+    return state->run;
+  }
   state->is_running = false;
   index.put(Kind::restoration, {}, *state);
   drop_staged(index);

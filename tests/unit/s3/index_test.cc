@@ -280,14 +280,19 @@ TEST_CASE("restored parts get new uploads, which the collector and the sweep spa
   CHECK(bucket.sizes().bytes == 1);
 }
 
-TEST_CASE("a coordinator whose clock is ahead gives up no restore") {
+TEST_CASE("a coordinator whose clock is wrong gives up no restore") {
   PaperBucket backup;
   PaperBucket bucket;
   backup.put("old", 100);
   PaperRestore restore{backup, bucket};
   restore.prepare();
   const auto step_ms = static_cast<std::uint64_t>(bucket.stored.now.time_since_epoch().count());
-  bucket.stored.now += days(3);
+  SUBCASE("ahead") {
+    bucket.stored.now += days(3);
+  }
+  SUBCASE("behind") {
+    bucket.stored.now -= days(3);
+  }
   bucket.asker = Asker{.confirmed_ms = step_ms};
   CHECK(bucket(Tend{.silence_ms = ms_a_day}).value().garbage.empty());
   bucket.asker.reset();
