@@ -252,7 +252,7 @@ std::vector<Unconfirmed> Keeper::members_without(std::uint64_t revision) const {
   for (const UserStore::Member& member : store_.members()) {
     const auto found = confirmed_.find(member.id);
     const std::uint64_t theirs = found == confirmed_.end() ? 0 : found->second;
-    if (member.is_self ? !is_copy_old_ : theirs >= revision) continue;
+    if (theirs >= revision || (member.is_self && !is_copy_old_)) continue;
     out.push_back(
         {.node = member.id, .never_confirms = !member.is_self && member.is_alive && theirs == 0});
   }

@@ -52,7 +52,7 @@ std::string unconfirmed_text(const Json& answer) {
   }
   if (nodes.empty()) return "";
   return "\nwarning: these nodes have not confirmed the last change of users: " + nodes +
-         "\nWhat was revoked may still work there, until they reach the other nodes. If that "
+         "\nWhat was revoked may still work there, until they have stored the change. If that "
          "matters, stop them.\nA node of an older release never confirms. To see when the others "
          "have: cluster-admin status\n";
 }

@@ -70,7 +70,7 @@ void judge_accounts(const Facts& facts, std::vector<Problem>& out) {
   // A member that is down or cut off is a problem of its own.
   out.push_back({Level::ok,
                  "users_unconfirmed",
-                 "the last change of users has not reached " +
+                 "the last change of users has not been confirmed by " +
                      redis::nodes_named(facts.accounts.unconfirmed) +
                      ", so revoked users, passwords, roles and keys may still work there",
                  {}});
