@@ -188,7 +188,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   }
   /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
   /// asks for a fence for those that do not vote. The node must have an epoch. The copies in
-  /// `damaged` have unreadable records. They are announced as unsure, but need no fence.
+  /// `damaged` have unreadable records. They are announced as unsure while no owner is lost.
   void note_copies(const WeakCopies& copies, std::vector<PartitionId> damaged = {});
   /// Says why this node cannot get the fence that lets its copies vote again, if that is so.
   [[nodiscard]] const std::optional<std::string>& fence_obstacle() const {

@@ -145,7 +145,6 @@ class BadSectors(unittest.TestCase):
             cluster.admin("scrub", id_of(bad))
             wait_until(lambda: "records_damaged" in str(bad.get("/v1/status")["problems"]),
                        "a status that names the record")
-            self.assertTrue(bad.is_ready())
 
             # The next attempt at a repair is half a minute away.
             away.start()
