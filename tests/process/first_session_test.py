@@ -1,5 +1,5 @@
-"""Types the first session of README.md, on a first day and on a second. Also tries ./peers. Both
-use the default ports, so the test has a network namespace of its own.
+"""Types the first sessions of README.md and docs/guides/local.md, on a first day and on a second.
+Also tries ./peers. All use the default ports, so the test has a network namespace of its own.
 """
 
 import os
@@ -18,10 +18,10 @@ SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file_
 LOCAL = "build/cluster-admin local "
 
 
-def typed_commands():
-    """Returns the indented lines of the first session."""
-    with open(os.path.join(SOURCE, "README.md"), encoding="utf-8") as page:
-        section = page.read().partition("## A first session by hand")[2].partition("\n## ")[0]
+def typed_commands(path, heading):
+    """Returns the indented lines of a page, from this heading to the next."""
+    with open(os.path.join(SOURCE, path), encoding="utf-8") as page:
+        section = page.read().partition(heading)[2].partition("\n## ")[0]
     return "\n".join(re.findall(r"^    (.*)$", section, re.MULTILINE))
 
 
@@ -43,11 +43,11 @@ class FirstSession(unittest.TestCase):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300)
         return done.returncode, done.stdout
 
-    def assert_all_four_run(self, shown):
-        """Starts the nodes once more. That finds them running, and waits until all is well."""
-        code, started = self.shell(f"{LOCAL}status && {LOCAL}start && build/cluster-admin members")
+    def assert_all_run(self, nodes, shown):
+        """Starts the nodes once more, which waits until all is well."""
+        code, started = self.shell(f"{LOCAL}start && {LOCAL}status && build/cluster-admin members")
         self.assertEqual(code, 0, shown + started)
-        self.assertEqual(started.count(" alive "), 4, shown + started)
+        self.assertEqual(started.count(" alive "), nodes, shown + started)
 
     @unittest.skipUnless(all(map(shutil.which, ("curl", "rclone", "redis-cli"))),
                          "curl, rclone or redis-cli is missing; `tests/setup full` has them")
@@ -55,21 +55,38 @@ class FirstSession(unittest.TestCase):
         shutil.copytree(os.path.join(SOURCE, "docs"), self.directory + "/docs")
         session = ("unset AWS_CA_BUNDLE\n"
                    "export AWS_EC2_METADATA_DISABLED=true RCLONE_CONFIG=/dev/null\n"
-                   + typed_commands().replace("/tmp/manual", "manual"))
-        self.assertIn("coterie put greeting hello", session)
+                   + typed_commands("README.md", "## A first session by hand")
+                   .replace("/tmp/manual", "manual"))
+        carts = re.findall(r"# (\[.*\])$", session, re.MULTILINE)
+        self.assertEqual(carts, ['["jam"]', '["jam","milk"]'])
         code, first = self.shell(f"set -e\n{session}\ndiff -r docs manual")
-        self.assertIn("jasmine-tea", first)
-        self.assertIn("sunny", first)
         self.assertEqual(code, 0, first)
-        self.assertEqual(first.count("hello"), 2, first)
-        self.assert_all_four_run(first)
+        self.assertIn("the network is cut between the nodes 1 2 3 | 4 5 6", first)
+        self.assertEqual(re.findall(r'^\[".*', first, re.MULTILINE), carts, first)
+        self.assertRegex(first, r"(?s)\n +1 +down .*sunny.*jasmine-tea")
+        self.assert_all_run(6, first)
 
         self.assertEqual(self.shell(LOCAL + "stop")[0], 0)
-        code, second = self.shell(session)
+        code, second = self.shell(f"rm -r manual\n{session}\ndiff -r docs manual")
+        self.assertEqual(code, 0, second)
+        self.assertIn("there is a bucket carts already", second)
+        self.assertEqual(re.findall(r'^\[".*', second, re.MULTILINE)[1:], carts[1:], second)
+        self.assertRegex(second, r"(?s)\n +1 +down .*sunny.*jasmine-tea")
+        self.assert_all_run(6, second)
+
+    def test_the_local_cluster_grows_as_typed_on_both_days(self):
+        session = "PATH=$PATH:$PWD/build\n" + typed_commands("docs/guides/local.md", "# A cluster")
+        code, first = self.shell(f"set -e\n{session}\n{LOCAL}status")
+        self.assertEqual(code, 0, first)
+        self.assertEqual(first.count("hello"), 2, first)
+        self.assert_all_run(4, first)
+
+        self.assertEqual(self.shell(LOCAL + "stop")[0], 0)
+        code, second = self.shell(f"{session} && {LOCAL}status")
         self.assertEqual(code, 0, second)
         self.assertEqual(second.count("hello"), 2, second)
         self.assertIn("is a member of this cluster already", second)
-        self.assert_all_four_run(second)
+        self.assert_all_run(4, second)
 
         self.assertEqual(self.shell(LOCAL + "delete")[0], 0)
         self.assertNotIn("coterie-local", os.listdir(self.directory))
