@@ -44,6 +44,9 @@ class Guides(unittest.TestCase):
         self.shell(start)
         for _ in range(2):
             self.assertEqual([self.shell(story)], blocks(page, "text"))
+        siblings, = blocks(page, "console")
+        for command, shown in re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", siblings, re.M):
+            self.assertCountEqual(self.shell(command).splitlines(), shown.splitlines(), command)
         self.shell(end)
 
     def test_the_examples_print_what_their_comments_say(self):
