@@ -9,7 +9,7 @@ ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS sources
 WORKDIR /coterie
 COPY tests/setup tests/setup
-RUN tests/setup demo && apt-get install -qqy --no-install-recommends dpkg-dev
+RUN tests/setup build && apt-get install -qqy --no-install-recommends dpkg-dev
 COPY . .
 # Debian's flags harden the programs. The build type chooses the optimization.
 RUN eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all DEB_CXXFLAGS_MAINT_STRIP='-g -O2' \

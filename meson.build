@@ -95,7 +95,7 @@ if get_option('b_sanitize') != 'none'
   sparing = unhurried
 elif get_option('optimization') in ['2', '3']
   unhurried = ['optimization=1']
-  sparing = ['optimization=g']
+  sparing = [get_option('quick') ? 'optimization=0' : 'optimization=g']
 endif
 # No request of a client passes through the control loop or the admin door, so a quick build spares them, too.
 background = get_option('quick') ? sparing : unhurried
@@ -122,10 +122,17 @@ subdir('client/tool')
 subdir('client/admin_tool')
 subdir('bench')
 
+node_parts = [node, admin, eviction, redis, rest, s3]
+node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
+  implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])
+# The linker keeps the first copy of each template. So the most optimized libraries come first, and main() comes last.
+node_link_order = [base_lib, wire_lib, env_lib, ring_lib, storage_lib, replica_lib, registers_lib, coordinator_lib,
+  transfer_lib, node_lib, accounts_lib, redis_formats_lib, redis_commands_lib, redis_lib, eviction_lib, http_lib,
+  s3_formats_lib, rest_formats_lib, rest_lib, s3_store_lib, s3_lib, node_main_lib]
+
 # The programs lie in the build directory itself, where people look for them.
-coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
-  implicit_include_directories: false, override_options: background,
-  dependencies: [node, admin, eviction, redis, rest, s3, cli11, jemalloc, commit], install: true)
+coterie_node = executable('coterie-node', link_whole: node_link_order, dependencies: [node_parts, jemalloc, commit],
+  install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool, commit], install: true)
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc',

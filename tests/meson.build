@@ -6,7 +6,7 @@ if get_option('b_sanitize').contains('undefined')
 endif
 unit_options = []
 if get_option('optimization') in ['1', '2', '3']
-  unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? 'g' : '0')
+  unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' and not get_option('quick') ? 'g' : '0')
 endif
 
 # A program with this dependency runs with the bug that COTERIE_PLANT names; see base/planted.h.

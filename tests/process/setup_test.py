@@ -51,8 +51,8 @@ class OtherSystems(unittest.TestCase):
 
     def test_without_apt_the_demo_builds_and_runs(self):
         copy = self.bin / "source"
-        (copy / "tests").mkdir(parents=True)
-        for name in ("demo", "tests/setup"):
+        (copy / "tests/runner").mkdir(parents=True)
+        for name in ("demo", "tests/setup", "tests/runner/demo_build.py"):
             shutil.copy(SOURCE / name, copy / name)
         (copy / "tests/demo.py").write_text("print('it runs')")
         for name in ("meson", "ninja"):
@@ -60,6 +60,10 @@ class OtherSystems(unittest.TestCase):
         self.hide_modules("jemalloc")
         code, out, errors = run([copy / "demo"], env={"PATH": str(self.bin)})
         self.assertEqual((code, out.splitlines()[-2:]), (0, ["ninja", "it runs"]), errors)
+        self.replace("ninja", "echo 'a.cc:1: error'; exit 1")
+        code, out, errors = run([copy / "demo"], env={"PATH": str(self.bin)})
+        self.assertEqual((code, out.splitlines()[-1]), (1, "a.cc:1: error"))
+        self.assertIn("the build failed", errors)
 
     def test_without_apt_all_that_is_missing_is_named(self):
         self.hide_modules("lmdb | libisal")

@@ -1,4 +1,4 @@
-"""One Meson build directory under build-check/: made, compiled, and asked for its tests."""
+"""One Meson build directory: made, compiled, and asked for its tests."""
 
 import dataclasses
 import json
@@ -8,7 +8,7 @@ import re
 import shutil
 import subprocess
 
-from . import seconds
+from . import demo_build, seconds
 from .programs import run_limited
 
 SYMBOLIZER = "/usr/lib/llvm-19/bin/llvm-symbolizer"
@@ -128,6 +128,20 @@ class Build:
         return sorted({os.path.relpath(os.path.realpath(file), top)
                        for target in self.introspect("targets") if is_wanted(target)
                        for file in target["filename"]})
+
+
+class DemoBuild(Build):
+    """The build of ./demo. The check adds its tests to it, and leaves its options as they are."""
+
+    def __init__(self) -> None:
+        super().__init__("first", "g++", [])
+        self.directory = demo_build.DIRECTORY
+
+    def configure(self, jobs):
+        return demo_build.prepare() or self.compile(["build.ninja"], jobs)
+
+    def compile(self, targets, jobs):
+        return self.run([*demo_build.ninja(), f"-j{jobs}", "-k0", *targets])
 
 
 def make_units_relative(directory: pathlib.Path) -> None:

@@ -38,8 +38,12 @@ class Lanes:
         self.begun += [self.pool.submit(self.run, test, scale)
                        for test in in_order(tests) if "alone" not in test.suites]
 
+    def beside(self, work):
+        """Begins other work, which also goes on beside the next stages."""
+        self.begun.append(self.pool.submit(work))
+
     def wait(self):
-        """Waits for all process tests."""
+        """Waits for all process tests, and for the work beside them."""
         for future in self.begun:
             future.result()
 

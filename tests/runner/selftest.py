@@ -11,7 +11,7 @@ import tempfile
 import types
 import unittest
 
-from . import clang_tidy, fuzzing, lint_mark, occasional, script_lint, seconds, stages
+from . import clang_tidy, demo_build, fuzzing, lint_mark, occasional, script_lint, seconds, stages
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
@@ -227,6 +227,18 @@ class Units(unittest.TestCase):
                 make_units_relative(build)
                 self.assertEqual(unit.read_text(),
                                  '#include "../../base/a.cc"\n#include "../made.cc"\n')
+
+
+class Forecast(unittest.TestCase):
+    def test_it_goes_by_the_costs_of_the_units_and_counts_down(self):
+        forecast = demo_build.Forecast({"tiny": 1, "a": 99, "b": 200, "c": 700}, jobs=1)
+        forecast.note_end("tiny", 20)
+        self.assertNotIn("left", forecast.text(20))
+        forecast.note_end("a", 60)
+        forecast.note_end("a step that compiles nothing", 90)
+        self.assertIn("about 9 minutes are left", forecast.text(60))
+        self.assertIn("about 7 minutes are left", forecast.text(180))
+        self.assertIn("about a minute is left", forecast.text(900))
 
 
 class LintMark(unittest.TestCase):

@@ -5,7 +5,7 @@ import textwrap
 import time
 
 from . import clang_tidy, fuzzing, lint, occasional, passed, python_lint, script_lint, seconds
-from .build import Build
+from .build import Build, DemoBuild
 from .counting import count, describe
 from .execute import Lanes
 from .programs import run_limited
@@ -38,12 +38,12 @@ def chosen_stages(options):
     if options.stage:
         return options.stage
     if options.quick:
-        return ["quick", "style"]
+        return ["style", "quick"]
     if options.long:
         return ["release", "tsan", "sanitizers", "house", "arm64"]
     if options.full:
         return ["release", "tsan", "sanitizers", "house"]
-    return ["first", "style"]
+    return ["style", "first"]
 
 
 class Run:
@@ -139,8 +139,8 @@ def quick(run):
 
 
 def first(run):
-    """g++, optimized: the main unit tests, short simulations, some process tests"""
-    build = release_build(run.options)
+    """the build of ./demo: the main unit tests, short simulations, some process tests"""
+    build = DemoBuild()
     run.test(build, run.choose(build, lambda test: test.name in FIRST_TESTS, FIRST_TESTS), "small")
 
 
@@ -219,16 +219,20 @@ def tsan(run):
 
 def style(run):
     """house rules, clang-format, flake8, mypy"""
-    lint.house_rules(run.tally)
-    lint.clang_format(run.tally)
+    run.lanes.beside(lambda: check_style(run.tally))  # it uses only one core
+
+
+def check_style(tally):
+    lint.house_rules(tally)
+    lint.clang_format(tally)
     names = [name for name in lint.files("") if python_lint.is_python(name)]
-    python_lint.flake8(names, run.tally)
-    python_lint.mypy(names, run.tally)
+    python_lint.flake8(names, tally)
+    python_lint.mypy(names, tally)
 
 
 def house(run):
     """style, shellcheck, eslint, headers alone, clang-tidy"""
-    style(run)
+    check_style(run.tally)
     script_lint.check(lint.files(""), run.tally)
     # Only the compile commands of this build are used. Nothing is built with them.
     build = Build("house", "clang++-19", ["-Dbuildtype=debugoptimized", "-Dfuzz=true"],
