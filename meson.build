@@ -125,7 +125,8 @@ subdir('bench')
 node_parts = [node, admin, eviction, redis, rest, s3]
 node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
   implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])
-# The linker keeps the first copy of each template. So the most optimized libraries come first, and main() comes last.
+# The linker keeps the first copy of each template. A copy from a library that is not optimized would slow down
+# requests. So the libraries that requests pass come first.
 node_link_order = [base_lib, wire_lib, env_lib, ring_lib, storage_lib, replica_lib, registers_lib, coordinator_lib,
   transfer_lib, node_lib, accounts_lib, redis_formats_lib, redis_commands_lib, redis_lib, eviction_lib, http_lib,
   s3_formats_lib, rest_formats_lib, rest_lib, s3_store_lib, s3_lib, node_main_lib]

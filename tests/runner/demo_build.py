@@ -2,6 +2,8 @@
 
 Run as a program, it builds the demo's programs, and shows how long that will still take."""
 
+from __future__ import annotations
+
 import json
 import os
 import pathlib
@@ -13,6 +15,7 @@ import threading
 import time
 
 DIRECTORY = "build"
+STEPS = pathlib.Path(DIRECTORY, "build.ninja")
 PROGRAMS = ["coterie-node", "coterie", "cluster-admin"]
 # It needs a third less time than g++ for this build.
 COMPILER = "clang++-19"
@@ -27,20 +30,16 @@ LINE_PAUSE_S = 30  # if the output is no terminal
 def prepare() -> str | None:
     """Configures the build, unless the user or an earlier run has. Returns None, or Meson's output
     if it failed."""
-    steps = pathlib.Path(DIRECTORY, "build.ninja")
+    if STEPS.exists():
+        return None
+    shutil.rmtree(STEPS.with_name("meson-private"), ignore_errors=True)  # of a broken attempt
     env = dict(os.environ)
-    if steps.exists():
-        if " -Werror " not in steps.read_text():
-            return None
-        command = ["configure", DIRECTORY, "-Dwerror=false"]  # a warning must not stop the demo
-    else:
-        shutil.rmtree(steps.with_name("meson-private"), ignore_errors=True)  # of a broken attempt
-        command = ["setup", DIRECTORY, "-Doptimization=2", "-Ddebug=false", "-Dquick=true"]
-        if not env.get("CXX") and shutil.which(COMPILER):
-            env["CXX"] = COMPILER
-        elif not env.get("CXX") and not env.get("CXXFLAGS"):
-            # g++ is faster if it collects its garbage less often.
-            command.append("-Dcpp_args=--param=ggc-min-heapsize=786432")
+    command = ["setup", DIRECTORY, "-Doptimization=2", "-Ddebug=false", "-Dquick=true"]
+    if not env.get("CXX") and shutil.which(COMPILER):
+        env["CXX"] = COMPILER
+    elif not env.get("CXX") and not env.get("CXXFLAGS"):
+        # g++ is faster if it collects its garbage less often.
+        command.append("-Dcpp_args=--param=ggc-min-heapsize=786432")
     done = subprocess.run(["meson", *command], env=env, text=True, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT)
     return done.stdout if done.returncode else None
@@ -84,9 +83,9 @@ class Forecast:
         if self.open.pop(unit, None) is None:
             return
         ended = self.total - sum(self.open.values())
-        # The other jobs are taken to be half done. The first units are too small to tell the speed.
+        # The next open units are being compiled now. Assume that they are half done.
         begun = sum(list(self.open.values())[:self.jobs - 1]) / 2
-        if ended > self.total / 25:
+        if ended > self.total / 25:  # the first few units say too little about the speed
             self.end_s = now_s * self.total / (ended + begun)
 
     def text(self, now_s: float) -> str:
@@ -131,7 +130,10 @@ def build_programs() -> bool:
 
 def main() -> str | None:
     if (problem := prepare()) is not None:
-        return f"{problem}\ndemo: the build cannot be prepared; the lines above say why"
+        return (f"{problem}\ndemo: the build cannot be prepared; the lines above say why. "
+                "To choose the compiler, run for example: CXX=g++ ./demo")
+    if STEPS.exists() and " -Werror " in STEPS.read_text():  # a warning must not stop the demo
+        subprocess.run(["meson", "configure", DIRECTORY, "-Dwerror=false"], capture_output=True)
     return None if build_programs() else "demo: the build failed"
 
 
