@@ -174,7 +174,7 @@ class BesideDeadNode(WithBucket):
         before = self.contents(0)
         self.assertEqual(len(before), 5)
         self.cluster.peers[2].kill()
-        # Each live node is wrong in turn, so the one that applies the rules is among them.
+        # Either live node may be the one that applies the rules. So give each a wrong clock once.
         for wrong in (0, 1):
             self.restart(wrong, days_ahead=3)
             self.assertEqual(self.apply_rules(wrong), before)
