@@ -9,7 +9,7 @@ namespace coterie::gossip {
 
 namespace {
 
-constexpr std::size_t errands_most = 256;
+constexpr std::size_t indirect_probes_most = 256;
 // the maximum number of suspected nodes to ping per gossip interval
 constexpr std::size_t suspects_asked_most = 32;
 // the maximum number of newly discovered members to ping at a time
@@ -27,7 +27,7 @@ FailureDetector::FailureDetector(Instant now, Core& core, Claims& claims, Sender
 
 void FailureDetector::start_over(Instant now) {
   probe_.reset();
-  errands_.clear();
+  indirect_probes_.clear();
   // A random delay keeps members that start or wake up together from probing at the same moments.
   const auto interval = static_cast<std::uint64_t>(core_.settings.probe_interval.count());
   next_probe_ = now + Duration(core_.random.below(std::max<std::uint64_t>(interval, 1)));
@@ -36,8 +36,8 @@ void FailureDetector::start_over(Instant now) {
 Instant FailureDetector::next_due() const {
   Instant due = next_probe_;
   if (probe_ && !probe_->acked && !probe_->indirect) due = std::min(due, probe_->indirect_at);
-  for (const auto& [sequence, errand] : errands_) {
-    due = std::min(due, errand.nacked ? errand.end : errand.nack_at);
+  for (const auto& [sequence, indirect] : indirect_probes_) {
+    due = std::min(due, indirect.nacked ? indirect.end : indirect.nack_at);
   }
   return due;
 }
@@ -120,11 +120,11 @@ void FailureDetector::on_ack(Instant now, const NodeId& from, const Ack& ack, Ou
           {.to = member->address, .request = sender_.table(now, EnvelopeKind::exchange_request)});
     }
   }
-  const auto errand = errands_.find(ack.sequence);
-  if (errand == errands_.end() || errand->second.target != ack.subject) return;
-  sender_.send(errand->second.asker_address, errand->second.asker,
-               {Ack{.sequence = errand->second.asker_sequence, .subject = ack.subject}}, out);
-  errands_.erase(errand);
+  const auto indirect = indirect_probes_.find(ack.sequence);
+  if (indirect == indirect_probes_.end() || indirect->second.target != ack.subject) return;
+  sender_.send(indirect->second.asker_address, indirect->second.asker,
+               {Ack{.sequence = indirect->second.asker_sequence, .subject = ack.subject}}, out);
+  indirect_probes_.erase(indirect);
 }
 
 void FailureDetector::on_nack(const Nack& nack) {
@@ -143,30 +143,30 @@ bool FailureDetector::may_resolve(const PingRequest& request) const {
 
 void FailureDetector::on_ping_request(Instant now, const Address& from, const NodeId& asker,
                                       const PingRequest& request, Outbox& out) {
-  if (errands_.size() >= errands_most || !may_resolve(request)) return;
+  if (indirect_probes_.size() >= indirect_probes_most || !may_resolve(request)) return;
   const Duration timeout = core_.settings.probe_timeout;
   const std::uint32_t sequence = next_sequence_++;
-  errands_[sequence] = {.asker_address = from,
-                        .asker = asker,
-                        .asker_sequence = request.sequence,
-                        .target = request.target,
-                        // The node that asked for this probe must get the nack ("no answer yet")
-                        // before its own probe times out.
-                        .nack_at = now + timeout * 4 / 5,
-                        .end = now + 2 * timeout};
+  indirect_probes_[sequence] = {.asker_address = from,
+                                .asker = asker,
+                                .asker_sequence = request.sequence,
+                                .target = request.target,
+                                // The node that asked for this probe must get the nack ("no answer
+                                // yet") before its own probe times out.
+                                .nack_at = now + timeout * 4 / 5,
+                                .end = now + 2 * timeout};
   sender_.send(request.address, request.target,
                {Ping{.sequence = sequence, .target = request.target}}, out);
 }
 
 void FailureDetector::send_nacks(Instant now, Outbox& out) {
-  for (auto at = errands_.begin(); at != errands_.end();) {
-    Errand& errand = at->second;
-    if (!errand.nacked && errand.nack_at <= now) {
-      errand.nacked = true;
-      sender_.send(errand.asker_address, errand.asker,
-                   {Nack{.sequence = errand.asker_sequence, .subject = errand.target}}, out);
+  for (auto at = indirect_probes_.begin(); at != indirect_probes_.end();) {
+    IndirectProbe& indirect = at->second;
+    if (!indirect.nacked && indirect.nack_at <= now) {
+      indirect.nacked = true;
+      sender_.send(indirect.asker_address, indirect.asker,
+                   {Nack{.sequence = indirect.asker_sequence, .subject = indirect.target}}, out);
     }
-    at = errand.end <= now ? errands_.erase(at) : std::next(at);
+    at = indirect.end <= now ? indirect_probes_.erase(at) : std::next(at);
   }
 }
 

@@ -56,7 +56,7 @@ class FailureDetector {
     std::uint32_t nacks = 0;
   };
   /// An indirect probe that this node runs on behalf of another member.
-  struct Errand {
+  struct IndirectProbe {
     Address asker_address;
     NodeId asker;
     std::uint32_t asker_sequence = 0;
@@ -81,7 +81,7 @@ class FailureDetector {
   std::optional<Probe> probe_;
   /// The probes that this node is running on behalf of other members, keyed by the sequence number
   /// of this node's ping.
-  std::map<std::uint32_t, Errand> errands_;
+  std::map<std::uint32_t, IndirectProbe> indirect_probes_;
   NodeId last_helper_;  // see Settings::keeps_helper
   NodeId dead_asked_;
   std::uint32_t dead_sequence_ = 0;

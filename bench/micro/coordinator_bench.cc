@@ -96,8 +96,7 @@ class BenchOutbox final : public Outbox {
   void reply(ClientHandle, const wire::ScanReply&) override {}
   void reply(ClientHandle, const wire::ApplyReply&) override {}
   void fail(ClientHandle, const Error&) override {}
-  void send_errand(std::uint64_t /*id*/, BucketId /*bucket*/,
-                   registers::Errand /*errand*/) override {}
+  void send_rpc(std::uint64_t /*id*/, BucketId /*bucket*/, registers::Rpc /*rpc*/) override {}
   void leave_hint(PartitionId, BytesView, NodeId, Instant) override {}
   void seek_epoch(NodeId, EpochNumber) override {}
   Placement placement(PartitionId, bool, bool) override { return {}; }

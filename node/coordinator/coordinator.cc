@@ -73,8 +73,8 @@ void Coordinator::apply(const Request& request, BytesView key, const wire::Apply
   applies_.start(start_of(request, key, apply), now);
 }
 
-Result<registers::Call> Coordinator::guest_call(const Request& request, BytesView key,
-                                                const wire::Apply& apply, const Now& now) {
+Result<registers::Call> Coordinator::follower_call(const Request& request, BytesView key,
+                                                   const wire::Apply& apply, const Now& now) {
   ++parts_.counters.applies;
   const Applies::Start start = start_of(request, key, apply);
   const auto function = function_of(start, parts_.options);

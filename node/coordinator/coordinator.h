@@ -65,9 +65,9 @@ class Coordinator {
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
   /// stored key with an empty sort key.
   void apply(const Request& request, BytesView key, const wire::Apply& apply, const Now& now);
-  /// Returns the call that apply() would run, for a read that a guest serves without a coordinator.
-  [[nodiscard]] Result<registers::Call> guest_call(const Request& request, BytesView key,
-                                                   const wire::Apply& apply, const Now& now);
+  /// Returns the call that apply() would run, for a follower read, which needs no coordinator.
+  [[nodiscard]] Result<registers::Call> follower_call(const Request& request, BytesView key,
+                                                      const wire::Apply& apply, const Now& now);
   /// Asks `stored` for the records that apply() will read. See registers::rehearse().
   void rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                 const registers::StoredRecord& stored, const Now& now) const;
@@ -76,10 +76,10 @@ class Coordinator {
     applies_.repair(partition, key, now);
   }
 
-  /// Handles the answer to Outbox::send_errand().
-  void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
-                 const Now& now) {
-    applies_.on_errand(id, errand, answer, now);
+  /// Handles the answer to Outbox::send_rpc().
+  void on_rpc(std::uint64_t id, const registers::Rpc& rpc, const Result<BytesView>& answer,
+              const Now& now) {
+    applies_.on_rpc(id, rpc, answer, now);
   }
 
   /// Wakes the requests that wait for a change of this register. Call this when this node's copy of

@@ -40,10 +40,10 @@ BucketId bucket_asked(const auto& request) {
   return request.key.bucket;
 }
 
-bool is_errand(const wire::Apply& apply) {
+bool is_rpc(const wire::Apply& apply) {
   return apply.function.starts_with("transaction.");
 }
-bool is_errand(const auto& /*request*/) {
+bool is_rpc(const auto& /*request*/) {
   return false;
 }
 
@@ -122,7 +122,7 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
     }
-    if (is_errand(*request) && parts_.connections.peer(connection) == nullptr) {
+    if (is_rpc(*request) && parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
     }

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "node/registers/functions.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 namespace coterie::registers {
 
@@ -54,21 +54,21 @@ struct Answer {
 struct Queued {
   enum class State : std::uint8_t {
     own,      ///< runs on its register alone, as far as is known
-    wanting,  ///< needs other registers, and waits for a loan
-    member,   ///< belongs to the current loan
+    wanting,  ///< needs other registers, and waits for a TransactionAttempt
+    member,   ///< belongs to the current TransactionAttempt
   };
   Call call;
   State state = State::own;
   bool is_in_round = false;
   std::optional<Answer> answer = {};  ///< the result of the last run
   Needs needs = {};                   ///< the other registers that the first run has missed
-  unsigned failed_looks = 0;          ///< how many loans without locks were in vain
-  /// When the call last held up a loan. It then lets the others go first for a while.
+  unsigned failed_looks = 0;          ///< how many attempts without locks were in vain
+  /// When the call last held up an attempt. It then lets the others go first for a while.
   std::optional<std::uint64_t> stalled_ms = {};
-  bool has_lost_loan = false;
-  bool has_lost_locks = false;  ///< somebody else has ended its last loan, which took locks
-  bool is_alone = false;        ///< true if the call must not share a loan
-  /// If set, the call ends with this error, unless an earlier attempt was executed.
+  bool has_lost_attempt = false;
+  bool has_lost_locks = false;  ///< somebody else has ended its last attempt, which took locks
+  bool is_alone = false;        ///< true if the call must not share an attempt
+  /// If set, the call ends with this error, unless an earlier attempt of the call was executed.
   std::optional<Error> refusal = {};
   /// Bucket::flushes in the first round that has seen the call at this coordinator.
   std::optional<std::uint64_t> came_under = {};

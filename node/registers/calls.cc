@@ -34,7 +34,7 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
   const Call& call = each.call;
   draft.set_revision_base(call.revision_base);
   draft.set_large_changes(call.has_large_changes);
-  draft.set_contested(each.has_lost_loan);
+  draft.set_contested(each.has_lost_attempt);
   const Error* known = each.refusal ? &*each.refusal : known_excess(draft, each.answer);
   draft.set_uses(call.uses);
   auto result =
@@ -48,7 +48,7 @@ std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, con
     draft.undo();
     others.undo();
   }
-  // The errands of large changes alter a register without writing a record.
+  // The RPCs of large changes alter a register without writing a record.
   const bool has_written =
       draft.has_written() || others.has_written() || role_of(call) == Role::passing;
   bool is_kept = !call.only_reads && (has_written || call.is_retry);
@@ -173,7 +173,7 @@ std::vector<RequestNumber> Calls::losers() const {
 }
 
 bool Calls::is_finished() const {
-  return calls_.empty() && borrower_.is_finished() && unsent_.empty() && errands_in_flight_ == 0;
+  return calls_.empty() && borrower_.is_finished() && unsent_.empty() && rpcs_in_flight_ == 0;
 }
 
 std::uint64_t Calls::default_time_to_live_ms() const {
@@ -209,7 +209,7 @@ Calls::Next Calls::run(Draft& draft) {
 }
 
 void Calls::run_own(Run& run, Queued& each, bool may_run) {
-  static const Sights none;
+  static const ReadSet none;
   if (run.draft.is_stuck()) return;
   OtherDrafts others(run.draft, borrower_.home(), none);
   run.execute(each, others, may_run);
@@ -222,11 +222,12 @@ void Calls::run_passing(Run& run) {
   }
 }
 
-/// Runs the calls of a loan that is ready. Returns false if they have spoiled the draft.
+/// Runs the calls of a transaction attempt that is ready. Returns false if they have spoiled the
+/// draft.
 bool Calls::run_members(Run& run) {
-  const Sights* sights = borrower_.lend(run.draft);
-  if (sights == nullptr || run.draft.is_stuck()) return true;
-  OtherDrafts others(run.draft, borrower_.home(), *sights);
+  const ReadSet* read_set = borrower_.lend(run.draft);
+  if (read_set == nullptr || run.draft.is_stuck()) return true;
+  OtherDrafts others(run.draft, borrower_.home(), *read_set);
   bool has_run = false;
   for (Queued& each : calls_) {
     if (each.state != State::member) continue;
@@ -307,7 +308,7 @@ void Calls::on_proposed() {
 std::vector<Answer> Calls::end_round() {
   is_in_round_ = false;
   doubts_lock_ = false;
-  const bool has_ended_loan = borrower_.end_round(calls_);
+  const bool has_ended_attempt = borrower_.end_round(calls_);
   bool has_repaired = false;
   std::vector<Answer> answers;
   std::erase_if(calls_, [&](Queued& each) {
@@ -316,8 +317,8 @@ std::vector<Answer> Calls::end_round() {
     answers.push_back(*std::move(each.answer));
     return true;
   });
-  is_due_ = is_due_ || is_cut_ || has_ended_loan;
-  if (borrower_.form_loan(calls_)) is_due_ = true;
+  is_due_ = is_due_ || is_cut_ || has_ended_attempt;
+  if (borrower_.form_attempt(calls_)) is_due_ = true;
   const auto& lock = borrower_.seen().lock;
   if (lock && (has_repaired || !calls_.empty())) meet_lock(*lock);
   return answers;
@@ -334,23 +335,23 @@ void Calls::meet_lock(const RegisterLock& lock) {
   settler_.meet(borrower_.home(), lock, is_urgent, borrower_.seen_ms(), unsent_);
 }
 
-Errands Calls::take_errands() {
+Rpcs Calls::take_rpcs() {
   borrower_.send(unsent_);
-  errands_in_flight_ += unsent_.size();
+  rpcs_in_flight_ += unsent_.size();
   return std::exchange(unsent_, {});
 }
 
-void Calls::on_errand(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms) {
-  --errands_in_flight_;
-  if (errand.kind != Errand::Kind::settle) {
-    if (borrower_.on_answer(errand, answer, now_ms)) is_due_ = true;
+void Calls::on_rpc(const Rpc& rpc, const Result<BytesView>& answer, std::uint64_t now_ms) {
+  --rpcs_in_flight_;
+  if (rpc.kind != Rpc::Kind::settle) {
+    if (borrower_.on_answer(rpc, answer, now_ms)) is_due_ = true;
   } else if (answer && !answer->empty()) {
-    settler_.on_settled(errand.holder);
-    add({.function = &function_of(Errand::Kind::unlock),
+    settler_.on_settled(rpc.holder);
+    add({.function = &function_of(Rpc::Kind::unlock),
          .arguments = Bytes(*answer),
          .only_reads = true});
   } else {
-    settler_.on_put_off(errand.holder, now_ms);
+    settler_.on_put_off(rpc.holder, now_ms);
   }
 }
 

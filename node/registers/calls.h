@@ -21,7 +21,8 @@ namespace coterie::registers {
 class Calls {
  public:
   Calls() = default;
-  /// `first_holder` must be random, because the names of this register's loans count up from it.
+  /// `first_holder` must be random, because the names of this register's transaction attempts count
+  /// up from it.
   Calls(Bytes partition_key, std::uint64_t first_holder)
       : borrower_(std::move(partition_key), first_holder) {}
 
@@ -58,9 +59,9 @@ class Calls {
   /// Removes the calls that the last run() executed, and returns their answers.
   [[nodiscard]] std::vector<Answer> end_round();
 
-  /// Returns the calls to make on other registers. Each must get one on_errand(), in a later event.
-  [[nodiscard]] Errands take_errands();
-  void on_errand(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms);
+  /// Returns the calls to make on other registers. Each must get one on_rpc(), in a later event.
+  [[nodiscard]] Rpcs take_rpcs();
+  void on_rpc(const Rpc& rpc, const Result<BytesView>& answer, std::uint64_t now_ms);
   [[nodiscard]] std::size_t borrowed_bytes() const { return borrower_.borrowed_bytes(); }
   /// Makes another round due. Call this now and then while calls wait between rounds.
   void look_again();
@@ -80,8 +81,8 @@ class Calls {
   std::vector<Queued> calls_;
   Borrower borrower_;
   Settler settler_;
-  Errands unsent_;
-  std::size_t errands_in_flight_ = 0;
+  Rpcs unsent_;
+  std::size_t rpcs_in_flight_ = 0;
   bool is_due_ = false;  // true if something has happened since the last round began
   bool is_in_round_ = false;
   bool is_cut_ = false;       // true if the last run has left calls for the next round

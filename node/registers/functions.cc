@@ -12,7 +12,7 @@
 #include "base/wire/batch.h"
 #include "node/registers/backup.h"
 #include "node/registers/flush.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 namespace coterie::registers {
 namespace {
@@ -243,7 +243,7 @@ const Function* find_function(std::string_view name, std::span<const Function> m
       Function{.name = "restore", .run = run_restore, .only_reads = never},
       Function{.name = goodbye_function, .run = run_goodbye, .only_reads = never},
   };
-  for (const auto table : {std::span<const Function>(functions), more, errand_functions()}) {
+  for (const auto table : {std::span<const Function>(functions), more, rpc_functions()}) {
     for (const auto& function : table) {
       if (function.name == name) return &function;
     }

@@ -21,7 +21,7 @@ struct Function {
   Result<Bytes> (*run)(Draft& draft, BytesView arguments);
   /// Returns true if a call with these arguments changes nothing, so that a read is enough.
   bool (*only_reads)(BytesView arguments);
-  /// The part that the function plays in transactions (transactions/errands.h).
+  /// The part that the function plays in transactions (transactions/rpcs.h).
   enum class Role : std::uint8_t {
     plain,    ///< waits while the register is locked
     passing,  ///< runs although the register is locked, and before the other calls of its round

@@ -89,7 +89,7 @@ class Proposer {
   /// may still be executed.
   bool drop(RequestNumber request) { return calls_.drop(request); }
 
-  /// Returns the calls, so that the caller can run their errands.
+  /// Returns the calls, so that the caller can run their RPCs.
   [[nodiscard]] Calls& calls() { return calls_; }
 
   /// Begins an attempt to serve all pending client calls. Requires is_idle().

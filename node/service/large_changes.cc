@@ -71,16 +71,16 @@ void LargeChanges::begin_next() {
 }
 
 void LargeChanges::follow() {
-  for (registers::Errand& errand : change_->take_errands()) {
-    if (errand.kind == registers::Errand::Kind::unlock) {
-      chores_.push_back(call_of(errand));
+  for (registers::Rpc& rpc : change_->take_rpcs()) {
+    if (rpc.kind == registers::Rpc::Kind::unlock) {
+      chores_.push_back(call_of(rpc));
       continue;
     }
-    const registers::Errand sent{errand.kind, errand.partition_key, errand.holder};
+    const registers::Rpc sent{rpc.kind, rpc.partition_key, rpc.holder};
     parts_.requests.apply(
-        call_of(errand), lifeline_.guard([this, sent](const Result<wire::ApplyReply>& reply) {
+        call_of(rpc), lifeline_.guard([this, sent](const Result<wire::ApplyReply>& reply) {
           notice_pause();
-          change_->on_errand(
+          change_->on_rpc(
               sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()));
           follow();
         }));
@@ -98,12 +98,12 @@ void LargeChanges::follow() {
                   });
 }
 
-LocalClient::Call LargeChanges::call_of(registers::Errand& errand) const {
-  const registers::Function& function = registers::function_of(errand.kind);
+LocalClient::Call LargeChanges::call_of(registers::Rpc& rpc) const {
+  const registers::Function& function = registers::function_of(rpc.kind);
   return {.bucket = waiting_.front().call.bucket,
-          .partition_key = errand.partition_key,
+          .partition_key = rpc.partition_key,
           .function = function.name,
-          .arguments = std::move(errand.arguments),
+          .arguments = std::move(rpc.arguments),
           .only_reads = function.only_reads({})};
 }
 
@@ -123,7 +123,7 @@ void LargeChanges::renew() {
   notice_pause();
   renewal_.set(awake_at_ + limits::large_change_renewal);
   if (!chores_.empty()) return;
-  for (registers::Errand& errand : change_->renewals()) chores_.push_back(call_of(errand));
+  for (registers::Rpc& rpc : change_->renewals()) chores_.push_back(call_of(rpc));
   send_chores();
 }
 

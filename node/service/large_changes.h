@@ -41,7 +41,7 @@ class LargeChanges final : public LocalClient::Fallback {
 
   void begin_next();
   void follow();
-  [[nodiscard]] LocalClient::Call call_of(registers::Errand& errand) const;
+  [[nodiscard]] LocalClient::Call call_of(registers::Rpc& rpc) const;
   void send_chores();
   void notice_pause();
   void renew();

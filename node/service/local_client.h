@@ -37,7 +37,7 @@ class LocalClient {
     std::uint64_t until_revision = 0;
     /// If the call may be a transaction: how many partition keys it names. It then gets more time.
     std::size_t transaction_keys = 0;
-    /// True if the call reads only the registers that it names, so that a guest can serve it.
+    /// True if the call reads only the registers that it names, so that a follower can serve it.
     bool is_plain_read = false;
     /// If not 0, only this many bytes of the arguments are sent again after a timeout. The id
     /// stays, so either the long or the short call takes effect, and the answer is that call's.

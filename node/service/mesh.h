@@ -10,7 +10,7 @@
 #include "node/coordinator/admission.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/service/client_protocol.h"
-#include "node/service/guest.h"
+#include "node/service/follower_read.h"
 
 namespace coterie {
 
@@ -29,7 +29,7 @@ struct PassedRequest {
   service::OwnedRequest request;
   /// True for a change that the first shard has already forwarded to an owner that did not answer.
   bool may_have_run = false;
-  service::Guest guest = service::Guest::none;
+  service::Followers followers = service::Followers::none;
 };
 
 /// Passes messages between the threads of one node.

@@ -87,7 +87,7 @@ RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::u
       put_names_(id),
       id_(id),
       shared_numbers_(std::move(numbers)),
-      guest_pauses_(limits::register_guest_groups, Instant::min()),
+      follower_pauses_(limits::register_guest_groups, Instant::min()),
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
 
 RetryingClient::~RetryingClient() {
@@ -185,10 +185,10 @@ void RetryingClient::try_once(std::uint64_t id) {
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
   const Call& call = pending.call;
-  pending.guest = call.transaction_keys > 1 ? Guest::any_node : Guest::owner;
+  pending.followers = call.transaction_keys > 1 ? Followers::any_node : Followers::owner;
   if (!call.is_plain_read || call.until_revision != 0 || pending.tries > 1 ||
-      guest_pause_of(call) > parts_.turns.began()) {
-    pending.guest = Guest::none;
+      follower_pause_of(call) > parts_.turns.began()) {
+    pending.followers = Followers::none;
   }
   serve(id, pending);
   parts_.service.settle();
@@ -201,8 +201,8 @@ void RetryingClient::try_after_pause(std::uint64_t id) {
   on_error(id, {.code = ErrorCode::expired, .message = "this node has paused for too long"});
 }
 
-Instant& RetryingClient::guest_pause_of(const Call& call) {
-  return guest_pauses_[hash64(call.partition_key) % guest_pauses_.size()];
+Instant& RetryingClient::follower_pause_of(const Call& call) {
+  return follower_pauses_[hash64(call.partition_key) % follower_pauses_.size()];
 }
 
 void RetryingClient::serve(std::uint64_t id, Pending& pending) {
@@ -225,7 +225,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .bytes =
           wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
-      .guest = pending.guest,
+      .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
@@ -283,8 +283,8 @@ void RetryingClient::deliver() {
 
 void RetryingClient::on_error(std::uint64_t id, Error error) {
   Pending& pending = *pending_.find(id);
-  if (pending.guest != Guest::none && error.code == ErrorCode::not_owner) {
-    guest_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
+  if (pending.followers != Followers::none && error.code == ErrorCode::not_owner) {
+    follower_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
   }
   const Instant now = parts_.clock.now();

@@ -72,8 +72,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
-    bool runs_once = false;     // a change that no second attempt can replace
-    Guest guest = Guest::none;  // as in Service::Call, for the current attempt
+    bool runs_once = false;                 // a change that no second attempt can replace
+    Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
     coordinator::Admission::Connection load;
@@ -93,7 +93,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void try_after_pause(std::uint64_t id);
   void serve(std::uint64_t id, Pending& pending);
   void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
-  [[nodiscard]] Instant& guest_pause_of(const Call& call);
+  [[nodiscard]] Instant& follower_pause_of(const Call& call);
   void deliver();
   void on_error(std::uint64_t id, Error error);
   void finish(std::uint64_t id, Result<AnyReply> reply);
@@ -106,8 +106,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
   // For each group of keys, the time until which its reads go to the first owner. Reads of a key
-  // that changes all the time would otherwise be tried twice.
-  std::vector<Instant> guest_pauses_;
+  // that changes all the time would otherwise be tried twice. In the names of the limits,
+  // which are public, "guest" means follower.
+  std::vector<Instant> follower_pauses_;
   coordinator::Slab<Pending> pending_;
   // Answers are queued here and delivered by a later event, because their callbacks may send new
   // requests, and the coordinator must not be re-entered while it is answering.

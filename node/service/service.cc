@@ -11,7 +11,7 @@
 #include "base/wire/write_window.h"
 #include "node/common/memory_brake.h"
 #include "node/coordinator/reads/scan_range.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
 #include "node/service/put_checks.h"
 #include "ring/bucket_kinds.h"
@@ -267,7 +267,7 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
   const bool is_heard = is_evicting(*place->bucket) && apply.function != evict_function;
-  // An errand must not wait, because its transaction holds locks.
+  // An RPC must not wait, because its transaction holds locks.
   const bool is_paced =
       is_heard && !apply.id.is_zero() && !apply.function.starts_with("transaction.");
   if (is_paced && waits_for_eviction(in, apply, *client)) return;
@@ -282,14 +282,15 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .uses = is_heard ? evictions_ : nullptr};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
-  if (in.call.guest == Guest::none) return parts_.coordinator.apply(request, *key, apply, now());
-  auto call = parts_.coordinator.guest_call(request, *key, apply, now());
+  if (in.call.followers == Followers::none)
+    return parts_.coordinator.apply(request, *key, apply, now());
+  auto call = parts_.coordinator.follower_call(request, *key, apply, now());
   if (!call) return fail(*client, call.error());
   call->request = client->value;
-  parts_.read_as_guest({.call = *std::move(call),
-                        .key = *std::move(key),
-                        .deadline = request.deadline,
-                        .has_others = in.call.guest == Guest::any_node});
+  parts_.read_as_follower({.call = *std::move(call),
+                           .key = *std::move(key),
+                           .deadline = request.deadline,
+                           .has_others = in.call.followers == Followers::any_node});
 }
 
 /// Parks a call that needs pages of its register which are not in memory. Returns false if it needs
@@ -385,7 +386,7 @@ Result<wire::Apply> Service::without_rivalry(wire::Apply apply, const NodeId* se
     apply.forwarded = !first || !parts_.links.is_long(*first);
     return apply;
   }
-  if (apply.function != registers::function_of(registers::Errand::Kind::lock).name) return apply;
+  if (apply.function != registers::function_of(registers::Rpc::Kind::lock).name) return apply;
   // Such a lock belongs to a transaction that has moved. It would block its key until it is
   // settled.
   const auto lock = registers::read_lock(apply.arguments);
@@ -487,10 +488,10 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   // has become an owner since. Only the node that got the first attempt can detect the duplicate.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
-  const bool is_owner = std::is_same_v<Request, wire::Apply> && in.call.guest == Guest::none
+  const bool is_owner = std::is_same_v<Request, wire::Apply> && in.call.followers == Followers::none
                             ? parts_.placements.coordinates(partition, request.forwarded)
                             : parts_.placements.owns(partition, request.forwarded);
-  const bool is_served_here = is_owner || in.call.guest == Guest::any_node ||
+  const bool is_served_here = is_owner || in.call.followers == Followers::any_node ||
                               (place.asked.is_sloppy && parts_.placements.stands_in(partition));
   if (!is_elsewhere && is_served_here) {
     const ShardIndex shard{static_cast<std::uint16_t>(partition.value % options_.shards)};
@@ -553,7 +554,7 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
                                                   .bytes = in.call.bytes,
                                                   .request = OwnedRequest(request),
                                                   .may_have_run = in.may_have_run,
-                                                  .guest = in.call.guest});
+                                                  .followers = in.call.followers});
   if (!passed) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
@@ -620,13 +621,13 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.moves = 0;
   client.paced = {};
   client.may_have_run = in.may_have_run;
-  client.guest = in.call.guest;
+  client.followers = in.call.followers;
   client.is_repeatable = in.call.is_repeatable;
   client.timing.begin(request, route, now);
-  // Any owner serves a guest's read, and a request to an eventual bucket. But a node that is no
+  // Any owner serves a follower read, and a request to an eventual bucket. But a node that is no
   // owner forwards them to the first one, unless the read names further registers.
-  client.timing.is_led =
-      request.forwarded || (std::is_same_v<Request, wire::Apply> && in.call.guest == Guest::none);
+  client.timing.is_led = request.forwarded || (std::is_same_v<Request, wire::Apply> &&
+                                               in.call.followers == Followers::none);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
   return ClientHandle{*id};
@@ -700,7 +701,7 @@ void Service::on_passed(const PassedRequest& passed) {
                     .deadline_ms = passed.deadline_ms,
                     .bytes = passed.bytes,
                     .arrived = passed.arrived,
-                    .guest = passed.guest},
+                    .followers = passed.followers},
            .from = {.shard = passed.from, .client = passed.client, .connection = {}},
            .may_have_run = passed.may_have_run},
           passed.request);
@@ -715,7 +716,7 @@ void Service::on_passed_answer(ClientHandle client, Answer answer) {
 void Service::fail(ClientHandle client, const Error& error) {
   const Client* found = clients_.find(client.value);
   const bool is_dismissed =
-      found != nullptr && found->guest != Guest::none && error.code == ErrorCode::not_owner;
+      found != nullptr && found->followers != Followers::none && error.code == ErrorCode::not_owner;
   if (!is_dismissed) ++counters_.failed;
   if (found == nullptr) return;
   const Error told = found->may_have_run ? in_doubt(error) : error;

@@ -52,7 +52,7 @@ class Service {
     /// another shard.
     std::function<void()> settle;
     /// Serves a read without a coordinator. It must end with answer() or fail().
-    std::function<void(GuestRead)> read_as_guest;
+    std::function<void(FollowerRead)> read_as_follower;
     /// Refuses a put that would make a full bucket grow. May be empty.
     std::function<Result<void>(BytesView key, const wire::Put& put)> check_room = {};
   };
@@ -88,8 +88,8 @@ class Service {
     std::uint32_t deadline_ms = 0;
     std::size_t bytes = 0;  // the size of the request, for the limits of admission control
     coordinator::Arrival arrived;
-    /// If a guest's read fails with not_owner, the caller must repeat it with Guest::none.
-    Guest guest = Guest::none;
+    /// If a follower read fails with not_owner, the caller must repeat it with Followers::none.
+    Followers followers = Followers::none;
     /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
     /// the caller can repeat it at another owner.
     bool is_repeatable = false;
@@ -135,8 +135,8 @@ class Service {
   void on_passed(const PassedRequest& passed);
   void on_passed_answer(coordinator::ClientHandle client, Answer answer);
 
-  // The coordinator and Glances call these functions to answer a request. `waits` tells how long
-  // the request waited for its owners. If it is null, the service asks the coordinator.
+  // The coordinator and QuorumReads call these functions to answer a request. `waits` tells how
+  // long the request waited for its owners. If it is null, the service asks the coordinator.
   template <class Reply>
   void answer(coordinator::ClientHandle client, const Reply& reply,
               const coordinator::Waits* waits = nullptr) {
@@ -201,11 +201,11 @@ class Service {
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
-    std::uint8_t moves = 0;      // how often the request was taken away from a silent owner
-    bool may_have_run = false;   // true for a change that such an owner may have executed
-    Guest guest = Guest::none;   // as in Call
-    bool is_repeatable = false;  // as in Call
-    Evictions::Write paced;      // has no bytes unless this is a write to a bucket that evicts
+    std::uint8_t moves = 0;     // how often the request was taken away from a silent owner
+    bool may_have_run = false;  // true for a change that such an owner may have executed
+    Followers followers = Followers::none;  // as in Call
+    bool is_repeatable = false;             // as in Call
+    Evictions::Write paced;  // has no bytes unless this is a write to a bucket that evicts
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -216,7 +216,7 @@ class Service {
     // The number of siblings of the key after a successful get or put; a missing key counts as 1. 0
     // for all other answers.
     std::size_t siblings = 0;
-    bool is_dismissed = false;  // true for a guest that will come again, and is counted then
+    bool is_dismissed = false;  // true if a follower read will come again, and is counted then
     const coordinator::Waits* waits = nullptr;
   };
   struct Incoming {

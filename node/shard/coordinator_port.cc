@@ -25,7 +25,7 @@ bool decides_alone(const Epoch& epoch, NodeId node) {
 
 CoordinatorPort::CoordinatorPort(Parts parts)
     : parts_(std::move(parts)),
-      errands_due_(parts_.clock, parts_.timers, [this] { run_errands(); }),
+      rpcs_due_(parts_.clock, parts_.timers, [this] { run_rpcs(); }),
       unconfirmed_(parts_.clock, parts_.timers,
                    std::bind_front(&CoordinatorPort::mark_far_owners, this)) {}
 
@@ -43,24 +43,24 @@ void CoordinatorPort::confirm_change(NodeId from, std::uint64_t request_id) {
     unconfirmed_.confirm(tag.operation);
 }
 
-void CoordinatorPort::send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) {
-  unsent_.push_back({id, bucket, std::move(errand)});
-  errands_due_.set(Instant());
+void CoordinatorPort::send_rpc(std::uint64_t id, BucketId bucket, registers::Rpc rpc) {
+  unsent_.push_back({id, bucket, std::move(rpc)});
+  rpcs_due_.set(Instant());
 }
 
-void CoordinatorPort::run_errands() {
-  for (auto& [id, bucket, errand] : std::exchange(unsent_, {})) {
+void CoordinatorPort::run_rpcs() {
+  for (auto& [id, bucket, rpc] : std::exchange(unsent_, {})) {
     service::LocalClient::Call call{.bucket = bucket,
-                                    .partition_key = errand.partition_key,
-                                    .function = registers::function_of(errand.kind).name,
-                                    .arguments = std::exchange(errand.arguments, {}),
+                                    .partition_key = rpc.partition_key,
+                                    .function = registers::function_of(rpc.kind).name,
+                                    .arguments = std::exchange(rpc.arguments, {}),
                                     .only_reads = true};
-    call.is_plain_read = errand.kind == registers::Errand::Kind::look ||
-                         errand.kind == registers::Errand::Kind::recheck;
-    parts_.errands->apply(std::move(call), [this, active = id, sent = std::move(errand)](
-                                               const Result<wire::ApplyReply>& reply) {
+    call.is_plain_read =
+        rpc.kind == registers::Rpc::Kind::look || rpc.kind == registers::Rpc::Kind::recheck;
+    parts_.rpcs->apply(std::move(call), [this, active = id, sent = std::move(rpc)](
+                                            const Result<wire::ApplyReply>& reply) {
       const ClampedClock::Hold hold(parts_.clock);
-      parts_.coordinator.on_errand(
+      parts_.coordinator.on_rpc(
           active, sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()),
           now());
       parts_.service.settle();

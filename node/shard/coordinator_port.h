@@ -42,7 +42,7 @@ class CoordinatorPort final : public coordinator::Outbox {
     coordinator::Coordinator& coordinator;
     Timers& timers;
     /// Makes the calls of transactions on other registers.
-    std::unique_ptr<service::LocalClient> errands;
+    std::unique_ptr<service::LocalClient> rpcs;
   };
 
   explicit CoordinatorPort(Parts parts);
@@ -70,7 +70,7 @@ class CoordinatorPort final : public coordinator::Outbox {
                              bool may_wait) override;
   std::uint32_t send_change(std::span<const coordinator::Target> targets,
                             const wire::ReplicaWrite& message, Instant deadline) override;
-  void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) override;
+  void send_rpc(std::uint64_t id, BucketId bucket, registers::Rpc rpc) override;
   void reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::PutReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
@@ -89,10 +89,10 @@ class CoordinatorPort final : public coordinator::Outbox {
   struct Unsent {
     std::uint64_t id = 0;
     BucketId bucket;
-    registers::Errand errand;
+    registers::Rpc rpc;
   };
 
-  void run_errands();
+  void run_rpcs();
   void mark_far_owners(PartitionId partition, Instant sent);
   void confirm_change(NodeId from, std::uint64_t request_id);
   [[nodiscard]] wire::Envelope envelope(Instant deadline) const;
@@ -107,10 +107,10 @@ class CoordinatorPort final : public coordinator::Outbox {
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
-  // An errand may be for this very shard, and the coordinator must not be entered twice. So errands
-  // leave in an event of their own.
+  // An RPC may be for this very shard, and the coordinator must not be entered twice. So RPCs leave
+  // in an event of their own.
   std::vector<Unsent> unsent_;
-  Alarm errands_due_;
+  Alarm rpcs_due_;
   UnconfirmedChanges unconfirmed_;
   std::uint64_t hints_left_ = 0;
   std::uint64_t undecodable_ = 0;

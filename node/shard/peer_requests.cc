@@ -343,7 +343,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& messag
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::Glance& message,
                                                  const Envelope& envelope) {
-  auto reply = parts_.glances.answer(message, envelope, true);
+  auto reply = parts_.quorum_reads.answer(message, envelope, true);
   return Answer{.rests = {.position = reply.rests_on}, .frame = std::move(reply.frame)};
 }
 

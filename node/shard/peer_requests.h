@@ -14,7 +14,7 @@
 #include "node/service/parked_frames.h"
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
-#include "node/shard/glances/own_votes.h"
+#include "node/shard/quorum_reads/own_votes.h"
 #include "node/shard/waiting_requests.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
 #include "node/transfer/stream/stream_source.h"
@@ -32,7 +32,7 @@ class PeerRequests {
     const Turns& turns;
     Store& store;
     LocalReplicas& replicas;
-    glances::OwnVotes& glances;
+    quorum_reads::OwnVotes& quorum_reads;
     transfer::ComparisonAnswers& comparisons;
     transfer::StreamSource& streams;
     DurableGate& gate;

@@ -59,7 +59,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
                .service = service_}),
       port_(port_parts()),
       coordinator_(options_.node, replicas_, port_, coordinator_options()),
-      glances_(glances_parts()),
+      quorum_reads_(quorum_reads_parts()),
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
       peer_requests_(peer_requests_parts()),
@@ -113,7 +113,8 @@ service::Service::Parts Shard::service_parts() {
           .coordinator = coordinator_,
           .log = env_.log,
           .settle = [this] { settle(); },
-          .read_as_guest = [this](service::GuestRead read) { glances_.add(std::move(read)); },
+          .read_as_follower =
+              [this](service::FollowerRead read) { quorum_reads_.add(std::move(read)); },
           .check_room = [this](BytesView key,
                                const wire::Put& put) { return sizes().check_put(key, put); }};
 }
@@ -141,7 +142,7 @@ CoordinatorPort::Parts Shard::port_parts() {
                          Duration age) { upkeep_.handoff().mark(partition, target, age); },
           .coordinator = coordinator_,
           .timers = env_.timers,
-          .errands = make_local_client("", 0)};
+          .rpcs = make_local_client("", 0)};
 }
 
 void Shard::leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age) {
@@ -164,10 +165,10 @@ bool Shard::keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target) {
   return true;
 }
 
-glances::Glances::Parts Shard::glances_parts() {
-  const auto post = [this](ShardIndex to, glances::Questions::Task task) {
+quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
+  const auto post = [this](ShardIndex to, quorum_reads::Questions::Task task) {
     return env_.mesh.run_on(
-        to, [run = std::move(task)](Shard& there) { run(there.glances_.questions()); });
+        to, [run = std::move(task)](Shard& there) { run(there.quorum_reads_.questions()); });
   };
   return {.questions = {.self = options_.node,
                         .run = options_.run,
@@ -223,7 +224,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .turns = env_.turns,
           .store = env_.store,
           .replicas = replicas_,
-          .glances = glances_.questions().own_votes(),
+          .quorum_reads = quorum_reads_.questions().own_votes(),
           .comparisons = upkeep_.repair().answers(),
           .streams = upkeep_.streams().source(),
           .gate = gate_,
@@ -281,7 +282,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   service_.set_view(view_);
   native_.set_view(view_);
   port_.set_view(view_);
-  glances_.set_view(view_);
+  quorum_reads_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
     feeds_.set_epoch(view_->epoch);
@@ -612,7 +613,7 @@ ShardStatus Shard::status() const {
   out.scrub = upkeep_.repair().scrub().status();
   out.streams = upkeep_.streams().status();
   out.coordinator = coordinator_.counters();
-  out.coordinator.hedges += glances_.hedges();
+  out.coordinator.hedges += quorum_reads_.hedges();
   out.clock_readings_clamped = clock_.readings_clamped();
   out.wall = clock_.wall_now();
   out.unconfirmed_since = unconfirmed_since();

@@ -36,9 +36,9 @@
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/drain.h"
-#include "node/shard/glances/glances.h"
 #include "node/shard/inspections.h"
 #include "node/shard/peer_requests.h"
+#include "node/shard/quorum_reads/quorum_reads.h"
 #include "node/shard/shard_feeds.h"
 #include "node/shard/shard_status.h"
 #include "node/shard/snapshots/requests.h"
@@ -218,7 +218,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] service::Service::Parts service_parts();
   [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
-  [[nodiscard]] glances::Glances::Parts glances_parts();
+  [[nodiscard]] quorum_reads::QuorumReads::Parts quorum_reads_parts();
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
   [[nodiscard]] NoteRequests::Parts note_requests_parts();
@@ -243,7 +243,7 @@ class Shard final : public TransportHandler {
   NativeProtocol native_;
   CoordinatorPort port_;
   coordinator::Coordinator coordinator_;
-  glances::Glances glances_;
+  quorum_reads::QuorumReads quorum_reads_;
   Upkeep upkeep_;
   PeerRequests peer_requests_;
   ShardFeeds feeds_;

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "tests/explore/explorer.h"
-#include "tests/explore/flushes/loans.h"
+#include "tests/explore/flushes/attempts.h"
 #include "tests/explore/flushes/rounds.h"
 
 using namespace coterie::explore;
@@ -24,8 +24,8 @@ std::string in_rounds(const Rounds::Scope& scope) {
   return violation_in<Rounds>(scope);
 }
 
-std::string in_loans(const std::vector<std::string>& calls) {
-  return violation_in<Loans>(calls);
+std::string in_attempts(const std::vector<std::string>& calls) {
+  return violation_in<Attempts>(calls);
 }
 
 }  // namespace
@@ -47,9 +47,9 @@ TEST_CASE("the confirmation of a minority is not enough") {
 }
 
 TEST_CASE("a transaction that writes lies wholly before a flush, or wholly after it") {
-  CHECK(in_loans({"AB", "b"}) == "");
+  CHECK(in_attempts({"AB", "b"}) == "");
 }
 
 TEST_CASE("a transaction that only reads sees all keys or none") {
-  CHECK(in_loans({"ab", "B"}) == "");
+  CHECK(in_attempts({"ab", "B"}) == "");
 }

@@ -78,7 +78,7 @@ explore_transactions_lib = static_library('coterie_explore_transactions',
   'transactions/world.cc', '../sim/oracles/serializability.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, ring, replica, registers])
-explore_transactions = executable('explore_transactions', 'glances_test.cc', 'transactions_test.cc',
+explore_transactions = executable('explore_transactions', 'quorum_reads_test.cc', 'transactions_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
 test('unit explore transactions', explore_transactions, timeout: 900)
@@ -95,8 +95,8 @@ foreach bug, cases : {
   'locked home': 'two crossing*',
   'unsettled release': '*unknown outcome*',
   'one look': '*only reads*',
-  'glance without positions': 'a glance*',
-  'glance of any run': 'a glance*',
+  'quorum read without positions': 'a quorum read*',
+  'quorum read of any run': 'a quorum read*',
   'large change ignores the bar': 'a large change is whole*',
   'graft stays unused': 'a large change is whole*',
   'staged pages are erased': 'a large change is whole*',
@@ -108,7 +108,7 @@ endforeach
 
 # FLUSHDB beside rounds and transactions.
 explore_flushes_lib = static_library('coterie_explore_flushes',
-  'flushes/history.cc', 'flushes/loans.cc', 'flushes/rounds.cc',
+  'flushes/history.cc', 'flushes/attempts.cc', 'flushes/rounds.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, redis_formats, replica, registers])
 explore_flushes = executable('explore_flushes', 'flushes_test.cc',
@@ -120,7 +120,7 @@ foreach bug, cases : {
   'answers outlast a flush': 'a write at a late node*',
   'missed flush trusted': 'a write at a late node*',
   'flush passes locks': 'a transaction that writes*',
-  'loan outlasts a flush': 'a transaction that*',
+  'attempt outlasts a flush': 'a transaction that*',
 }
   plants += [['unit explore flushes', bug, explore_flushes, ['--abort-after=1', '--test-case=' + cases]]]
 endforeach

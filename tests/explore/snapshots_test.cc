@@ -20,7 +20,7 @@ TEST_CASE("a snapshot has whole transactions in every state of their faults") {
   using namespace transactions;
   const std::vector<Scope> scopes = {
       {.plans = {{'A', "AB"}, {'B', "B"}},
-       .faults = late_errand | duplicate,
+       .faults = late_rpc | duplicate,
        .misfortune = 2,
        .pauses = 0},
       {.plans = {{'B', "ABC"}}, .faults = lost_round | deadline, .misfortune = 1, .pauses = 0},

@@ -25,7 +25,7 @@ TEST_CASE("a transaction is whole or absent beside a plain write and a plain rea
   explore_transactions({.plans = {{'A', "AB"}, {'B', "B"}, {'B', "b", 0}}});
 }
 
-TEST_CASE("a lock that was settled at a second coordinator ends the first one's loan") {
+TEST_CASE("a lock that was settled at a second coordinator ends the first one's attempt") {
   explore_transactions({.plans = {{'A', "AB"}, {'B', "b"}},
                         .faults = failover,
                         .misfortune = 1,
@@ -33,9 +33,9 @@ TEST_CASE("a lock that was settled at a second coordinator ends the first one's 
                         .retries = false});
 }
 
-TEST_CASE("late and repeated errands apply no write twice, and lose none") {
+TEST_CASE("late and repeated RPCs apply no write twice, and lose none") {
   explore_transactions({.plans = {{'A', "AB"}, {'B', "B"}},
-                        .faults = late_errand | duplicate,
+                        .faults = late_rpc | duplicate,
                         .misfortune = 2,
                         .pauses = 0});
 }
@@ -71,9 +71,9 @@ TEST_CASE("a large change is whole or absent, also if its locks are settled") {
   explore_transactions({.plans = {{'A', "AB", -1, true}, {'B', "B"}}, .locks = 4});
 }
 
-TEST_CASE("a large change survives late errands and the death of its node") {
+TEST_CASE("a large change survives late RPCs and the death of its node") {
   explore_transactions({.plans = {{'A', "AB", -1, true}},
-                        .faults = late_errand | duplicate | deadline | purge,
+                        .faults = late_rpc | duplicate | deadline | purge,
                         .misfortune = 2,
                         .pauses = 0});
 }

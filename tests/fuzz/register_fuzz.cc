@@ -11,7 +11,7 @@
 
 using namespace coterie;
 
-// The input is read as a register that gets the right checksum, as the answer to an errand, and as
+// The input is read as a register that gets the right checksum, as the answer to an RPC, and as
 // the arguments of each function, which runs on a locked register and on a free one.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const BytesView input(reinterpret_cast<const char*>(data), size);
@@ -25,7 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         "each register can be skimmed");
   (void)weigh(Bytes(13, '\0') + "\1k", sealed);
   ShardCounts(1).restore(PartitionId{0}, {.hash = 1, .records = 1}, input);
-  if (auto sight = registers::read_sight(input)) (void)registers::read_pages(input, *sight);
+  if (auto entry = registers::decode_read_entry(input)) (void)registers::read_pages(input, *entry);
 
   const auto run = [input](const registers::Function& function, bool is_locked) {
     Register base;
@@ -43,7 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   };
   for (const char* name : {"batch", "transact", "range"})
     run(*registers::find_function(name), false);
-  for (const auto& function : registers::errand_functions()) {
+  for (const auto& function : registers::rpc_functions()) {
     for (const bool is_locked : {false, true}) run(function, is_locked);
   }
   return 0;

@@ -132,7 +132,7 @@ ARROWS = {
     "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
                           "node/coordinator/reads", "node/feed", "node/transfer/hinted_handoff",
                           "node/transfer/purge"),
-    "node/shard/glances": (*SHARD, "node/registers", "node/replica", "node/service",
+    "node/shard/quorum_reads": (*SHARD, "node/registers", "node/replica", "node/service",
                            "node/shard/copies"),
     "node/shard/sizes": (*SHARD, "storage/merging", "node/shard/copies"),
     "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",

@@ -285,21 +285,22 @@ std::string activity_report(const NodeStatus& status) {
 std::string activity_document(const NodeStatus& status, const activity::NodeReports& reports,
                               const MayRead& may_read, WallTime now) {
   Json nodes = Json::array();
-  const auto add = [&](NodeId id, const std::string& zone, const std::string& build, Sight sight) {
+  const auto add = [&](NodeId id, const std::string& zone, const std::string& build,
+                       SeenState state) {
     Json node = {{"id", to_hex(id)}, {"name", short_name(id)}, {"zone", zone},
-                 {"build", build},   {"state", name(sight)},   {"error", Json()}};
+                 {"build", build},   {"state", name(state)},   {"error", Json()}};
     node.update(reported_by(id, reports));
     hide_keys(node, may_read);
     nodes.push_back(std::move(node));
   };
   if (status.view == nullptr) {
-    add(status.node, status.config.node.zone, status.build, Sight::alive);
+    add(status.node, status.config.node.zone, status.build, SeenState::alive);
   } else {
     for (const PeerView& peer : status.view->peers) {
       const Member* member = status.view->epoch->member(peer.node);
       if (member == nullptr && !reports.contains(peer.node)) continue;
       add(peer.node, member != nullptr ? member->zone : peer.meta.zone, peer.meta.build,
-          peer.node == status.node ? Sight::alive : sight_of(peer));
+          peer.node == status.node ? SeenState::alive : seen_state_of(peer));
     }
   }
   const Json out = {{"format", 1},

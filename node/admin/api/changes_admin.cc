@@ -32,7 +32,7 @@ std::unexpected<Error> wrong_order(std::string words) {
 std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {
-    if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
+    if (peer.node == status.node || seen_state_of(peer) == SeenState::alive) out.insert(peer.node);
   }
   return out;
 }
@@ -44,7 +44,7 @@ bool announces_cut(const RingView& view, const std::string& from, const std::str
     return member != nullptr && !member->is_witness && member->site == site;
   };
   return std::ranges::all_of(view.peers, [&](const PeerView& peer) {
-    return !is_in(peer.node, from) || sight_of(peer) != Sight::alive ||
+    return !is_in(peer.node, from) || seen_state_of(peer) != SeenState::alive ||
            std::ranges::any_of(peer.meta.unreached,
                                [&](const Unreached& each) { return is_in(each.node, to); });
   });
@@ -100,13 +100,13 @@ std::string named(NodeId node) {
 Result<void> check_dead(const NodeStatus& status, NodeId node) {
   const auto* peer = status.view->peer(node);
   if (peer == nullptr || has_bad_disk(peer->meta)) return {};
-  const Sight sight = node == status.node ? Sight::alive : sight_of(*peer);
-  if (sight == Sight::alive) {
+  const SeenState state = node == status.node ? SeenState::alive : seen_state_of(*peer);
+  if (state == SeenState::alive) {
     return fail(ErrorCode::refused, named(node) +
                                         " is alive; use `cluster-admin leave`, or `replace` "
                                         "without --dead, so that it hands over its data first");
   }
-  if (sight == Sight::suspect) {
+  if (state == SeenState::suspect) {
     return fail(
         ErrorCode::refused,
         named(node) + " does not answer, but is not declared dead yet; try again in a few seconds");

@@ -298,7 +298,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
   const auto& epoch = *status.view->epoch;
   const Member* member = epoch.member(peer.node);
   const bool is_self = peer.node == status.node;
-  const Sight sight = is_self ? Sight::alive : sight_of(peer);
+  const SeenState state = is_self ? SeenState::alive : seen_state_of(peer);
   const bool is_heard = peer.meta.shards > 0;
   Json out = {{"id", to_hex(peer.node)},
               {"name", short_name(peer.node)},
@@ -306,7 +306,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"self", is_self},
               {"member", member != nullptr},
               {"voter", std::ranges::binary_search(epoch.voters(), peer.node)},
-              {"state", name(sight)},
+              {"state", name(state)},
               {"zone", member != nullptr ? member->zone : peer.meta.zone},
               {"weight", member != nullptr ? member->weight : peer.meta.weight},
               {"partitions", owned_by(owned, peer.node)},
@@ -345,7 +345,7 @@ Json lone_node(const NodeStatus& status) {
           {"self", true},
           {"member", false},
           {"voter", false},
-          {"state", name(Sight::alive)},
+          {"state", name(SeenState::alive)},
           {"zone", status.config.node.zone},
           {"weight", status.config.node.weight},
           {"partitions", 0},

@@ -222,9 +222,9 @@ Json owner_of(const NodeStatus& status, const Question& question, const Inspecti
               {"name", short_name(owner.node)},
               {"self", is_self},
               {"zone", member == nullptr ? std::string() : member->zone},
-              {"node_state", is_self           ? name(Sight::alive)
-                             : peer == nullptr ? name(Sight::unheard)
-                                               : name(sight_of(*peer))},
+              {"node_state", is_self           ? name(SeenState::alive)
+                             : peer == nullptr ? name(SeenState::unheard)
+                                               : name(seen_state_of(*peer))},
               {"answered", owner.found.has_value()},
               {"error", Json()}};
   if (!owner.found) {
@@ -285,7 +285,8 @@ std::string verdict_text(std::span<const Inspection> owners, std::optional<bool>
 /// Returns a text that explains how and when `owner` will receive the writes that it missed.
 std::string remedy_of(const NodeStatus& status, NodeId owner) {
   const auto* peer = status.view->peer(owner);
-  const bool is_here = owner == status.node || (peer != nullptr && sight_of(*peer) == Sight::alive);
+  const bool is_here =
+      owner == status.node || (peer != nullptr && seen_state_of(*peer) == SeenState::alive);
   if (!is_here) return "it receives the missing writes when the node is back";
   const auto hints = handoff_of(status.shards).targets;
   if (std::ranges::find(hints, owner, &transfer::HandoffStatus::Target::target) != hints.end()) {

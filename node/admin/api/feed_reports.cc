@@ -40,7 +40,7 @@ bool has_live_majority(const NodeStatus& status, const Bucket& bucket, BytesView
   const auto owners = epoch.owners(epoch.partition(epoch.token(bucket, key)));
   const auto is_live_owner = [&](const PeerView& peer) {
     return std::ranges::count(owners, peer.node) > 0 &&
-           (peer.node == status.node || sight_of(peer) == Sight::alive);
+           (peer.node == status.node || seen_state_of(peer) == SeenState::alive);
   };
   return 2 * std::ranges::count_if(status.view->peers, is_live_owner) > std::ssize(owners);
 }

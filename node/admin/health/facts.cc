@@ -39,20 +39,20 @@ bool is_cut_off(const NodeStatus& status, NodeId node) {
          });
 }
 
-Sight sight_of(const PeerView& peer) {
+SeenState seen_state_of(const PeerView& peer) {
   // The peer is listed in the epoch, but gossip has never heard from it.
-  if (peer.meta.shards == 0 && peer.liveness == wire::Liveness::dead) return Sight::unheard;
+  if (peer.meta.shards == 0 && peer.liveness == wire::Liveness::dead) return SeenState::unheard;
   switch (peer.liveness) {
     case wire::Liveness::alive:
-      return Sight::alive;
+      return SeenState::alive;
     case wire::Liveness::suspect:
-      return Sight::suspect;
+      return SeenState::suspect;
     case wire::Liveness::left:
-      return Sight::left;
+      return SeenState::left;
     case wire::Liveness::dead:
       break;
   }
-  return Sight::dead;
+  return SeenState::dead;
 }
 
 Facts facts_of(const NodeStatus& status) {
@@ -91,7 +91,7 @@ Facts facts_of(const NodeStatus& status) {
       facts.is_removed = facts.is_removed || std::ranges::count(change.removed, member.id) != 0;
     }
     if (const auto* peer = status.view->peer(member.id)) {
-      facts.sight = member.id == status.node ? Sight::alive : sight_of(*peer);
+      facts.state = member.id == status.node ? SeenState::alive : seen_state_of(*peer);
       facts.epoch = peer->epoch;
       facts.is_epoch_late = peer->is_epoch_late;
       facts.unconfirmed_since = peer->meta.unconfirmed_since;

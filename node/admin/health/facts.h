@@ -9,7 +9,7 @@ namespace coterie::admin {
 
 /// Extracts the parts of a node's status that judge() needs to assess the cluster's health.
 [[nodiscard]] Facts facts_of(const NodeStatus& status);
-[[nodiscard]] Sight sight_of(const PeerView& peer);
+[[nodiscard]] SeenState seen_state_of(const PeerView& peer);
 /// See MemberFacts::is_cut_off.
 [[nodiscard]] bool is_cut_off(const NodeStatus& status, NodeId node);
 

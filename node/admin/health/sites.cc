@@ -34,7 +34,7 @@ void count_in_site(const MemberFacts& member, SiteHealth& out) {
   if (member.is_reachable()) ++out.nodes_alive;
   if (member.is_reachable() && member.has_bad_disk()) ++out.nodes_with_bad_disk;
   // A shard on a bad disk can neither report nor deliver its writes.
-  if (member.sight != Sight::alive || member.has_bad_disk()) out.is_at_risk_complete = false;
+  if (member.state != SeenState::alive || member.has_bad_disk()) out.is_at_risk_complete = false;
 }
 
 SiteHealth members_in_site(const Facts& facts, const Site& site) {
@@ -56,7 +56,7 @@ SiteHealth members_in_site(const Facts& facts, const Site& site) {
       count_in_site(each, out);
       const WallTime since = each.unconfirmed_since.value_or(now);
       oldest = std::min(oldest, since);
-      if (each.sight == Sight::alive) oldest_of_living = std::min(oldest_of_living, since);
+      if (each.state == SeenState::alive) oldest_of_living = std::min(oldest_of_living, since);
     }
   }
   out.is_unchecked =

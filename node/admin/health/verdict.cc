@@ -76,7 +76,7 @@ Impact impact_of(const Facts& facts, const Verdict& verdict) {
 }
 
 bool is_silent(const MemberFacts& member) {
-  return member.silence && member.sight != Sight::alive && !member.is_removed;
+  return member.silence && member.state != SeenState::alive && !member.is_removed;
 }
 
 /// Returns a stable, machine-readable name for the reason why no gossip arrives from a member.
@@ -111,7 +111,7 @@ std::string healing_text(const Facts& facts) {
   const autopilot::Policy& policy = facts.epoch->autopilot().policy;
   if (policy.replace_after.count() == 0 || policy.is_dry_run) return "";
   const auto away = std::ranges::count_if(facts.members, [](const MemberFacts& member) {
-    return (member.sight != Sight::alive || member.has_bad_disk()) && !member.is_removed;
+    return (member.state != SeenState::alive || member.has_bad_disk()) && !member.is_removed;
   });
   if (away > 1) return "; the autopilot removes nobody while several nodes are away";
   return "; otherwise the autopilot gives it up after " +
@@ -149,8 +149,8 @@ void judge_member(const MemberFacts& member, const Impact& impact, const std::st
                    {}});
     return;
   }
-  switch (member.sight) {
-    case Sight::alive:
+  switch (member.state) {
+    case SeenState::alive:
       judge_disk(member, impact, healing, out);
       if (!member.is_cut_off) return;
       out.push_back({level,
@@ -159,24 +159,24 @@ void judge_member(const MemberFacts& member, const Impact& impact, const std::st
                          "check the link between the sites",
                      {}});
       return;
-    case Sight::suspect:
+    case SeenState::suspect:
       out.push_back({level,
                      "node_suspect",
                      title(member) + " does not answer probes" + then +
                          "it will be declared dead in a few seconds if it still does not answer",
                      {}});
       return;
-    case Sight::dead:
+    case SeenState::dead:
       out.push_back({level,
                      "node_dead",
                      title(member) + " is dead" + then + start_again(member) + healing,
                      {}});
       return;
-    case Sight::left:
+    case SeenState::left:
       out.push_back(
           {level, "node_stopped", title(member) + " was stopped" + then + start_again(member), {}});
       return;
-    case Sight::unheard:
+    case SeenState::unheard:
       out.push_back(
           {level,
            "node_unheard",
@@ -220,7 +220,7 @@ void judge_refills(const Facts& facts, const Availability& now, const Impact& im
   if (now.refilling == 0) return;
   std::string names;
   for (const auto& member : facts.members) {
-    if (member.sight != Sight::alive || !facts.unsure.contains(member.node)) continue;
+    if (member.state != SeenState::alive || !facts.unsure.contains(member.node)) continue;
     names += (names.empty() ? "" : ", ") + short_name(member.node);
   }
   out.push_back({impact.level,
@@ -237,7 +237,7 @@ void judge_votes(const Facts& facts, const Availability& now, const Impact& impa
   if (now.without_votes == 0) return;
   std::string names;
   for (const auto& member : facts.members) {
-    if (member.sight != Sight::alive || !facts.without_votes.contains(member.node)) continue;
+    if (member.state != SeenState::alive || !facts.without_votes.contains(member.node)) continue;
     names += (names.empty() ? "" : ", ") + short_name(member.node);
   }
   const Level level = impact.level;
@@ -259,7 +259,7 @@ void judge_votes(const Facts& facts, const Availability& now, const Impact& impa
 
 void judge_epochs(const Facts& facts, std::vector<Problem>& out) {
   for (const auto& member : facts.members) {
-    const bool is_known = member.sight == Sight::alive && member.epoch != EpochNumber{};
+    const bool is_known = member.state == SeenState::alive && member.epoch != EpochNumber{};
     if (!is_known || !member.is_epoch_late || member.epoch == facts.epoch->number()) continue;
     const bool is_behind = member.epoch < facts.epoch->number();
     // The member cannot store the newer epoch, and judge_disk() has given the advice that helps.
@@ -431,17 +431,17 @@ std::set<NodeId> Facts::reachable() const {
   return out;
 }
 
-const char* name(Sight sight) {
-  switch (sight) {
-    case Sight::alive:
+const char* name(SeenState state) {
+  switch (state) {
+    case SeenState::alive:
       return "alive";
-    case Sight::suspect:
+    case SeenState::suspect:
       return "suspect";
-    case Sight::dead:
+    case SeenState::dead:
       return "dead";
-    case Sight::left:
+    case SeenState::left:
       return "left";
-    case Sight::unheard:
+    case SeenState::unheard:
       break;
   }
   return "unheard";

@@ -23,13 +23,13 @@ namespace coterie::admin {
 
 /// The state of a member as this node sees it. `unheard` means that this node has never heard of it
 /// by gossip.
-enum class Sight : std::uint8_t { alive, suspect, dead, left, unheard };
-[[nodiscard]] const char* name(Sight sight);
+enum class SeenState : std::uint8_t { alive, suspect, dead, left, unheard };
+[[nodiscard]] const char* name(SeenState state);
 
 struct MemberFacts {
   NodeId node;
   std::string zone;
-  Sight sight = Sight::unheard;
+  SeenState state = SeenState::unheard;
   // The epoch that the member has, according to gossip; zero if unknown.
   EpochNumber epoch;
   // Whether the member's epoch has differed from this node's for some seconds.
@@ -46,7 +46,7 @@ struct MemberFacts {
   CopyTrouble disk = CopyTrouble::none;  ///< see worst_disk()
 
   [[nodiscard]] bool has_bad_disk() const { return CopyHealth{.trouble = disk}.has_bad_disk(); }
-  [[nodiscard]] bool is_reachable() const { return sight == Sight::alive && !is_cut_off; }
+  [[nodiscard]] bool is_reachable() const { return state == SeenState::alive && !is_cut_off; }
 };
 
 /// A live member that cannot reach the peer port of another one.

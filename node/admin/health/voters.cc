@@ -15,7 +15,7 @@ void judge_voters(const Facts& facts, const Availability& now, std::vector<Probl
   for (const MemberFacts& member : facts.members) {
     // Count a suspected node as alive for now. If it is really dead, gossip confirms that within
     // seconds.
-    const bool answers = member.sight == Sight::alive || member.sight == Sight::suspect;
+    const bool answers = member.state == SeenState::alive || member.state == SeenState::suspect;
     if (answers || !std::ranges::binary_search(voters, member.node)) continue;
     ++away;
     runs_somewhere = runs_somewhere || member.silence.has_value();

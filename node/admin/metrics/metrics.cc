@@ -53,11 +53,11 @@ void write_cluster(Page& page, const NodeStatus& status, const Verdict& verdict)
              epoch.number().number);
   page.head("members", "gauge", "Number of cluster members in each state, as this node sees them.");
   const Facts facts = facts_of(status);
-  for (const auto sight :
-       {Sight::alive, Sight::suspect, Sight::dead, Sight::left, Sight::unheard}) {
+  for (const auto state : {SeenState::alive, SeenState::suspect, SeenState::dead, SeenState::left,
+                           SeenState::unheard}) {
     std::size_t count = 0;
-    for (const auto& member : facts.members) count += member.sight == sight ? 1 : 0;
-    page.line("members", label("state", name(sight)), count);
+    for (const auto& member : facts.members) count += member.state == state ? 1 : 0;
+    page.line("members", label("state", name(state)), count);
   }
   page.head("link_broken", "gauge",
             "1 for each live node (from) that cannot reach the peer port (address) of another one "

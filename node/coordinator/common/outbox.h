@@ -10,7 +10,7 @@
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/coordinator/common/placement.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 #include "ring/flush/state.h"
 #include "ring/transition/resize.h"
 
@@ -64,8 +64,8 @@ class Outbox {
   }
 
   /// Makes a transaction's call on another register of `bucket`, with retries. The result goes to
-  /// Coordinator::on_errand() in a later event, together with `id`.
-  virtual void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) = 0;
+  /// Coordinator::on_rpc() in a later event, together with `id`.
+  virtual void send_rpc(std::uint64_t id, BucketId bucket, registers::Rpc rpc) = 0;
 
   /// These functions send a client its answer or error. Each client request gets exactly one call
   /// of reply() or fail().

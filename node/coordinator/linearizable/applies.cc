@@ -107,9 +107,9 @@ void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
       {.only_reads = true, .repairs = true}, now);
 }
 
-void Applies::on_errand(std::uint64_t id, const registers::Errand& errand,
-                        const Result<BytesView>& answer, const Now& now) {
-  tell(id, [&](PaxosDriver& driver) { driver.on_errand(errand, answer, now); });
+void Applies::on_rpc(std::uint64_t id, const registers::Rpc& rpc, const Result<BytesView>& answer,
+                     const Now& now) {
+  tell(id, [&](PaxosDriver& driver) { driver.on_rpc(rpc, answer, now); });
 }
 
 void Applies::on_timer(const TagParts& tag, const Now& now) {

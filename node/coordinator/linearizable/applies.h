@@ -46,9 +46,9 @@ class Applies {
   void on_timer(const TagParts& tag, const Now& now);
   void on_ring(const Now& now);
   [[nodiscard]] bool is_clock_steady(const Now& now) { return shared_.clock_jumps.is_steady(now); }
-  /// Handles the answer to Outbox::send_errand().
-  void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
-                 const Now& now);
+  /// Handles the answer to Outbox::send_rpc().
+  void on_rpc(std::uint64_t id, const registers::Rpc& rpc, const Result<BytesView>& answer,
+              const Now& now);
 
   /// Schedules the requests that wait for a change of this register to run again. Call this when
   /// this node's copy of the register has changed. It is safe to call from inside a LocalReplica

@@ -59,7 +59,7 @@ void PaxosDriver::begin(const Now& now) {
 void PaxosDriver::follow(Orders orders, const Now& now) {
   while (true) {
     give_back_losers(now);
-    send_errands();
+    send_rpcs();
     if (!deliver(orders, now)) break;
     if (orders.ask == Ask::rest) return rest(now);
     if (orders.ask == Ask::prepare && yield(now)) return;
@@ -74,7 +74,7 @@ void PaxosDriver::follow(Orders orders, const Now& now) {
 
 /// Begins the next round if there is work for one and none is running.
 void PaxosDriver::go_on(const Now& now) {
-  send_errands();
+  send_rpcs();
   if (round_.asked() != Ask::nothing) return;
   if (proposer_.has_work()) return begin(now);
   if (proposer_.calls().is_finished()) return close();
@@ -97,7 +97,7 @@ void PaxosDriver::close() {
 
 /// Gives up the transactions that have lost their locks, if another owner should coordinate now.
 /// Their retries go there. Other nodes ask that owner about locks. It does not know this node's
-/// loans, so it ends them as if this node were dead.
+/// transaction attempts, so it ends them as if this node were dead.
 void PaxosDriver::give_back_losers(const Now& now) {
   const auto losers = proposer_.calls().losers();
   if (losers.empty() || parts_.outbox.is_first_choice(subject_.partition)) return;
@@ -134,25 +134,24 @@ bool PaxosDriver::may_borrow_more() {
   return room_.favoured == this;
 }
 
-void PaxosDriver::send_errands() {
+void PaxosDriver::send_rpcs() {
   note_borrowed(proposer_.calls().borrowed_bytes());
-  for (registers::Errand& errand : proposer_.calls().take_errands()) {
-    parts_.outbox.send_errand(subject_.driver, decode_key(subject_.key).value_or(KeyParts{}).bucket,
-                              std::move(errand));
+  for (registers::Rpc& rpc : proposer_.calls().take_rpcs()) {
+    parts_.outbox.send_rpc(subject_.driver, decode_key(subject_.key).value_or(KeyParts{}).bucket,
+                           std::move(rpc));
   }
 }
 
-void PaxosDriver::on_errand(const registers::Errand& errand, const Result<BytesView>& answer,
-                            const Now& now) {
-  using Errand = registers::Errand::Kind;
-  const bool borrows =
-      errand.kind == Errand::lock || errand.kind == Errand::look || errand.kind == Errand::pages;
+void PaxosDriver::on_rpc(const registers::Rpc& rpc, const Result<BytesView>& answer,
+                         const Now& now) {
+  using Rpc = registers::Rpc::Kind;
+  const bool borrows = rpc.kind == Rpc::lock || rpc.kind == Rpc::look || rpc.kind == Rpc::pages;
   const Result<BytesView> taken =
       borrows && !may_borrow_more()
           ? fail(ErrorCode::overloaded, "transactions hold too much memory (limits.memory_bytes)")
           : answer;
   if (!taken) round_.note_error(taken.error());
-  proposer_.calls().on_errand(errand, taken, milliseconds_of(now.wall));
+  proposer_.calls().on_rpc(rpc, taken, milliseconds_of(now.wall));
   go_on(now);
 }
 

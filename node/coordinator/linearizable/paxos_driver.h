@@ -8,7 +8,7 @@
 namespace coterie::coordinator {
 
 /// Runs rounds on a register until all its calls are answered. It pauses after a lost round, gives
-/// rivals a turn, and sends the errands of transactions to other registers.
+/// rivals a turn, and sends the RPCs of transactions to other registers.
 class PaxosDriver final : public Driver {
  public:
   /// The use of disks and memory, as all these drivers of a shard see it.
@@ -17,15 +17,15 @@ class PaxosDriver final : public Driver {
     /// has accepted it.
     Instant wary_until = Instant::min();
     std::size_t borrowed_bytes = 0;  ///< what transactions hold of other registers
-    /// The one driver whose loan may grow while transactions hold too much. Without it, large loans
-    /// could push each other out for ever.
+    /// The one driver whose transaction attempt may grow while transactions hold too much. Without
+    /// it, large attempts could push each other out for ever.
     const PaxosDriver* favoured = nullptr;
   };
 
   PaxosDriver(Parts& parts, Shared& shared, Round::Subject subject, Room& room)
       : Driver(parts, shared, std::move(subject)), room_(room) {}
 
-  void on_errand(const registers::Errand& errand, const Result<BytesView>& answer, const Now& now);
+  void on_rpc(const registers::Rpc& rpc, const Result<BytesView>& answer, const Now& now);
   /// Handles the timer of calls that wait for a lock or for other registers.
   void on_look(const Now& now);
 
@@ -36,7 +36,7 @@ class PaxosDriver final : public Driver {
   void close() override;
   void go_on(const Now& now);
   void give_back_losers(const Now& now);
-  void send_errands();
+  void send_rpcs();
   void note_borrowed(std::size_t bytes);
   [[nodiscard]] std::size_t run_bytes();
   [[nodiscard]] bool may_borrow_more();

@@ -70,10 +70,10 @@ void PartitionWalk::go_on() {
       if (outcome_.next == 0) outcome_.next = ahead_.front().stretch << register_cursor_bits;
       return end();
     }
-    const Sight before = std::exchange(current_, std::move(ahead_.front()));
+    const Item before = std::exchange(current_, std::move(ahead_.front()));
     ahead_.pop_front();
-    if (current_.kind == Sight::Kind::unread_register) return visit();
-    if (current_.kind == Sight::Kind::end_of_page) continue;
+    if (current_.kind == Item::Kind::unread_register) return visit();
+    if (current_.kind == Item::Kind::end_of_page) continue;
     if (task_.purpose == Purpose::erase) {
       if (current_.partition_key != before.partition_key) return visit();
       continue;
@@ -114,25 +114,25 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
                            entry.partition_key == atomic_partition_key;
     if (is_hidden) continue;
     if (task_.database.is_linearizable && entry.partition_key == catalog_partition_key) continue;
-    Sight sight{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
-                .partition_key = Bytes(entry.partition_key)};
+    Item item{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
+              .partition_key = Bytes(entry.partition_key)};
     if (!task_.database.is_linearizable) {
       if (!entry.sort_key.empty() || is_spared(entry)) continue;
-      sight.key = entry.partition_key;
-      sight.context = entry.context;
-      if (!entry.siblings.empty()) sight.type = type_of(entry.siblings[0].type);
+      item.key = entry.partition_key;
+      item.context = entry.context;
+      if (!entry.siblings.empty()) item.type = type_of(entry.siblings[0].type);
     } else if (entry.siblings.empty()) {
-      sight.kind = Sight::Kind::unread_register;
+      item.kind = Item::Kind::unread_register;
     } else if (const auto head = head_in(entry.sort_key, entry.siblings[0].value)) {
-      sight.key = head->key;
-      sight.type = head->type;
+      item.key = head->key;
+      item.type = head->type;
     } else {
       continue;
     }
-    const bool is_at_cursor = sight.stretch == task_.search.cursor >> register_cursor_bits;
+    const bool is_at_cursor = item.stretch == task_.search.cursor >> register_cursor_bits;
     outcome_.has_met_cursor = outcome_.has_met_cursor || is_at_cursor;
-    if (is_at_cursor && task_.is_tagged && sight.kind == Sight::Kind::key) continue;
-    ahead_.push_back(std::move(sight));
+    if (is_at_cursor && task_.is_tagged && item.kind == Item::Kind::key) continue;
+    ahead_.push_back(std::move(item));
   }
   page_cursor_.reset();
   if (!page.cursor.empty()) {
@@ -140,7 +140,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     // An empty page still took time, because deleted records and records of other buckets had to be
     // skipped. Count this towards the work limit of the SCAN command.
     if (ahead_.empty() && task_.purpose == Purpose::page) outcome_.seen += page_records_ / 100;
-    ahead_.push_back({.kind = Sight::Kind::end_of_page,
+    ahead_.push_back({.kind = Item::Kind::end_of_page,
                       .stretch = stretch_of(coordinator::token_at(page.cursor))});
   }
   go_on();

@@ -82,7 +82,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
  private:
   /// One item of a scan's result: a key, a register whose keys must be fetched by a separate
   /// request, or the end of the scan's page.
-  struct Sight {
+  struct Item {
     enum class Kind : std::uint8_t { key, unread_register, end_of_page };
     Kind kind{};
     std::uint64_t stretch = 0;
@@ -114,8 +114,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   // the cursor of the scan's next page; nullopt after the last page
   std::optional<Bytes> page_cursor_;
   std::size_t page_records_ = 0;
-  std::deque<Sight> ahead_;
-  Sight current_;
+  std::deque<Item> ahead_;
+  Item current_;
   Outcome outcome_;
 };
 

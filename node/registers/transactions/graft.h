@@ -7,7 +7,7 @@
 
 #include "base/codec.h"
 #include "node/registers/pages.h"
-#include "node/registers/transactions/large_errands.h"
+#include "node/registers/transactions/large_rpcs.h"
 
 namespace coterie::registers {
 
@@ -15,7 +15,7 @@ namespace coterie::registers {
 /// from the leaves upwards, because a page must name its children. A new root then commits them.
 class Graft {
  public:
-  /// Pages of one height, for one errand.
+  /// Pages of one height, for one RPC.
   struct Part {
     std::uint8_t height = 0;
     std::size_t first_index = 0;

@@ -28,7 +28,7 @@ void LargeChange::begin_attempt() {
   holder_ = options_.first_holder + attempts_++;
   phase_ = Phase::gathering;
   terms_ = {};
-  sights_.clear();
+  read_set_.clear();
   fetched_bytes_ = runs_ = 0;
   first_run_.reset();
   last_run_ = {};
@@ -38,21 +38,21 @@ void LargeChange::begin_attempt() {
 }
 
 void LargeChange::borrow(const Bytes& partition_key) {
-  sights_.try_emplace(partition_key);
-  if (!takes_locks_) return ask(Errand::Kind::look, partition_key, {});
-  ask(Errand::Kind::large_lock, partition_key,
+  read_set_.try_emplace(partition_key);
+  if (!takes_locks_) return ask(Rpc::Kind::look, partition_key, {});
+  ask(Rpc::Kind::large_lock, partition_key,
       lock_arguments({options_.home, holder_, terms_.ticket, options_.priority}));
 }
 
-void LargeChange::ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments) {
+void LargeChange::ask(Rpc::Kind kind, const Bytes& partition_key, Bytes arguments) {
   unsent_.push_back({kind, partition_key, holder_, std::move(arguments)});
 }
 
-Errands LargeChange::take_errands() {
-  Errands out = std::exchange(unlocks_, {});
+Rpcs LargeChange::take_rpcs() {
+  Rpcs out = std::exchange(unlocks_, {});
   if (is_lost_ || error_) return out;
   for (; !unsent_.empty(); ++in_flight_) {
-    const bool is_bulky = unsent_.back().kind == Errand::Kind::pages;
+    const bool is_bulky = unsent_.back().kind == Rpc::Kind::pages;
     if (in_flight_ >= (is_bulky ? limits::large_change_window : limits::transaction_window)) break;
     out.push_back(std::move(unsent_.back()));
     unsent_.pop_back();
@@ -62,33 +62,32 @@ Errands LargeChange::take_errands() {
     for (; in_flight_ < limits::large_change_window; ++in_flight_) {
       const auto part = graft.take_part();
       if (!part) break;
-      out.push_back({Errand::Kind::store, partition_key, holder_,
+      out.push_back({Rpc::Kind::store, partition_key, holder_,
                      store_arguments(holder_, graft.grows(), part->first_index, part->pages)});
     }
   }
   return out;
 }
 
-Errands LargeChange::renewals() const {
-  Errands out;
+Rpcs LargeChange::renewals() const {
+  Rpcs out;
   if (!takes_locks_ || phase_ == Phase::ended) return out;
-  for (const auto& [partition_key, sight] : sights_) {
-    if (sight.record.empty()) continue;
-    out.push_back({Errand::Kind::renew, partition_key, holder_, renew_arguments(holder_)});
+  for (const auto& [partition_key, entry] : read_set_) {
+    if (entry.record.empty()) continue;
+    out.push_back({Rpc::Kind::renew, partition_key, holder_, renew_arguments(holder_)});
   }
   return out;
 }
 
-void LargeChange::on_errand(const Errand& errand, const Result<BytesView>& answer) {
-  if (errand.kind == Errand::Kind::unlock || phase_ == Phase::ended) return;
+void LargeChange::on_rpc(const Rpc& rpc, const Result<BytesView>& answer) {
+  if (rpc.kind == Rpc::Kind::unlock || phase_ == Phase::ended) return;
   --in_flight_;
   if (answer) {
-    is_lost_ = !take(errand, *answer) || is_lost_;
+    is_lost_ = !take(rpc, *answer) || is_lost_;
     return advance();
   }
   error_ = answer.error();
-  const bool may_have_committed = errand.kind == Errand::Kind::commit &&
-                                  !last_run_.decisions.empty() &&
+  const bool may_have_committed = rpc.kind == Rpc::Kind::commit && !last_run_.decisions.empty() &&
                                   !is_planted("large change unlocks in doubt");
   // The locks then stay. Whoever meets them asks the home.
   if (may_have_committed) return end(std::unexpected(*error_));
@@ -97,33 +96,33 @@ void LargeChange::on_errand(const Errand& errand, const Result<BytesView>& answe
 }
 
 /// Stores an answer. Returns false if the attempt cannot succeed any more.
-bool LargeChange::take(const Errand& errand, BytesView answer) {
-  if (errand.kind == Errand::Kind::commit) return !answer.empty();
-  if (errand.kind == Errand::Kind::store) {
+bool LargeChange::take(const Rpc& rpc, BytesView answer) {
+  if (rpc.kind == Rpc::Kind::commit) return !answer.empty();
+  if (rpc.kind == Rpc::Kind::store) {
     const auto stored = read_stored(answer);
-    return stored && last_run_.grafts.at(errand.partition_key).on_stored(*stored);
+    return stored && last_run_.grafts.at(rpc.partition_key).on_stored(*stored);
   }
   fetched_bytes_ += answer.size();
   if (fetched_bytes_ > options_.read_bytes) {
     error_ = beyond_limit("read at most " + std::to_string(options_.read_bytes) + " bytes");
   }
-  Sight& known = sights_.at(errand.partition_key);
-  if (errand.kind == Errand::Kind::pages) {
+  ReadEntry& known = read_set_.at(rpc.partition_key);
+  if (rpc.kind == Rpc::Kind::pages) {
     const unsigned fetches = known.fetches;  // these count runs here, not answers
     const bool has_news = read_pages(answer, known);
     known.fetches = fetches;
     return has_news;
   }
-  if (errand.kind == Errand::Kind::large_lock) {
+  if (rpc.kind == Rpc::Kind::large_lock) {
     const LargeTerms terms = read_terms(answer);
-    if (errand.partition_key == options_.home) terms_ = terms;
+    if (rpc.partition_key == options_.home) terms_ = terms;
   }
-  auto sight = read_sight(answer);
-  if (!sight) return false;
-  if (errand.kind == Errand::Kind::recheck) {
-    return sight->revision == known.revision && sight->next_revision == known.next_revision;
+  auto entry = decode_read_entry(answer);
+  if (!entry) return false;
+  if (rpc.kind == Rpc::Kind::recheck) {
+    return entry->revision == known.revision && entry->next_revision == known.next_revision;
   }
-  known = *std::move(sight);
+  known = *std::move(entry);
   return true;
 }
 
@@ -160,26 +159,26 @@ void LargeChange::advance() {
 /// Asks for the pages that the last run has missed. An answer may leave out some of them.
 void LargeChange::fetch_pages() {
   for (auto& [partition_key, names] : last_run_.needs) {
-    const Sight& sight = sights_.at(partition_key);
-    std::erase_if(names, [&sight](const PageName& name) { return sight.pages.contains(name); });
+    const ReadEntry& entry = read_set_.at(partition_key);
+    std::erase_if(names, [&entry](const PageName& name) { return entry.pages.contains(name); });
     for (auto next = names.begin(); next != names.end();) {
       std::set<PageName> batch;
       while (next != names.end() && batch.size() < limits::large_change_fetch_pages) {
         batch.insert(batch.end(), *next++);
       }
-      ask(Errand::Kind::pages, partition_key, pages_arguments(sight.revision, batch));
+      ask(Rpc::Kind::pages, partition_key, pages_arguments(entry.revision, batch));
     }
   }
 }
 
 LargeChange::Run LargeChange::run(WallTime now) const {
-  const Sight& sight = sights_.at(options_.home);
+  const ReadEntry& entry = read_set_.at(options_.home);
   const auto home =
-      draft_of(sight, {.now = now, .page_bytes = options_.page_bytes, .is_large = true});
+      draft_of(entry, {.now = now, .page_bytes = options_.page_bytes, .is_large = true});
   home->set_large_changes(true);
   home->set_shown_ms(
       static_cast<std::uint64_t>(first_run_.value_or(now).time_since_epoch().count()));
-  OtherDrafts others(*home, options_.home, sights_);
+  OtherDrafts others(*home, options_.home, read_set_);
   Run run{.result = options_.function->run(*home, options_.arguments)};
   if (auto fits = home->check_change(0); !fits) run.result = std::unexpected(fits.error());
   if (auto fits = others.check_change(); !fits) run.result = std::unexpected(fits.error());
@@ -187,7 +186,7 @@ LargeChange::Run LargeChange::run(WallTime now) const {
     others.undo();
     home->undo();
     run.needs = others.needs();
-    want_spare_pages(*home, sight);
+    want_spare_pages(*home, entry);
     const auto& missing = home->pages().missing();
     if (!missing.empty()) run.needs[options_.home].insert(missing.begin(), missing.end());
     return run;
@@ -204,7 +203,7 @@ LargeChange::Run LargeChange::run(WallTime now) const {
     draft.finish();
     journals += draft.journal().size();
     run.decisions.push_back(
-        {partition_key, holder_, sights_.at(partition_key).next_revision, draft.journal()});
+        {partition_key, holder_, read_set_.at(partition_key).next_revision, draft.journal()});
   };
   collect(options_.home, *home);
   others.for_each(collect);
@@ -218,13 +217,13 @@ void LargeChange::on_run(Run run, WallTime now) {
   if (!last_run_.needs.empty()) {
     phase_ = Phase::gathering;
     for (const auto& [partition_key, names] : last_run_.needs) {
-      const auto known = sights_.find(partition_key);
-      known == sights_.end() ? borrow(partition_key) : static_cast<void>(++known->second.fetches);
+      const auto known = read_set_.find(partition_key);
+      known == read_set_.end() ? borrow(partition_key) : static_cast<void>(++known->second.fetches);
     }
     if (++runs_ > limits::transaction_runs) {
       error_ =
           beyond_limit("find further keys " + std::to_string(limits::transaction_runs) + " times");
-    } else if (sights_.size() > limits::transaction_keys) {
+    } else if (read_set_.size() > limits::transaction_keys) {
       error_ = beyond_limit("use " + std::to_string(limits::transaction_keys) + " partition keys");
     }
   } else if (!last_run_.result) {
@@ -235,9 +234,9 @@ void LargeChange::on_run(Run run, WallTime now) {
     // A call that only reads may have removed expired records. That needs locks.
     is_lost_ = writes;
     phase_ = Phase::confirming;
-    for (const auto& entry : sights_) {
-      const bool is_alone = sights_.size() == 1 || is_planted("large change looks once");
-      if (!is_alone) ask(Errand::Kind::recheck, entry.first, {});
+    for (const auto& entry : read_set_) {
+      const bool is_alone = read_set_.size() == 1 || is_planted("large change looks once");
+      if (!is_alone) ask(Rpc::Kind::recheck, entry.first, {});
     }
   }
   advance();
@@ -247,12 +246,12 @@ void LargeChange::on_run(Run run, WallTime now) {
 void LargeChange::commit() {
   for (const auto& [partition_key, graft] : last_run_.grafts) {
     last_run_.decisions.push_back(
-        {partition_key, holder_, sights_.at(partition_key).next_revision, graft.writes()});
+        {partition_key, holder_, read_set_.at(partition_key).next_revision, graft.writes()});
   }
   phase_ = Phase::confirming;
   Bytes arguments = commit_arguments(holder_, terms_, last_run_.decisions);
   if (arguments.size() <= limits::transaction_write_bytes) {
-    return ask(Errand::Kind::commit, options_.home, std::move(arguments));
+    return ask(Rpc::Kind::commit, options_.home, std::move(arguments));
   }
   error_ = beyond_limit("write at most " + std::to_string(limits::transaction_write_bytes) +
                         " bytes to small partition keys");
@@ -264,10 +263,10 @@ void LargeChange::unlock() {
   if (!takes_locks_) return;
   std::set<BytesView> decided;
   for (const RegisterDecision& each : last_run_.decisions) decided.insert(each.partition_key);
-  for (const auto& entry : sights_) {
+  for (const auto& entry : read_set_) {
     if (decided.contains(entry.first)) continue;
     unlocks_.push_back(
-        {Errand::Kind::unlock, entry.first, holder_, unlock_arguments({.holder = holder_})});
+        {Rpc::Kind::unlock, entry.first, holder_, unlock_arguments({.holder = holder_})});
   }
 }
 
@@ -277,7 +276,7 @@ void LargeChange::end(Result<Bytes> result) {
 }
 
 std::uint64_t LargeChange::revision() const {
-  return sights_.at(options_.home).revision;
+  return read_set_.at(options_.home).revision;
 }
 
 void LargeChange::describe(ByteWriter& writer) const {
@@ -287,11 +286,11 @@ void LargeChange::describe(ByteWriter& writer) const {
         std::uint64_t{error_ ? 1U : 0U}, std::uint64_t{runs_}}) {
     writer.varint(number);
   }
-  for (const auto& [partition_key, sight] : sights_) {
+  for (const auto& [partition_key, entry] : read_set_) {
     writer.sized(partition_key);
-    writer.varint(sight.next_revision);
-    writer.varint(sight.pages.size());
-    writer.sized(sight.record);
+    writer.varint(entry.next_revision);
+    writer.varint(entry.pages.size());
+    writer.sized(entry.record);
   }
   for (const auto& entry : last_run_.grafts) entry.second.describe(writer);
 }

@@ -8,14 +8,14 @@
 
 #include "node/registers/large_change_limits.h"
 #include "node/registers/transactions/graft.h"
-#include "node/registers/transactions/large_errands.h"
+#include "node/registers/transactions/large_rpcs.h"
 
 namespace coterie::registers {
 
 /// Decides the steps of one call that is too large for a round (docs/internals/large-changes.md).
 /// It borrows all registers of the call, also the home, and runs the function on their pages. Any
-/// node can do that. After each event, the caller sends take_errands(), and looks at wants_run()
-/// and result().
+/// node can do that. After each event, the caller sends take_rpcs(), and looks at wants_run() and
+/// result().
 class LargeChange {
  public:
   struct Options {
@@ -40,16 +40,16 @@ class LargeChange {
 
   explicit LargeChange(Options options);
 
-  /// Returns the calls to make. Each must get one on_errand(), unless there is a result by then.
-  [[nodiscard]] Errands take_errands();
-  void on_errand(const Errand& errand, const Result<BytesView>& answer);
+  /// Returns the calls to make. Each must get one on_rpc(), unless there is a result by then.
+  [[nodiscard]] Rpcs take_rpcs();
+  void on_rpc(const Rpc& rpc, const Result<BytesView>& answer);
   /// Returns the calls that keep the locks alive. Their answers do not matter.
-  [[nodiscard]] Errands renewals() const;
+  [[nodiscard]] Rpcs renewals() const;
   /// Makes the change fail, unless its commit was sent and succeeds. Call this if the client may
   /// have given up. Otherwise the change could undo what that client has written since.
   void expire() { is_expired_ = true; }
 
-  /// If this is true, call run() and then on_run(). No errand is in flight meanwhile.
+  /// If this is true, call run() and then on_run(). No RPC is in flight meanwhile.
   [[nodiscard]] bool wants_run() const { return phase_ == Phase::running; }
   /// Runs the function. This takes long, so another thread may do it, beside const methods.
   [[nodiscard]] Run run(WallTime now) const;
@@ -67,8 +67,8 @@ class LargeChange {
 
   void begin_attempt();
   void borrow(const Bytes& partition_key);
-  void ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments);
-  [[nodiscard]] bool take(const Errand& errand, BytesView answer);
+  void ask(Rpc::Kind kind, const Bytes& partition_key, Bytes arguments);
+  [[nodiscard]] bool take(const Rpc& rpc, BytesView answer);
   void advance();
   void fetch_pages();
   void commit();
@@ -83,17 +83,17 @@ class LargeChange {
   // The state of the current attempt.
   std::uint64_t holder_ = 0;
   LargeTerms terms_;
-  Sights sights_;
+  ReadSet read_set_;
   std::size_t fetched_bytes_ = 0;
   unsigned runs_ = 0;
   std::optional<WallTime> first_run_;
   Run last_run_;
-  Errands unsent_;
+  Rpcs unsent_;
   std::size_t in_flight_ = 0;
   bool is_lost_ = false;  // a register has changed, or a lock is gone
   std::optional<Error> error_;
 
-  Errands unlocks_;
+  Rpcs unlocks_;
   std::optional<Result<Bytes>> result_;
 };
 

@@ -10,42 +10,42 @@
 
 namespace coterie::registers {
 
-std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options) {
-  if (sight.no_room) options.no_room = &*sight.no_room;
-  options.key = sight.key;
-  options.source = [&sight](const PageName& name) -> Result<Bytes> {
-    const auto page = sight.pages.find(name);
-    return page == sight.pages.end() ? Bytes() : page->second;
+std::unique_ptr<Draft> draft_of(const ReadEntry& entry, Draft::Options options) {
+  if (entry.no_room) options.no_room = &*entry.no_room;
+  options.key = entry.key;
+  options.source = [&entry](const PageName& name) -> Result<Bytes> {
+    const auto page = entry.pages.find(name);
+    return page == entry.pages.end() ? Bytes() : page->second;
   };
-  auto root = sight.record.empty() ? Register{} : decode_register(sight.key, sight.record);
+  auto root = entry.record.empty() ? Register{} : decode_register(entry.key, entry.record);
   const std::optional<Error> error = root ? std::nullopt : std::optional(root.error());
   auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
   if (error) draft->pages().refuse(*error);
-  draft->set_revision_base(sight.next_revision - 1);
+  draft->set_revision_base(entry.next_revision - 1);
   return draft;
 }
 
-void want_spare_pages(Draft& draft, const Sight& sight) {
+void want_spare_pages(Draft& draft, const ReadEntry& entry) {
   const bool is_large = draft.is_large();
   if (draft.pages().missing().empty() ||
-      sight.fetches <
+      entry.fetches <
           (is_large ? limits::large_change_exact_fetches : limits::transaction_exact_fetches) ||
-      sight.pages.size() >=
+      entry.pages.size() >=
           (is_large ? limits::large_change_spare_pages : limits::transaction_spare_pages)) {
     return;
   }
   // Fetch twice as many each time.
-  draft.want_pages(std::max(sight.pages.size(), limits::register_step / 8));
+  draft.want_pages(std::max(entry.pages.size(), limits::register_step / 8));
   draft.undo();
 }
 
-OtherDrafts::OtherDrafts(Draft& home, BytesView home_key, const Sights& sights)
-    : home_(home), home_key_(home_key), sights_(sights) {
+OtherDrafts::OtherDrafts(Draft& home, BytesView home_key, const ReadSet& read_set)
+    : home_(home), home_key_(home_key), read_set_(read_set) {
   home.set_others(this);
 }
 
 bool OtherDrafts::announce(BytesView partition_key) {
-  if (partition_key == home_key_ || sights_.contains(partition_key)) return true;
+  if (partition_key == home_key_ || read_set_.contains(partition_key)) return true;
   needs_.try_emplace(Bytes(partition_key));
   return false;
 }
@@ -54,8 +54,8 @@ Draft& OtherDrafts::open(BytesView partition_key) {
   if (partition_key == home_key_) return home_;
   auto found = others_.find(partition_key);
   if (found == others_.end()) {
-    const bool is_known = sights_.contains(partition_key);
-    if (!is_known && ++guesses_ > limits::transaction_guesses + 2 * sights_.size()) {
+    const bool is_known = read_set_.contains(partition_key);
+    if (!is_known && ++guesses_ > limits::transaction_guesses + 2 * read_set_.size()) {
       // Guesses can lead a function astray, as in a search for the first key that exists. The home
       // is stuck from here on, and ignores all writes.
       home_.pages().refuse({.code = ErrorCode::too_large, .message = "too many guesses"});
@@ -78,8 +78,8 @@ std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
                                .no_room = home_.no_room(),
                                .home = &home_,
                                .is_large = home_.is_large()};
-  const auto found = sights_.find(partition_key);
-  if (found == sights_.end()) return std::make_unique<Draft>(Register{}, options);
+  const auto found = read_set_.find(partition_key);
+  if (found == read_set_.end()) return std::make_unique<Draft>(Register{}, options);
   auto draft = draft_of(found->second, options);
   if (draft->flush_stamp() != home_.flushes()) spans_flush_ = true;
   return draft;
@@ -132,7 +132,7 @@ void OtherDrafts::close(Entry& entry) {
   other.journal_bytes = other.draft->journal().size();
   const auto& missing = other.draft->pages().missing();
   if (missing.empty()) return;
-  if (other.noted_pages == 0) want_spare_pages(*other.draft, sights_.at(entry.first));
+  if (other.noted_pages == 0) want_spare_pages(*other.draft, read_set_.at(entry.first));
   const auto fresh = std::span(missing).subspan(std::exchange(other.noted_pages, missing.size()));
   needs_[entry.first].insert(fresh.begin(), fresh.end());
 }
@@ -143,7 +143,7 @@ std::vector<RegisterDecision> OtherDrafts::decisions(std::uint64_t holder) const
     if (other.draft->journal().empty()) continue;
     out.push_back({.partition_key = partition_key,
                    .holder = holder,
-                   .revision = sights_.at(partition_key).next_revision,
+                   .revision = read_set_.at(partition_key).next_revision,
                    .writes = other.draft->journal()});
   }
   return out;

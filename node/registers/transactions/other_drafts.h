@@ -7,21 +7,21 @@
 #include <vector>
 
 #include "node/registers/draft.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 namespace coterie::registers {
 
-/// Returns a draft of a borrowed register. The sight must outlive it.
-[[nodiscard]] std::unique_ptr<Draft> draft_of(const Sight& sight, Draft::Options options);
+/// Returns a draft of a borrowed register. The entry must outlive it.
+[[nodiscard]] std::unique_ptr<Draft> draft_of(const ReadEntry& entry, Draft::Options options);
 /// Makes a borrowed draft that lacks pages miss further ones, if each run has found only a few.
-void want_spare_pages(Draft& draft, const Sight& sight);
+void want_spare_pages(Draft& draft, const ReadEntry& entry);
 
 /// The drafts that Draft::other() returns while functions run at a transaction's home. A register
 /// that is not borrowed yet gets an empty draft, which is called a *guess*.
 class OtherDrafts {
  public:
   /// Serves `home`, which has the partition key `home_key`. All arguments must outlive this object.
-  OtherDrafts(Draft& home, BytesView home_key, const Sights& sights);
+  OtherDrafts(Draft& home, BytesView home_key, const ReadSet& read_set);
   OtherDrafts(const OtherDrafts&) = delete;
   OtherDrafts& operator=(const OtherDrafts&) = delete;
   ~OtherDrafts() { home_.set_others(nullptr); }
@@ -66,7 +66,7 @@ class OtherDrafts {
 
   Draft& home_;
   BytesView home_key_;
-  const Sights& sights_;
+  const ReadSet& read_set_;
   std::map<Bytes, Other, std::less<>> others_;
   std::vector<Entry*> open_;
   Needs needs_;

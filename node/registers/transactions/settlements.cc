@@ -6,7 +6,7 @@
 #include "base/transaction_limits.h"
 #include "base/wire/stretched.h"
 #include "node/registers/large_change_limits.h"
-#include "node/registers/transactions/loan.h"
+#include "node/registers/transactions/attempt.h"
 
 namespace coterie::registers {
 
@@ -19,19 +19,19 @@ void Deliveries::add(const RegisterDecision& decision) {
   if (knows(decision)) return;
   pending_.emplace(Name{decision.holder, decision.partition_key}, !decision.writes.empty());
   unsent_.push_back(
-      {Errand::Kind::unlock, decision.partition_key, decision.holder, unlock_arguments(decision)});
+      {Rpc::Kind::unlock, decision.partition_key, decision.holder, unlock_arguments(decision)});
 }
 
-void Deliveries::send(Errands& out) {
+void Deliveries::send(Rpcs& out) {
   while (!unsent_.empty() && pending_.size() - unsent_.size() < limits::transaction_window) {
     out.push_back(std::move(unsent_.back()));
     unsent_.pop_back();
   }
 }
 
-void Deliveries::on_answer(const Errand& errand, bool has_succeeded) {
+void Deliveries::on_answer(const Rpc& rpc, bool has_succeeded) {
   if (is_planted("early forgetting")) has_succeeded = true;
-  auto ended = pending_.extract({errand.holder, errand.partition_key});
+  auto ended = pending_.extract({rpc.holder, rpc.partition_key});
   if (!ended.empty() && ended.mapped() && has_succeeded) delivered_.insert(std::move(ended.key()));
 }
 
@@ -64,7 +64,7 @@ void Deliveries::describe(ByteWriter& writer) const {
 }
 
 void Settler::meet(BytesView partition_key, const RegisterLock& lock, bool is_urgent,
-                   std::uint64_t now_ms, Errands& out) {
+                   std::uint64_t now_ms, Rpcs& out) {
   if (lock.holder != holder_) {
     *this = {};
     holder_ = lock.holder;
@@ -78,7 +78,7 @@ void Settler::meet(BytesView partition_key, const RegisterLock& lock, bool is_ur
   const Asked asking = is_urgent ? Asked::urgently : Asked::patiently;
   if (asked_ >= asking || (!has_waited && (!is_urgent || has_paused_))) return;
   asked_ = asking;
-  out.push_back({Errand::Kind::settle, lock.home, lock.holder,
+  out.push_back({Rpc::Kind::settle, lock.home, lock.holder,
                  settle_arguments({partition_key, lock.holder, lock.ticket, is_urgent})});
 }
 

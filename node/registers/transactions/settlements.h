@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 /// The two ways in which a lock ends: its home removes it, or its register asks the home.
 namespace coterie::registers {
@@ -19,10 +19,10 @@ class Deliveries {
   /// lock.
   void add(const RegisterDecision& decision);
   [[nodiscard]] bool knows(const RegisterDecision& decision) const;
-  /// Appends the errands that may be sent now.
-  void send(Errands& out);
+  /// Appends the RPCs that may be sent now.
+  void send(Rpcs& out);
   /// Handles an answer. After a failure, a later round of the home adds the decision again.
-  void on_answer(const Errand& errand, bool has_succeeded);
+  void on_answer(const Rpc& rpc, bool has_succeeded);
   /// Removes the decisions from the home whose locks are known to be gone.
   void forget(Draft& home) const;
   /// Notes the decisions that the home has after a round.
@@ -38,16 +38,16 @@ class Deliveries {
 
   std::map<Name, bool> pending_;  // the value is true if the home keeps a decision
   std::set<Name> delivered_;
-  Errands unsent_;
+  Rpcs unsent_;
 };
 
 /// Asks the home of a register's lock what has become of its transaction.
 class Settler {
  public:
-  /// Notes that a call waits for the lock of the register `partition_key`. Appends an errand if the
+  /// Notes that a call waits for the lock of the register `partition_key`. Appends an RPC if the
   /// lock is old, or if the call belongs to an older transaction (`is_urgent`).
   void meet(BytesView partition_key, const RegisterLock& lock, bool is_urgent, std::uint64_t now_ms,
-            Errands& out);
+            Rpcs& out);
   /// Notes that the home has told the asker to wait, or has not answered.
   void on_put_off(std::uint64_t holder, std::uint64_t now_ms);
   /// Notes that the lock of this holder is about to be removed.

@@ -6,7 +6,7 @@
 
 namespace coterie::explore::flushes {
 
-/// One thing that can happen next in the world `Rounds` or `Loans`.
+/// One thing that can happen next in the world `Rounds` or `Attempts`.
 struct Step {
   enum class Kind : std::uint8_t {
     submit,

@@ -14,8 +14,8 @@ namespace {
 using Act = Action::Act;
 using registers::Calls;
 
-/// Errands have request numbers from here on. A plan's number is its index plus one.
-constexpr registers::RequestNumber first_errand = 100;
+/// RPCs have request numbers from here on. A plan's number is its index plus one.
+constexpr registers::RequestNumber first_rpc = 100;
 /// Message::from names a large change by this number plus the index of its plan.
 constexpr std::size_t first_large = 50;
 
@@ -44,9 +44,9 @@ Result<Bytes> use_lists(registers::Draft& home, BytesView arguments) {
 
 constexpr registers::Function lists_function{.name = "lists", .run = use_lists, .only_reads = {}};
 
-std::string text_of(const registers::Errand& errand) {
-  return std::string(registers::function_of(errand.kind).name) + " of " +
-         std::to_string(errand.holder) + " at " + errand.partition_key;
+std::string text_of(const registers::Rpc& rpc) {
+  return std::string(registers::function_of(rpc.kind).name) + " of " + std::to_string(rpc.holder) +
+         " at " + rpc.partition_key;
 }
 
 }  // namespace
@@ -88,11 +88,10 @@ std::vector<Action> World::actions() const {
     out.push_back({Act::round, i, "a round at " + name_of(i % register_count)});
   }
   for (std::size_t i = 0; i < messages_.size(); ++i) {
-    if (!messages_[i].has_arrived) out.push_back({Act::deliver, i, text_of(messages_[i].errand)});
-    if (!messages_[i].from)
-      out.push_back({Act::vanish, i, text_of(messages_[i].errand) + " is lost"});
+    if (!messages_[i].has_arrived) out.push_back({Act::deliver, i, text_of(messages_[i].rpc)});
+    if (!messages_[i].from) out.push_back({Act::vanish, i, text_of(messages_[i].rpc) + " is lost"});
     if (messages_[i].answer)
-      out.push_back({Act::answer, i, "the answer to " + text_of(messages_[i].errand)});
+      out.push_back({Act::answer, i, "the answer to " + text_of(messages_[i].rpc)});
   }
   if (out.empty()) return out;
   if (pauses_ < scope_->pauses && moments_ > 0) out.push_back({Act::pause, 0, "time passes"});
@@ -106,8 +105,8 @@ void World::add_faults(std::vector<Action>& out) const {
   };
   for (std::size_t i = 0; i < messages_.size(); ++i) {
     if (!messages_[i].from || messages_[i].has_arrived) continue;
-    add(late_errand, Act::fail_errand, i, "no answer to " + text_of(messages_[i].errand));
-    add(duplicate, Act::duplicate, i, "a duplicate of " + text_of(messages_[i].errand));
+    add(late_rpc, Act::fail_rpc, i, "no answer to " + text_of(messages_[i].rpc));
+    add(duplicate, Act::duplicate, i, "a duplicate of " + text_of(messages_[i].rpc));
   }
   for (std::size_t i = 0; i < coordinators_.size(); ++i) {
     if (!coordinators_[i].has_work()) continue;
@@ -150,13 +149,13 @@ void World::perform(const Action& action) {
     case Act::pause:
       ++pauses_;
       return pause();
-    case Act::fail_errand: {
+    case Act::fail_rpc: {
       const std::size_t from = *std::exchange(messages_[which].from, std::nullopt);
       const auto code = from < first_large ? ErrorCode::unavailable : ErrorCode::unknown_outcome;
-      return tell(from, registers::Errand(messages_[which].errand), fail(code, ""));
+      return tell(from, registers::Rpc(messages_[which].rpc), fail(code, ""));
     }
     case Act::duplicate:
-      return messages_.push_back({.from = {}, .errand = messages_[which].errand});
+      return messages_.push_back({.from = {}, .rpc = messages_[which].rpc});
     case Act::lose_chosen_round:
       return run_round(which, Ending::chosen_unknown);
     case Act::lose_round:
@@ -184,25 +183,24 @@ void World::drop(std::size_t plan) {
   std::erase_if(messages_, [](const Message& each) { return !each.from && each.has_arrived; });
 }
 
-void World::tell(std::size_t from, const registers::Errand& errand,
-                 const Result<BytesView>& answer) {
+void World::tell(std::size_t from, const registers::Rpc& rpc, const Result<BytesView>& answer) {
   if (from >= first_large) {
-    large_[from - first_large]->on_errand(errand, answer);
+    large_[from - first_large]->on_rpc(rpc, answer);
     return follow_large(from - first_large);
   }
-  coordinators_[from].on_errand(errand, answer, now_ms_);
-  collect_errands(from);
+  coordinators_[from].on_rpc(rpc, answer, now_ms_);
+  collect_rpcs(from);
 }
 
 void World::follow_large(std::size_t plan) {
   registers::LargeChange& change = *large_[plan];
   const WallTime now{std::chrono::milliseconds(now_ms_)};
   while (change.wants_run()) change.on_run(change.run(now), now);
-  for (auto& errand : change.take_errands()) {
-    using enum registers::Errand::Kind;
-    if (errand.kind == large_lock) ++locks_;
-    const auto from = errand.kind == unlock ? std::nullopt : std::optional(first_large + plan);
-    messages_.push_back({.from = from, .errand = std::move(errand)});
+  for (auto& rpc : change.take_rpcs()) {
+    using enum registers::Rpc::Kind;
+    if (rpc.kind == large_lock) ++locks_;
+    const auto from = rpc.kind == unlock ? std::nullopt : std::optional(first_large + plan);
+    messages_.push_back({.from = from, .rpc = std::move(rpc)});
   }
   if (!change.result()) return;
   const Result<Bytes> result = *change.result();
@@ -259,27 +257,27 @@ void World::pause() {
 
 void World::deliver(std::size_t message) {
   Message& sent = messages_[message];
-  const registers::Errand errand = sent.errand;
-  // The number depends on the errand alone, so that equal states have equal fingerprints.
-  const auto request = first_errand + hash64(text_of(errand) + errand.arguments) % 1'000'000'000;
+  const registers::Rpc rpc = sent.rpc;
+  // The number depends on the RPC alone, so that equal states have equal fingerprints.
+  const auto request = first_rpc + hash64(text_of(rpc) + rpc.arguments) % 1'000'000'000;
   sent.request = request;
   sent.has_arrived = true;
   if (!sent.from) messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
-  const std::size_t to = stored_[key_of(errand.partition_key[0])].coordinator;
+  const std::size_t to = stored_[key_of(rpc.partition_key[0])].coordinator;
   const bool was_idle = !coordinators_[to].has_work();
-  const registers::Function& function = registers::function_of(errand.kind);
+  const registers::Function& function = registers::function_of(rpc.kind);
   coordinators_[to].add({.request = request,
                          .function = &function,
-                         .arguments = errand.arguments,
+                         .arguments = rpc.arguments,
                          .id = {.high = request, .low = 1},
-                         .only_reads = function.only_reads(errand.arguments)});
+                         .only_reads = function.only_reads(rpc.arguments)});
   if (was_idle && (scope_->faults & (lost_round | stale_copy)) == 0) run_round(to, Ending::known);
 }
 
 void World::hand_over(std::size_t message) {
   const Message ended = std::move(messages_[message]);
   messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
-  tell(*ended.from, ended.errand, BytesView(*ended.answer));
+  tell(*ended.from, ended.rpc, BytesView(*ended.answer));
 }
 
 void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
@@ -306,19 +304,19 @@ void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
   }
   const auto answers =
       ending == Ending::known ? calls.end_round() : std::vector<registers::Answer>();
-  collect_errands(coordinator);
+  collect_rpcs(coordinator);
   for (const registers::Answer& answer : answers) take_answer(answer);
 }
 
-void World::collect_errands(std::size_t coordinator) {
-  for (auto& errand : coordinators_[coordinator].take_errands()) {
-    if (errand.kind == registers::Errand::Kind::lock) ++locks_;
-    messages_.push_back({.from = coordinator, .errand = std::move(errand)});
+void World::collect_rpcs(std::size_t coordinator) {
+  for (auto& rpc : coordinators_[coordinator].take_rpcs()) {
+    if (rpc.kind == registers::Rpc::Kind::lock) ++locks_;
+    messages_.push_back({.from = coordinator, .rpc = std::move(rpc)});
   }
 }
 
 void World::take_answer(const registers::Answer& answer) {
-  if (answer.request >= first_errand) {
+  if (answer.request >= first_rpc) {
     for (Message& each : messages_) {
       if (each.request != answer.request || each.answer) continue;
       each.answer = answer.result.value();
@@ -348,7 +346,7 @@ Bytes World::fingerprint() const {
   }
   std::vector<Bytes> messages;
   for (const Message& each : messages_) {
-    messages.push_back(text_of(each.errand) + each.errand.arguments + (each.from ? "f" : "") +
+    messages.push_back(text_of(each.rpc) + each.rpc.arguments + (each.from ? "f" : "") +
                        (each.has_arrived ? "a" : "") + each.answer.value_or("?"));
   }
   std::ranges::sort(messages);

@@ -24,8 +24,8 @@ struct Plan {
 
 /// The things that can go wrong.
 enum Fault : std::uint8_t {
-  late_errand = 1,  ///< an errand fails, and may arrive later or never
-  duplicate = 2,    ///< an errand arrives once more, at any time
+  late_rpc = 1,     ///< an RPC fails, and may arrive later or never
+  duplicate = 2,    ///< an RPC arrives once more, at any time
   lost_round = 4,   ///< a coordinator does not learn whether its change was chosen
   deadline = 8,     ///< a client's call is dropped
   stale_copy = 16,  ///< a round begins with the register's contents before the last change
@@ -53,7 +53,7 @@ struct Action {
     answer,
     vanish,
     pause,
-    fail_errand,
+    fail_rpc,
     duplicate,
     lose_chosen_round,
     lose_round,
@@ -72,7 +72,7 @@ struct Action {
   return action.what;
 }
 
-/// Three registers, their coordinators and the errands between them. A round is one atomic step,
+/// Three registers, their coordinators and the RPCs between them. A round is one atomic step,
 /// because registers/world.h explores how the owners decide it. Calls, transactions and the rule
 /// for purges are the production code.
 class World {
@@ -100,7 +100,7 @@ class World {
   struct Message {
     registers::RequestNumber request = 0;
     std::optional<std::size_t> from;  // the coordinator or large change that waits for the answer
-    registers::Errand errand;
+    registers::Rpc rpc;
     bool has_arrived = false;
     std::optional<Bytes> answer = {};
   };
@@ -112,8 +112,8 @@ class World {
   void hand_over(std::size_t message);
   void run_round(std::size_t coordinator, Ending ending, bool is_stale = false);
   void take_answer(const registers::Answer& answer);
-  void collect_errands(std::size_t coordinator);
-  void tell(std::size_t from, const registers::Errand& errand, const Result<BytesView>& answer);
+  void collect_rpcs(std::size_t coordinator);
+  void tell(std::size_t from, const registers::Rpc& rpc, const Result<BytesView>& answer);
   void follow_large(std::size_t plan);
   void drop(std::size_t plan);
   void fail_over(std::size_t key);

@@ -18,7 +18,7 @@ Facts facts(std::size_t nodes = 3, const std::vector<std::string>& zones = {"a",
   for (const auto& member : out.epoch->members()) {
     out.members.push_back({.node = member.id,
                            .zone = member.zone,
-                           .sight = Sight::alive,
+                           .state = SeenState::alive,
                            .epoch = out.epoch->number()});
   }
   out.shards.push_back({});
@@ -65,7 +65,7 @@ TEST_CASE("nothing is wrong: all is well, and what may fail is said") {
   // A cluster of one node tolerates no failure, so the text does not say how many nodes may fail.
   Facts alone{.self = node_id(1), .epoch = epoch_of(1, {"a"}, 1, 1, 1)};
   alone.members.push_back(
-      {.node = node_id(1), .zone = "a", .sight = Sight::alive, .epoch = alone.epoch->number()});
+      {.node = node_id(1), .zone = "a", .state = SeenState::alive, .epoch = alone.epoch->number()});
   CHECK(judge(alone).text == "all is well");
 }
 
@@ -78,13 +78,13 @@ TEST_CASE(
   CHECK(verdict.level == Level::ok);
   CHECK(verdict.text.starts_with("the cluster keeps only one copy of each record"));
   CHECK(contains(verdict.text, "cluster-admin replicas "));
-  member(all, 2).sight = Sight::dead;
+  member(all, 2).state = SeenState::dead;
   CHECK(codes(judge(all)) == Codes{"node_dead"});
 }
 
 TEST_CASE("one of three is dead: degraded, and no further node may fail") {
   auto all = facts();
-  member(all, 3).sight = Sight::dead;
+  member(all, 3).state = SeenState::dead;
   const auto verdict = judge(all);
   CHECK(verdict.level == Level::degraded);
   CHECK(codes(verdict) == Codes{"node_dead"});
@@ -95,27 +95,27 @@ TEST_CASE("one of three is dead: degraded, and no further node may fail") {
 
 TEST_CASE("a member that runs and is not heard is not called dead: the reason is said, once") {
   auto all = facts();
-  const auto silence = [&all](std::uint64_t number, Sight sight, Silence why) {
+  const auto silence = [&all](std::uint64_t number, SeenState state, Silence why) {
     auto& of = member(all, number);
-    of.sight = sight;
+    of.state = state;
     of.door = "127.0.0.1:74" + std::to_string(number) + "2";
     of.silence = why;
   };
-  silence(3, Sight::left, Silence::other_key);
+  silence(3, SeenState::left, Silence::other_key);
   auto verdict = judge(all);
   CHECK(codes(verdict) == Codes{"gossip_key_differs"});
   CHECK(verdict.text ==
         "127.0.0.1:7432 uses another gossip_key; set the same cluster.gossip_key on all nodes; all "
         "64 partitions keep their quorum, but no further node may fail");
-  silence(2, Sight::unheard, Silence::other_key);
+  silence(2, SeenState::unheard, Silence::other_key);
   verdict = judge(all);
   CHECK(codes(verdict) == Codes{"gossip_key_differs", "ring_frozen"});
   CHECK(verdict.level == Level::critical);
   CHECK(verdict.text.starts_with("127.0.0.1:7422 and 127.0.0.1:7432 use another gossip_key; set"));
-  silence(2, Sight::dead, Silence::no_packets);
+  silence(2, SeenState::dead, Silence::no_packets);
   CHECK(contains(judge(all).problems[1].text, "127.0.0.1:7422 answers over TCP, but not over UDP"));
   // Once the nodes are alive again, the reasons that were found for their silence no longer count.
-  for (const std::uint64_t number : {2U, 3U}) member(all, number).sight = Sight::alive;
+  for (const std::uint64_t number : {2U, 3U}) member(all, number).state = SeenState::alive;
   CHECK(judge(all).problems.empty());
 }
 
@@ -131,7 +131,7 @@ TEST_CASE("a copy of this node's data directory is its own trouble") {
 TEST_CASE("a node is started again where it was, and what it means is said once") {
   auto all = facts();
   for (const std::uint64_t number : {2U, 3U}) {
-    member(all, number).sight = Sight::dead;
+    member(all, number).state = SeenState::dead;
     member(all, number).door = "10.0.0." + std::to_string(number) + ":7402";
   }
   const auto verdict = judge(all);
@@ -164,7 +164,7 @@ TEST_CASE("a node that left says so, not that its shards are silent") {
 
 TEST_CASE("who is being removed for dead is not to be started again") {
   auto all = facts();
-  member(all, 3).sight = Sight::dead;
+  member(all, 3).state = SeenState::dead;
   member(all, 3).is_removed = true;
   const auto verdict = judge(all);
   CHECK(codes(verdict) == Codes{"node_removed"});
@@ -173,8 +173,8 @@ TEST_CASE("who is being removed for dead is not to be started again") {
 
 TEST_CASE("two of three are dead: critical, and both are named") {
   auto all = facts();
-  member(all, 2).sight = Sight::dead;
-  member(all, 3).sight = Sight::left;
+  member(all, 2).state = SeenState::dead;
+  member(all, 3).state = SeenState::left;
   const auto verdict = judge(all);
   CHECK(verdict.level == Level::critical);
   CHECK(codes(verdict) == Codes{"node_dead", "node_stopped", "ring_frozen"});
@@ -189,14 +189,14 @@ TEST_CASE("most voters are away: the ring is frozen, and what to do is said") {
   const auto voters = all.epoch->voters();
   REQUIRE(voters.size() > 1);
   const auto most = voters.size() / 2 + 1;
-  const auto sight_of = [&all](NodeId node) -> Sight& {
-    return std::ranges::find(all.members, node, &MemberFacts::node)->sight;
+  const auto seen_state_of = [&all](NodeId node) -> SeenState& {
+    return std::ranges::find(all.members, node, &MemberFacts::node)->state;
   };
-  for (std::size_t i = 0; i + 1 < most; ++i) sight_of(voters[i]) = Sight::dead;
+  for (std::size_t i = 0; i + 1 < most; ++i) seen_state_of(voters[i]) = SeenState::dead;
   CHECK(std::ranges::count(codes(judge(all)), "ring_frozen") == 0);
-  sight_of(voters[most - 1]) = Sight::suspect;
+  seen_state_of(voters[most - 1]) = SeenState::suspect;
   CHECK(std::ranges::count(codes(judge(all)), "ring_frozen") == 0);
-  sight_of(voters[most - 1]) = Sight::left;
+  seen_state_of(voters[most - 1]) = SeenState::left;
   const auto verdict = judge(all);
   const auto frozen = std::ranges::find(verdict.problems, "ring_frozen", &Problem::code);
   REQUIRE(frozen != verdict.problems.end());
@@ -207,29 +207,29 @@ TEST_CASE("most voters are away: the ring is frozen, and what to do is said") {
   EpochContents contents = all.epoch->contents();
   contents.voters = {node_id(1)};
   all.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
-  member(all, 1).sight = Sight::dead;
+  member(all, 1).state = SeenState::dead;
   CHECK(contains(judge(all).problems.back().text,
                  "do not answer; reads and writes still work; start"));
 }
 
 TEST_CASE("a suspect is not counted on, and is not called dead") {
   auto all = facts();
-  member(all, 2).sight = Sight::suspect;
+  member(all, 2).state = SeenState::suspect;
   const auto verdict = judge(all);
   CHECK(codes(verdict) == Codes{"node_suspect"});
   CHECK(verdict.level == Level::degraded);
   CHECK(verdict.availability.short_of_copies == 64);
-  member(all, 2).sight = Sight::unheard;
+  member(all, 2).state = SeenState::unheard;
   CHECK(codes(judge(all)) == Codes{"node_unheard"});
 }
 
 TEST_CASE("many nodes: how many more may fail is part of what a death means") {
   auto all = facts(9);
-  member(all, 9).sight = Sight::dead;
+  member(all, 9).state = SeenState::dead;
   CHECK(judge(all).level == Level::degraded);
   all = facts(6, {"a", "b", "c"});
   all.epoch = epoch_of(6, {"a", "b", "c"}, 3, 3, 5);
-  member(all, 6).sight = Sight::dead;
+  member(all, 6).state = SeenState::dead;
   CHECK(contains(judge(all).text, "1 more node may fail"));
 }
 
@@ -282,8 +282,8 @@ TEST_CASE("copies that are being refilled count to no quorum") {
 TEST_CASE("zones: all of a zone dead is within what was promised") {
   auto all = facts(6);
   CHECK(judge(all).availability.zones_may_fail == 1);
-  member(all, 1).sight = Sight::dead;
-  member(all, 4).sight = Sight::dead;
+  member(all, 1).state = SeenState::dead;
+  member(all, 4).state = SeenState::dead;
   const auto verdict = judge(all);
   CHECK(verdict.level == Level::degraded);
   CHECK(verdict.availability.without_quorum == 0);
@@ -303,7 +303,7 @@ TEST_CASE("epochs that differ are named with who is behind") {
   CHECK(judge(all).level == Level::ok);
   // The last known epoch of a dead node does not count.
   member(all, 2).epoch = {.lineage = 1, .number = 7};
-  member(all, 2).sight = Sight::dead;
+  member(all, 2).state = SeenState::dead;
   CHECK(codes(judge(all)) == Codes{"node_dead"});
 }
 
@@ -364,10 +364,10 @@ TEST_CASE("a status' facts: who was never heard of is not called dead") {
   see(status, 3, wire::Liveness::left);
   auto view = std::make_shared<RingView>(*status.view);
   status.view = view;
-  CHECK(sight_of(*view->peer(node_id(1))) == Sight::alive);
-  CHECK(sight_of(*view->peer(node_id(2))) == Sight::suspect);
-  CHECK(sight_of(*view->peer(node_id(3))) == Sight::left);
-  CHECK(sight_of(PeerView{.node = node_id(9)}) == Sight::unheard);
+  CHECK(seen_state_of(*view->peer(node_id(1))) == SeenState::alive);
+  CHECK(seen_state_of(*view->peer(node_id(2))) == SeenState::suspect);
+  CHECK(seen_state_of(*view->peer(node_id(3))) == SeenState::left);
+  CHECK(seen_state_of(PeerView{.node = node_id(9)}) == SeenState::unheard);
   const auto facts = facts_of(status);
   CHECK(facts.members.size() == 3);
   CHECK(facts.shards.size() == 2);

@@ -192,8 +192,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::ScanReply& reply) override;
   void fail(coordinator::ClientHandle client, const Error& error) override;
-  void send_errand(std::uint64_t /*id*/, BucketId /*bucket*/,
-                   registers::Errand /*errand*/) override {
+  void send_rpc(std::uint64_t /*id*/, BucketId /*bucket*/, registers::Rpc /*rpc*/) override {
     std::abort();  // these tests run no transactions
   }
   void leave_hint(PartitionId of, BytesView key, NodeId target, Instant written) override;

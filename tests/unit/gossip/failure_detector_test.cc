@@ -32,7 +32,7 @@ TEST_CASE("a ping for another node id at our address is not acked") {
   CHECK(bench.gossip.counters().dropped_misdirected == 1);
 }
 
-TEST_CASE("one packet is worth one ack and one errand, whatever it asks") {
+TEST_CASE("one packet is worth one ack and one indirect probe, whatever it asks") {
   Bench bench;
   const Ping ping{.sequence = 5, .target = self_id};
   const PingRequest request{.sequence = 6, .target = other_id(3), .address = other_address(3)};
@@ -40,7 +40,7 @@ TEST_CASE("one packet is worth one ack and one errand, whatever it asks") {
   CHECK(bench.out.packets.size() == 2);
 }
 
-TEST_CASE("an errand brings the ack, or a nack") {
+TEST_CASE("an indirect probe brings the ack, or a nack") {
   Bench bench;
   bench.hear({PingRequest{.sequence = 6, .target = other_id(3), .address = other_address(3)}});
   const auto pings = bench.sent<Ping>(other_address(3));
@@ -76,7 +76,8 @@ TEST_CASE("an errand brings the ack, or a nack") {
   }
 }
 
-TEST_CASE("an errand to a host name is run only if the name is the target's known address") {
+TEST_CASE(
+    "an indirect probe to a host name is run only if the name is the target's known address") {
   Bench bench;
   const Address name{.host = "db3", .port = 7402};
   const PingRequest request{.sequence = 6, .target = other_id(3), .address = name};
@@ -88,7 +89,7 @@ TEST_CASE("an errand to a host name is run only if the name is the target's know
   CHECK(bench.sent<Ping>(name).size() == 1);
 }
 
-TEST_CASE("errands are bounded") {
+TEST_CASE("indirect probes are bounded") {
   Bench bench;
   const PingRequest request{.sequence = 6, .target = other_id(3), .address = other_address(3)};
   std::size_t taken = 0;

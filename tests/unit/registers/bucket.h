@@ -11,7 +11,7 @@
 
 namespace coterie::registers {
 
-/// Registers with one coordinator each, whose rounds and errands never fail.
+/// Registers with one coordinator each, whose rounds and RPCs never fail.
 class TestBucket {
  public:
   /// Runs a call, and all that follows from it.
@@ -33,7 +33,7 @@ class TestBucket {
   }
 
   std::map<Bytes, Stored> stored;
-  std::map<Errand::Kind, std::size_t> errands;  // how many were sent
+  std::map<Rpc::Kind, std::size_t> rpcs;  // how many were sent
   WallTime now;
   std::chrono::milliseconds tick{0};  // the time that each round takes
 
@@ -59,29 +59,29 @@ class TestBucket {
       if (answer.request == client_request) answers_.push_back(answer.result);
       const auto sent = sent_.extract(answer.request);
       if (sent.empty()) continue;
-      const auto& [home, errand] = sent.mapped();
-      calls_.at(home).on_errand(errand, answer.result.value(),
-                                static_cast<std::uint64_t>(now.time_since_epoch().count()));
-      send_errands(home);
+      const auto& [home, rpc] = sent.mapped();
+      calls_.at(home).on_rpc(rpc, answer.result.value(),
+                             static_cast<std::uint64_t>(now.time_since_epoch().count()));
+      send_rpcs(home);
     }
-    send_errands(key);
+    send_rpcs(key);
   }
 
-  void send_errands(const Bytes& home) {
+  void send_rpcs(const Bytes& home) {
     due_.push_back(home);
-    for (const Errand& errand : calls_.at(home).take_errands()) {
-      ++errands[errand.kind];
-      sent_[++requests_] = {home, errand};
-      add(errand.partition_key, {.request = requests_,
-                                 .function = &function_of(errand.kind),
-                                 .arguments = errand.arguments,
-                                 .only_reads = true});
+    for (const Rpc& rpc : calls_.at(home).take_rpcs()) {
+      ++rpcs[rpc.kind];
+      sent_[++requests_] = {home, rpc};
+      add(rpc.partition_key, {.request = requests_,
+                              .function = &function_of(rpc.kind),
+                              .arguments = rpc.arguments,
+                              .only_reads = true});
     }
   }
 
   std::map<Bytes, Calls> calls_;
   std::deque<Bytes> due_;
-  std::map<RequestNumber, std::pair<Bytes, Errand>> sent_;
+  std::map<RequestNumber, std::pair<Bytes, Rpc>> sent_;
   std::vector<Result<Bytes>> answers_;
   RequestNumber requests_ = client_request;
   std::uint64_t changes_ = 0;

@@ -327,7 +327,7 @@ TEST_CASE_FIXTURE(Database, "a register takes no lock in the middle of a flush")
   write(2000, keys_among_heads(2000));
   flush.flushes = 1;
   Calls calls;
-  calls.add({.function = &function_of(Errand::Kind::lock),
+  calls.add({.function = &function_of(Rpc::Kind::lock),
              .arguments = lock_arguments({.home = "home"}),
              .only_reads = true});
   for (rounds = 0; rounds < 100 && !contents().marks.lock; ++rounds) {

@@ -16,7 +16,7 @@ namespace coterie::registers::large_change_test {
 namespace {
 
 using Model = std::map<Bytes, std::map<Bytes, Bytes>>;
-using Kind = Errand::Kind;
+using Kind = Rpc::Kind;
 
 /// Makes random changes to the registers a and b. `put` and `erase` get the register first.
 void edit(std::uint64_t seed, const auto& put, const auto& erase) {
@@ -65,23 +65,21 @@ void edit_model(Model& model, std::uint64_t seed) {
 }
 
 struct Driver : TestBucket {
-  /// Runs the change to its end. The errand with the number `failing` fails without arriving.
+  /// Runs the change to its end. The RPC with the number `failing` fails without arriving.
   Result<Bytes> drive(LargeChange::Options options, std::size_t failing = 0) {
     options.first_holder = ++holders * 100;
     options.page_bytes = 100;
     LargeChange change(std::move(options));
     for (std::size_t count = 0;;) {
-      const Errands due = change.take_errands();
-      for (const Errand& errand : due) {
-        ++sent[errand.kind];
-        if (errand.kind == expires_at) change.expire();
+      const Rpcs due = change.take_rpcs();
+      for (const Rpc& rpc : due) {
+        ++sent[rpc.kind];
+        if (rpc.kind == expires_at) change.expire();
         const bool fails =
-            ++count == failing && errand.kind < Kind::commit && errand.kind != Kind::unlock;
-        const auto answer =
-            fails ? fail(ErrorCode::unavailable, "")
-                  : apply(errand.partition_key, function_of(errand.kind), errand.arguments);
-        change.on_errand(errand,
-                         answer ? Result<BytesView>(*answer) : std::unexpected(answer.error()));
+            ++count == failing && rpc.kind < Kind::commit && rpc.kind != Kind::unlock;
+        const auto answer = fails ? fail(ErrorCode::unavailable, "")
+                                  : apply(rpc.partition_key, function_of(rpc.kind), rpc.arguments);
+        change.on_rpc(rpc, answer ? Result<BytesView>(*answer) : std::unexpected(answer.error()));
       }
       if (change.wants_run())
         change.on_run(change.run(now), now);

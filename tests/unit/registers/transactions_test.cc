@@ -11,7 +11,7 @@
 namespace coterie::registers::transactions_test {
 namespace {
 
-using Kind = Errand::Kind;
+using Kind = Rpc::Kind;
 
 struct Bank : TestBucket {
   /// Runs the same step on each key. The home is a register of its own.
@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(Bank, "a transaction tells the revisions that its records real
   stored["b"].fill(100);
   const auto written = each({"a", "b", "b"}, {.action = wire::Action::add, .amount = 2}).value();
   CHECK(written.results[2].value == "4");
-  CHECK(errands[Kind::lock] == 2);
+  CHECK(rpcs[Kind::lock] == 2);
   CHECK(is_clean());
   for (const std::size_t i : {0U, 1U}) {
     stored[i == 0 ? "a" : "b"].round([&](Draft& draft) {
@@ -60,16 +60,16 @@ TEST_CASE_FIXTURE(Bank, "a transaction tells the revisions that its records real
 
 TEST_CASE_FIXTURE(Bank, "a transaction that only reads locks only to remove expired records") {
   REQUIRE(each({"a", "b"}, {.action = wire::Action::put, .value = "v", .time_to_live_ms = 5}));
-  errands.clear();
+  rpcs.clear();
   CHECK(each({"a", "b"}, {}).value().results[1].value == "v");
-  CHECK(errands[Kind::lock] == 0);
-  CHECK(errands[Kind::recheck] == 2);
+  CHECK(rpcs[Kind::lock] == 0);
+  CHECK(rpcs[Kind::recheck] == 2);
 
   // A register removes only so many expired records by itself.
   stored["a"].fill(4 * limits::register_step, 5);
   now += std::chrono::seconds(1);
   CHECK_FALSE(each({"a"}, {.sort_key = "r999"}).value().results[0].is_present);
-  CHECK(errands[Kind::lock] == 1);
+  CHECK(rpcs[Kind::lock] == 1);
   stored["a"].now = {};
   stored["a"].round([](Draft& draft) { CHECK_FALSE(draft.get("r999")); });
 }
@@ -93,13 +93,13 @@ TEST_CASE_FIXTURE(Bank, "a transaction may put the time into a key") {
   tick = std::chrono::milliseconds(1);
   const Bytes key = apply("home", stamp, {}).value();
   CHECK(records_in(stored[key].contents()) == 1);
-  CHECK(errands[Kind::lock] == 2);
+  CHECK(rpcs[Kind::lock] == 2);
 }
 
 TEST_CASE_FIXTURE(Bank, "guesses find many keys at once, but do not run away") {
   REQUIRE(each({numbered(5)}, {.action = wire::Action::put}));
   CHECK(apply("home", search_function, {}) == numbered(5));
-  CHECK(errands[Kind::look] == limits::transaction_guesses);
+  CHECK(rpcs[Kind::look] == limits::transaction_guesses);
 
   REQUIRE(each({numbered(5)}, {.action = wire::Action::remove}));
   CHECK(apply("home", search_function, {}).error().code == ErrorCode::too_large);

@@ -69,7 +69,7 @@ TEST_CASE("clients choose the coordinator in an eventual bucket, but forwarding 
   CHECK(measure(world.shard, false).request_counts.empty());
 }
 
-TEST_CASE("the first owner leads the calls of a register, except reads that a guest may serve") {
+TEST_CASE("the first owner leads the calls of a register, except reads that a follower may serve") {
   MeasuredWorld world(1);
   world.make_linearizable();
   world.apply({}, {.action = wire::Action::put, .value = "value"});

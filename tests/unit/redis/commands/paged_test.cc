@@ -193,10 +193,10 @@ TEST_CASE("a borrowed hash loses thousands of expired fields with a few pages") 
             "hsetex all px 50 fields 3000" + fields},
            true);
   bucket.now += std::chrono::milliseconds(50);
-  bucket.errands.clear();
+  bucket.rpcs.clear();
   CHECK(transact(bucket, {"hlen some", "hgetall some", "hget some 5", "exists all"}, true) ==
         "*4\r\n:1\r\n*2\r\n$5\r\nstays\r\n$1\r\n1\r\n$-1\r\n:0\r\n");
-  CHECK(bucket.errands[registers::Errand::Kind::pages] < 25);
+  CHECK(bucket.rpcs[registers::Rpc::Kind::pages] < 25);
 }
 
 TEST_CASE("a transaction fetches many pages in few round trips") {
@@ -214,9 +214,9 @@ TEST_CASE("a transaction fetches many pages in few round trips") {
                             {"hgetall {one}h"},
                             lines_for("zincrby {one}z 0 "),
                             lines_for("lindex {one}l ")}) {
-    bucket.errands.clear();
+    bucket.rpcs.clear();
     CHECK(transact(bucket, lines, true).contains("1995"));
-    CHECK(bucket.errands[registers::Errand::Kind::pages] < 25);
+    CHECK(bucket.rpcs[registers::Rpc::Kind::pages] < 25);
   }
   CHECK(bucket.stored["one"].pages.size() > 1000);
 }

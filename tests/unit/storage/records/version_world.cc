@@ -60,7 +60,7 @@ void VersionWorld::write(std::size_t client, std::size_t copy, const Options& op
              .has_value = options.kind == Kind::put || resolver_ == Resolver::lww,
              .value = "value " + std::to_string(number),
              .replaced = covered(context.seen),
-             .sight = handed.sight};
+             .really_seen = handed.really_seen};
   if (resolver_ == Resolver::lww && !options.ignores_floor) {
     const Timestamp floor = std::max(greatest_timestamp(before), context.greatest);
     made.timestamp.value = std::max(made.timestamp.value, floor.value + 1);
@@ -85,10 +85,10 @@ void VersionWorld::write(std::size_t client, std::size_t copy, const Options& op
   if (options.keeps_own_dot) reply.seen = after.context;
   at.state = {.record = encode_record(key, after),
               .known = at.state.known | made.replaced | only(number),
-              .sight = at.state.sight | made.sight | only(number)};
+              .really_seen = at.state.really_seen | made.really_seen | only(number)};
   const bool knows_own = reply.seen.covers(made.dot);
   by = {.context = encode_context(key, reply),
-        .sight = handed.sight | (knows_own ? only(number) : 0)};
+        .really_seen = handed.really_seen | (knows_own ? only(number) : 0)};
   writes_.push_back(std::move(made));
   messages_.push_back(at.state);
 }
@@ -98,14 +98,14 @@ VersionWorld::State VersionWorld::merged(const State& a, const State& b) const {
   const Record right = decoded(b.record);
   return {.record = encode_record(key, sync(left, right, resolver_)),
           .known = a.known | b.known,
-          .sight = a.sight | b.sight};
+          .really_seen = a.really_seen | b.really_seen};
 }
 
 void VersionWorld::read(std::size_t client, std::size_t copy, std::size_t other) {
   const State state = merged(copies_[copy].state, copies_[other].state);
   const Record record = decoded(state.record);
   const ClientContext context{.seen = record.context, .greatest = greatest_timestamp(record)};
-  clients_[client] = {.context = encode_context(key, context), .sight = state.sight};
+  clients_[client] = {.context = encode_context(key, context), .really_seen = state.really_seen};
 }
 
 void VersionWorld::deliver(std::size_t message, std::size_t copy) {
@@ -183,7 +183,8 @@ std::string VersionWorld::violation(std::uint64_t order) const {
   std::vector<Dot> dots;
   const Record record = decoded(all.record);
   for (const Sibling& sibling : record.siblings) dots.push_back(sibling.dot);
-  if (dots != survivors(all.known, &Write::sight)) return "a value is gone that nobody replaced";
+  if (dots != survivors(all.known, &Write::really_seen))
+    return "a value is gone that nobody replaced";
   return {};
 }
 
@@ -212,18 +213,18 @@ Bytes VersionWorld::fingerprint() const {
     writer.u64(write.dot.sequence);
     writer.u64(write.timestamp.value);
     writer.u64(write.replaced);
-    writer.u64(write.sight);
+    writer.u64(write.really_seen);
     writer.u8(write.has_value ? 1 : 0);
   }
   for (const Copy& copy : copies_) {
     writer.sized(copy.state.record);
-    writer.u64(copy.state.sight);
+    writer.u64(copy.state.really_seen);
     writer.u64(copy.actor.value);
     writer.u64(copy.sequence);
   }
   for (const Client& client : clients_) {
     writer.sized(client.context);
-    writer.u64(client.sight);
+    writer.u64(client.really_seen);
   }
   writer.u64(restores_);
   // A message contains the record that its copy had at that time. So the order of earlier events

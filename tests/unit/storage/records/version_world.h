@@ -69,13 +69,13 @@ class VersionWorld {
     Timestamp timestamp;
     bool has_value = true;
     Bytes value;
-    WriteSet replaced = 0;  // the writes that the client's context covered
-    WriteSet sight = 0;     // the writes that the client had really seen
+    WriteSet replaced = 0;     // the writes that the client's context covered
+    WriteSet really_seen = 0;  // the writes that the client had really seen
   };
   struct State {
     Bytes record;
-    WriteSet known = 0;  // the writes that the record's context covers
-    WriteSet sight = 0;  // the writes that arrived, and those that their clients had seen
+    WriteSet known = 0;        // the writes that the record's context covers
+    WriteSet really_seen = 0;  // the writes that arrived, and those that their clients had seen
   };
   struct Copy {
     State state;
@@ -84,7 +84,7 @@ class VersionWorld {
   };
   struct Client {
     Bytes context;
-    WriteSet sight = 0;
+    WriteSet really_seen = 0;
   };
 
   [[nodiscard]] State merged(const State& a, const State& b) const;

@@ -1,4 +1,4 @@
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 #include "base/codec.h"
 #include "base/planted.h"
 #include "base/wire/bucket_full.h"
-#include "node/registers/transactions/large_errands.h"
+#include "node/registers/transactions/large_rpcs.h"
 
 namespace coterie::registers {
 namespace {
@@ -29,11 +29,11 @@ std::optional<Error> read_room(ByteReader& reader) {
 
 }  // namespace
 
-std::unexpected<Error> malformed_errand() {
+std::unexpected<Error> malformed_rpc() {
   return fail(ErrorCode::invalid_argument, "the arguments of a transaction's step are malformed");
 }
 
-Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records) {
+Bytes encode_read_entry(Draft& draft, std::uint64_t next_revision, bool has_records) {
   Bytes out;
   ByteWriter writer(out);
   writer.varint(draft.revision());
@@ -54,21 +54,21 @@ namespace {
 /// Calls::run() runs this only if the register is free, or has a lock of the same holder.
 Result<Bytes> run_lock(Draft& draft, BytesView arguments) {
   auto lock = read_lock(arguments);
-  if (!lock) return malformed_errand();
-  if (const auto& held = draft.marks().lock) return sight_of(draft, held->revision, true);
+  if (!lock) return malformed_rpc();
+  if (const auto& held = draft.marks().lock) return encode_read_entry(draft, held->revision, true);
   lock->revision = draft.next_revision();
   lock->since_ms = draft.now_ms();
-  Bytes sight = sight_of(draft, lock->revision, true);
+  Bytes entry = encode_read_entry(draft, lock->revision, true);
   if (!draft.is_stuck()) draft.change_marks().lock = std::move(lock);
-  return sight;
+  return entry;
 }
 
 Result<Bytes> run_look(Draft& draft, BytesView /*arguments*/) {
-  return sight_of(draft, draft.next_revision(), true);
+  return encode_read_entry(draft, draft.next_revision(), true);
 }
 
 Result<Bytes> run_recheck(Draft& draft, BytesView /*arguments*/) {
-  return sight_of(draft, draft.next_revision(), false);
+  return encode_read_entry(draft, draft.next_revision(), false);
 }
 
 Result<Bytes> run_pages(Draft& draft, BytesView arguments) {
@@ -78,7 +78,7 @@ Result<Bytes> run_pages(Draft& draft, BytesView arguments) {
   ByteWriter writer(out);
   while (reader.left() > 0 && out.size() < limits::register_bytes) {
     const PageName name{.number = reader.varint(), .version = reader.varint()};
-    if (!reader.ok()) return malformed_errand();
+    if (!reader.ok()) return malformed_rpc();
     writer.varint(name.number);
     writer.varint(name.version);
     writer.sized(draft.pages().stored(name));
@@ -91,7 +91,7 @@ Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
   const std::uint64_t holder = reader.u64();
   const std::uint64_t revision = reader.varint();
   const BytesView writes = reader.sized();
-  if (!reader.finished()) return malformed_errand();
+  if (!reader.finished()) return malformed_rpc();
   const auto& lock = draft.marks().lock;
   if (!lock || lock->holder != holder) return Bytes();
   // A lock with another revision was taken by a late duplicate of the lock request, after the
@@ -105,7 +105,7 @@ Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
 
 Result<Bytes> run_settle(Draft& draft, BytesView arguments) {
   const auto doubt = read_doubt(arguments);
-  if (!doubt) return malformed_errand();
+  if (!doubt) return malformed_rpc();
   for (const RegisterDecision& decision : draft.marks().decisions) {
     const bool is_asked =
         decision.holder == doubt->holder && decision.partition_key == doubt->partition_key;
@@ -116,8 +116,8 @@ Result<Bytes> run_settle(Draft& draft, BytesView arguments) {
   return unlock_arguments({.holder = doubt->holder});
 }
 
-constexpr Function errand_function(std::string_view name, Result<Bytes> (*run)(Draft&, BytesView),
-                                   Function::Role role) {
+constexpr Function rpc_function(std::string_view name, Result<Bytes> (*run)(Draft&, BytesView),
+                                Function::Role role) {
   return {.name = name,
           .run = run,
           .only_reads = [](BytesView /*arguments*/) { return true; },
@@ -125,10 +125,10 @@ constexpr Function errand_function(std::string_view name, Result<Bytes> (*run)(D
           .needs_transactions = true};
 }
 
-/// Returns an errand that is executed once, because its answer matters.
+/// Returns an RPC that is executed once, because its answer matters.
 constexpr Function numbered_function(std::string_view name,
                                      Result<Bytes> (*run)(Draft&, BytesView)) {
-  Function function = errand_function(name, run, Function::Role::passing);
+  Function function = rpc_function(name, run, Function::Role::passing);
   function.only_reads = [](BytesView /*arguments*/) { return false; };
   function.callers_say_goodbye = false;
   return function;
@@ -136,25 +136,25 @@ constexpr Function numbered_function(std::string_view name,
 
 }  // namespace
 
-std::span<const Function> errand_functions() {
+std::span<const Function> rpc_functions() {
   using enum Function::Role;
   static constexpr std::array functions = {
-      errand_function("transaction.lock", run_lock, locking),
-      errand_function("transaction.look", run_look, plain),
-      errand_function("transaction.recheck", run_recheck, plain),
-      errand_function("transaction.pages", run_pages, passing),
-      errand_function("transaction.unlock", run_unlock, passing),
-      errand_function("transaction.settle", run_settle, settling),
-      errand_function("transaction.large_lock", run_large_lock, locking),
-      errand_function("transaction.renew", run_renew, passing),
+      rpc_function("transaction.lock", run_lock, locking),
+      rpc_function("transaction.look", run_look, plain),
+      rpc_function("transaction.recheck", run_recheck, plain),
+      rpc_function("transaction.pages", run_pages, passing),
+      rpc_function("transaction.unlock", run_unlock, passing),
+      rpc_function("transaction.settle", run_settle, settling),
+      rpc_function("transaction.large_lock", run_large_lock, locking),
+      rpc_function("transaction.renew", run_renew, passing),
       numbered_function("transaction.store", run_store),
       numbered_function("transaction.commit", run_commit),
   };
   return functions;
 }
 
-const Function& function_of(Errand::Kind kind) {
-  return errand_functions()[std::to_underlying(kind)];
+const Function& function_of(Rpc::Kind kind) {
+  return rpc_functions()[std::to_underlying(kind)];
 }
 
 Bytes lock_arguments(const RegisterLock& lock) {
@@ -189,15 +189,15 @@ Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages) {
   return out;
 }
 
-bool read_pages(BytesView answer, Sight& sight) {
-  const std::size_t before = sight.pages.size();
-  ++sight.fetches;
+bool read_pages(BytesView answer, ReadEntry& entry) {
+  const std::size_t before = entry.pages.size();
+  ++entry.fetches;
   ByteReader reader(answer);
   while (reader.ok() && reader.left() > 0) {
     const PageName name{.number = reader.varint(), .version = reader.varint()};
-    sight.pages.emplace(name, reader.sized());
+    entry.pages.emplace(name, reader.sized());
   }
-  return reader.ok() && sight.pages.size() > before;
+  return reader.ok() && entry.pages.size() > before;
 }
 
 Bytes unlock_arguments(const RegisterDecision& decision) {
@@ -228,15 +228,15 @@ std::optional<Doubt> read_doubt(BytesView arguments) {
   return reader.finished() ? std::optional(doubt) : std::nullopt;
 }
 
-std::optional<Sight> read_sight(BytesView answer) {
+std::optional<ReadEntry> decode_read_entry(BytesView answer) {
   ByteReader reader(answer);
-  Sight sight{.revision = reader.varint(),
-              .next_revision = reader.varint(),
-              .no_room = read_room(reader),
-              .key = Bytes(reader.sized()),
-              .record = Bytes(reader.raw(reader.left()))};
-  if (!reader.ok() || sight.next_revision == 0) return std::nullopt;
-  return sight;
+  ReadEntry entry{.revision = reader.varint(),
+                  .next_revision = reader.varint(),
+                  .no_room = read_room(reader),
+                  .key = Bytes(reader.sized()),
+                  .record = Bytes(reader.raw(reader.left()))};
+  if (!reader.ok() || entry.next_revision == 0) return std::nullopt;
+  return entry;
 }
 
 }  // namespace coterie::registers

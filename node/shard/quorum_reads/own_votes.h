@@ -3,9 +3,9 @@
 #include "base/wire/codec.h"
 #include "node/shard/copies/local_replicas.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 
-/// Answers the questions of glances from the copies of one shard. Used by that shard's thread.
+/// Answers the questions of quorum reads from the copies of one shard. Used by that shard's thread.
 class OwnVotes {
  public:
   OwnVotes(RunId run, const Store& store, LocalReplicas& replicas)
@@ -28,4 +28,4 @@ class OwnVotes {
   LocalReplicas& replicas_;
 };
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

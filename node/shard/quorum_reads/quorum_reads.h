@@ -8,16 +8,16 @@
 
 #include "node/common/alarm.h"
 #include "node/coordinator/linearizable/read_partners.h"
-#include "node/registers/glance.h"
+#include "node/registers/quorum_read.h"
 #include "node/service/service.h"
-#include "node/shard/glances/questions.h"
+#include "node/shard/quorum_reads/questions.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 
 /// Serves reads of registers without their coordinator. The first try asks a majority of the
 /// owners, and the second asks all. If both fail, the read ends with not_owner, and its caller
 /// sends it to the coordinator. Only the shard's thread may use this class.
-class Glances {
+class QuorumReads {
  public:
   struct Parts {
     Questions::Parts questions;
@@ -30,22 +30,22 @@ class Glances {
     std::function<bool()> is_short_of_memory = {};  ///< may be empty
   };
 
-  explicit Glances(Parts parts);
+  explicit QuorumReads(Parts parts);
 
   void set_view(std::shared_ptr<const RingView> view);
   /// The read is answered in a later event.
-  void add(service::GuestRead read);
+  void add(service::FollowerRead read);
   [[nodiscard]] Questions& questions() { return questions_; }
   /// Returns how often a read was sent again because an owner did not answer in time.
   [[nodiscard]] std::uint64_t hedges() const { return hedges_; }
 
  private:
-  using Subject = registers::Glance::Subject;
-  /// The reads that share one glance. They have the same register.
+  using Subject = registers::QuorumRead::Subject;
+  /// The calls that share one quorum read. They have the same register.
   struct Group {
     std::vector<registers::Queued> calls;
-    service::GuestRead first;  // its call has moved to `calls`
-    registers::Glance glance;
+    service::FollowerRead first;  // its call has moved to `calls`
+    registers::QuorumRead quorum_read;
     std::size_t subjects = 0;
     std::size_t awaited = 0;  // the votes that have not come
     bool is_decided = false;
@@ -64,7 +64,7 @@ class Glances {
   [[nodiscard]] bool add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
                                  std::vector<Subject>& subjects);
   void ask(std::uint64_t id, Group& group, std::size_t subject, std::uint64_t flush_step);
-  void on_vote(const Questions::Ticket& ticket, const registers::Glance::Vote* vote);
+  void on_vote(const Questions::Ticket& ticket, const registers::QuorumRead::Vote* vote);
   void note_success(const Group& group, std::size_t last_subject);
   void end_decided();
   void look_at_late();
@@ -76,13 +76,13 @@ class Glances {
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
-  std::vector<NodeId> older_;  // the nodes that do not know glances, sorted
+  std::vector<NodeId> older_;  // the nodes that do not know wire::Glance, sorted
   Questions questions_;
   coordinator::ReadPartners partners_;
-  std::vector<service::GuestRead> added_;
+  std::vector<service::FollowerRead> added_;
   coordinator::Slab<Group> groups_;
-  std::vector<std::uint64_t> due_;      // the groups whose glance has yet to begin
-  std::vector<std::uint64_t> decided_;  // those whose glance is no longer open
+  std::vector<std::uint64_t> due_;      // the groups whose quorum read has yet to begin
+  std::vector<std::uint64_t> decided_;  // those whose quorum read is no longer open
   std::size_t subjects_ = 0;
   std::size_t held_bytes_ = 0;
   std::uint64_t hedges_ = 0;
@@ -90,4 +90,4 @@ class Glances {
   Alarm late_due_;
 };
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

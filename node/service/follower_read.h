@@ -7,15 +7,16 @@
 
 namespace coterie::service {
 
-/// Says which nodes may serve a read of registers as a guest, in place of its coordinator.
-enum class Guest : std::uint8_t {
+/// Says which followers may serve a read of registers. A follower is a node that is not the
+/// register's coordinator.
+enum class Followers : std::uint8_t {
   none,
   owner,     ///< for a read of one register
   any_node,  ///< for a read that names further registers
 };
 
-/// An admitted read for a guest. The number of its call is its ClientHandle.
-struct GuestRead {
+/// An admitted read that a follower serves. The number of its call is its ClientHandle.
+struct FollowerRead {
   registers::Call call;
   Bytes key;  ///< the stored key of its register
   Instant deadline;

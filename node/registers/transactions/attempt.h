@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
 namespace coterie::registers {
 
@@ -16,9 +16,9 @@ namespace coterie::registers {
   return one_ms > other_ms ? one_ms - other_ms : other_ms - one_ms;
 }
 
-/// One attempt of a home to borrow the registers that a group of calls needs. A loan either locks
+/// One attempt of a home to borrow the registers that a group of calls needs. It either locks
 /// them, or looks at each of them twice: before the calls run, and after.
-class Loan {
+class TransactionAttempt {
  public:
   enum class Phase : std::uint8_t {
     gathering,   ///< waits for registers or pages
@@ -28,26 +28,27 @@ class Loan {
     failed,
   };
 
-  Loan(RegisterLock terms, bool takes_locks, std::uint64_t now_ms)
+  TransactionAttempt(RegisterLock terms, bool takes_locks, std::uint64_t now_ms)
       : terms_(std::move(terms)), takes_locks_(takes_locks), progress_ms_(now_ms) {}
 
-  /// Asks for the registers and pages that the loan lacks.
+  /// Asks for the registers and pages that the attempt lacks.
   void want(const Needs& needs);
   void recheck();
-  /// Ends the loan's work. Without an error, a register has changed, and a new loan may succeed.
+  /// Ends the attempt's work. Without an error, a register has changed, and a new attempt may
+  /// succeed.
   void fail(std::optional<Error> error = {});
-  /// Appends the errands that may be sent now.
-  void send(Errands& out);
-  void on_answer(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms);
+  /// Appends the RPCs that may be sent now.
+  void send(Rpcs& out);
+  void on_answer(const Rpc& rpc, const Result<BytesView>& answer, std::uint64_t now_ms);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
   [[nodiscard]] const RegisterLock& terms() const { return terms_; }
   [[nodiscard]] bool takes_locks() const { return takes_locks_; }
   /// Returns the registers that were asked for. Those that have not come yet have no record.
-  [[nodiscard]] const Sights& sights() const { return sights_; }
+  [[nodiscard]] const ReadSet& read_set() const { return read_set_; }
   [[nodiscard]] bool covers(const Needs& needs) const;
-  /// Returns true if an answer has come lately, so that others should wait for this loan.
+  /// Returns true if an answer has come lately, so that others should wait for this attempt.
   [[nodiscard]] bool is_lively(std::uint64_t now_ms) const;
   /// Returns true if some of these registers have not answered.
   [[nodiscard]] bool waits_for(const Needs& needs) const;
@@ -62,16 +63,16 @@ class Loan {
   bool was_proposed = false;
 
  private:
-  void ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments = {});
-  [[nodiscard]] bool take(const Errand& errand, BytesView answer);
+  void ask(Rpc::Kind kind, const Bytes& partition_key, Bytes arguments = {});
+  [[nodiscard]] bool take(const Rpc& rpc, BytesView answer);
 
   RegisterLock terms_;
   bool takes_locks_;
   std::uint64_t progress_ms_;
   Phase phase_ = Phase::gathering;
   std::optional<Error> error_;
-  Sights sights_;
-  Errands unsent_;
+  ReadSet read_set_;
+  Rpcs unsent_;
   std::size_t in_flight_ = 0;
   std::size_t bytes_ = 0;
 };

@@ -1,4 +1,4 @@
-#include "node/registers/transactions/large_errands.h"
+#include "node/registers/transactions/large_rpcs.h"
 
 #include <algorithm>
 #include <iterator>
@@ -24,7 +24,7 @@ bool is_held_by(const Draft& draft, std::uint64_t holder) {
 
 Result<Bytes> run_large_lock(Draft& draft, BytesView arguments) {
   auto lock = read_lock(arguments);
-  if (!lock) return malformed_errand();
+  if (!lock) return malformed_rpc();
   if (const auto& held = draft.marks().lock) {
     lock = held;
   } else {
@@ -39,7 +39,7 @@ Result<Bytes> run_large_lock(Draft& draft, BytesView arguments) {
   ByteWriter writer(out);
   writer.varint(lock->ticket);
   writer.varint(std::min(draft.flush_stamp(), draft.flushes()));
-  writer.raw(sight_of(draft, lock->revision, true));
+  writer.raw(encode_read_entry(draft, lock->revision, true));
   if (!draft.is_stuck() && !draft.marks().lock) draft.change_marks().lock = std::move(lock);
   return out;
 }
@@ -59,7 +59,7 @@ Result<Bytes> run_store(Draft& draft, BytesView arguments) {
   std::vector<Page> pages;
   while (reader.left() > 0) {
     auto page = decode_register({}, reader.sized());
-    if (!page) return malformed_errand();
+    if (!page) return malformed_rpc();
     pages.push_back(*std::move(page));
   }
   draft.pages().skip_numbers_through(*draft.marks().lock->staged_after);
@@ -87,7 +87,7 @@ Result<Bytes> run_commit(Draft& draft, BytesView arguments) {
                          .revision = reader.varint(),
                          .writes = Bytes(reader.sized())});
   }
-  if (!reader.finished()) return malformed_errand();
+  if (!reader.finished()) return malformed_rpc();
   // The home was locked first, and no purge erases a locked register. So while it has this lock,
   // its bar shows whether any lock of the change was settled.
   bool may_commit = is_held_by(draft, holder) && draft.marks().lock->ticket == terms.ticket;

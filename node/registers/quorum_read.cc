@@ -1,4 +1,4 @@
-#include "node/registers/glance.h"
+#include "node/registers/quorum_read.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,44 +11,45 @@
 namespace coterie::registers {
 namespace {
 
-/// Returns true if the copy was already as it is when the glance began.
-bool is_from_before(const Glance::Vote& vote) {
-  if (is_planted("glance without positions")) return true;
-  const bool is_same_run = vote.changed.run == vote.heard.run || is_planted("glance of any run");
+/// Returns true if the copy was already as it is when the quorum read began.
+bool is_from_before(const QuorumRead::Vote& vote) {
+  if (is_planted("quorum read without positions")) return true;
+  const bool is_same_run =
+      vote.changed.run == vote.heard.run || is_planted("quorum read of any run");
   return is_same_run && vote.changed.position <= vote.heard.position;
 }
 
-Register contents_in(const Sight& sight) {
-  return sight.record.empty() ? Register{} : *decode_register(sight.key, sight.record);
+Register contents_in(const ReadEntry& entry) {
+  return entry.record.empty() ? Register{} : *decode_register(entry.key, entry.record);
 }
 
 }  // namespace
 
-Glance::Glance(std::vector<Subject> subjects, WallTime now, const FlushState& flush)
+QuorumRead::QuorumRead(std::vector<Subject> subjects, WallTime now, const FlushState& flush)
     : subjects_(std::move(subjects)),
       tallies_(subjects_.size()),
       now_(now),
       flush_(flush),
       unconfirmed_(subjects_.size()) {}
 
-void Glance::on_vote(std::size_t subject, std::size_t place, const Vote& vote) {
+void QuorumRead::on_vote(std::size_t subject, std::size_t place, const Vote& vote) {
   Tally& tally = tallies_[subject];
   if (state_ != State::open || tally.is_confirmed) return;
   // A single register needs no positions, because any moment between the votes will do.
   if (subjects_.size() > 1 && !is_from_before(vote)) return on_refused(subject, place);
   if (!tally.digest) tally.digest = vote.digest;
-  if (tally.digest != vote.digest || (vote.is_too_large && !tally.sight) ||
-      (vote.record && !tally.sight && !take_record(subject, vote))) {
+  if (tally.digest != vote.digest || (vote.is_too_large && !tally.entry) ||
+      (vote.record && !tally.entry && !take_record(subject, vote))) {
     state_ = State::dismissed;
     return;
   }
   tally.agreed |= transition::Places{1} << place;
-  tally.is_confirmed = tally.sight && subjects_[subject].quorum.is_reached(tally.agreed);
+  tally.is_confirmed = tally.entry && subjects_[subject].quorum.is_reached(tally.agreed);
   if (tally.is_confirmed && --unconfirmed_ == 0) state_ = State::confirmed;
   if (!tally.is_confirmed && awaited(subject) == 0) state_ = State::spoiled;
 }
 
-void Glance::on_refused(std::size_t subject, std::size_t place) {
+void QuorumRead::on_refused(std::size_t subject, std::size_t place) {
   if (state_ != State::open || tallies_[subject].is_confirmed) return;
   transition::Places& asked = subjects_[subject].asked;
   asked &= ~(transition::Places{1} << place);
@@ -58,7 +59,7 @@ void Glance::on_refused(std::size_t subject, std::size_t place) {
 }
 
 /// Returns false if the register needs a change before anybody may read it.
-bool Glance::take_record(std::size_t subject, const Vote& vote) {
+bool QuorumRead::take_record(std::size_t subject, const Vote& vote) {
   const Subject& about = subjects_[subject];
   const auto contents =
       vote.record->empty() ? Register{} : decode_register(about.key, *vote.record);
@@ -72,22 +73,22 @@ bool Glance::take_record(std::size_t subject, const Vote& vote) {
     return false;
   }
   tallies_[subject].floor = vote.floor;
-  tallies_[subject].sight = {
+  tallies_[subject].entry = {
       .revision = contents->revision, .key = about.key, .record = Bytes(*vote.record)};
   held_bytes_ += vote.record->size();
   return true;
 }
 
-void Glance::run(std::span<const Queued> calls, const StoredRecord& stored_page,
-                 const Deliver& deliver) {
-  Sights sights;
+void QuorumRead::run(std::span<const Queued> calls, const StoredRecord& stored_page,
+                     const Deliver& deliver) {
+  ReadSet read_set;
   for (std::size_t i = 1; i < subjects_.size(); ++i) {
-    Sight& sight = *tallies_[i].sight;
+    ReadEntry& entry = *tallies_[i].entry;
     const std::uint64_t floor = calls.front().call.revision_base + tallies_[i].floor;
-    sight.next_revision = std::max(sight.revision, floor) + 1;
-    sights.emplace_hint(sights.end(), subjects_[i].partition_key, std::move(sight));
+    entry.next_revision = std::max(entry.revision, floor) + 1;
+    read_set.emplace_hint(read_set.end(), subjects_[i].partition_key, std::move(entry));
   }
-  const Sight& home = *tallies_.front().sight;
+  const ReadEntry& home = *tallies_.front().entry;
   const auto source = [&](const PageName& name) -> Result<Bytes> {
     return stored_page(page_key(home.key, name.number));
   };
@@ -99,7 +100,7 @@ void Glance::run(std::span<const Queued> calls, const StoredRecord& stored_page,
   draft.apply_flush();
   std::size_t answer_bytes = 0;
   for (const Queued& each : calls) {
-    OtherDrafts others(draft, subjects_.front().partition_key, sights);
+    OtherDrafts others(draft, subjects_.front().partition_key, read_set);
     const bool has_room =
         answer_bytes + draft.pages().work_bytes() <= limits::register_change_bytes;
     auto result = has_room && !draft.is_stuck() ? run_function(draft, others, each) : std::nullopt;
@@ -114,7 +115,7 @@ void Glance::run(std::span<const Queued> calls, const StoredRecord& stored_page,
 }
 
 Needs registers_named_by(const Queued& each, BytesView home, WallTime now) {
-  const Sights none;
+  const ReadSet none;
   Draft empty(Register{}, {.now = now});
   OtherDrafts others(empty, home, none);
   (void)run_function(empty, others, each);

@@ -11,12 +11,12 @@
 
 namespace coterie::explore::flushes {
 
-/// The registers A and B, their coordinators and the errands between them. A round is one step, and
+/// The registers A and B, their coordinators and the RPCs between them. A round is one step, and
 /// so is the flush, because `Rounds` shows that no round outlasts a flush. Once, a coordinator may
 /// fail to learn that its change was chosen.
-class Loans {
+class Attempts {
  public:
-  explicit Loans(const std::vector<std::string>& calls);
+  explicit Attempts(const std::vector<std::string>& calls);
 
   [[nodiscard]] std::vector<Step> actions() const;
   void perform(const Step& step);
@@ -27,13 +27,13 @@ class Loans {
  private:
   struct Message {
     std::size_t from = 0;
-    registers::Errand errand;
-    registers::RequestNumber request = 0;  // 0 until the errand arrives
+    registers::Rpc rpc;
+    registers::RequestNumber request = 0;  // 0 until the RPC arrives
     std::optional<Bytes> answer = {};
   };
 
   void run_round(std::size_t at, bool seems_lost);
-  void collect_errands(std::size_t at);
+  void collect_rpcs(std::size_t at);
 
   const std::vector<std::string>* calls_;
   std::array<Bytes, 2> records_;

@@ -1,4 +1,4 @@
-#include "node/shard/glances/own_votes.h"
+#include "node/shard/quorum_reads/own_votes.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,9 +6,9 @@
 
 #include "base/spare_buffers.h"
 #include "node/shard/copies/key_bucket.h"
-#include "node/shard/glances/limits.h"
+#include "node/shard/quorum_reads/limits.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 
 Result<CopyRead> OwnVotes::read(const wire::ReplicaRead& question) {
   // The copies check the flush step only for digests, but here a whole record is a vote, too.
@@ -30,7 +30,7 @@ OwnVotes::Reply OwnVotes::answer(const wire::Glance& message, const wire::Envelo
     if (!are_fetched && !store_.is_at_hand(Space::records, question.key)) continue;
     auto copy = read(question);
     if (!copy) continue;
-    const bool is_too_large = copy->record.size() > limits::glance_record_bytes;
+    const bool is_too_large = copy->record.size() > limits::quorum_read_record_bytes;
     if (is_too_large) Bytes().swap(copy->record);
     const LogPosition position = copy->rests.position;
     rests_on = std::max(rests_on, position);
@@ -46,4 +46,4 @@ OwnVotes::Reply OwnVotes::answer(const wire::Glance& message, const wire::Envelo
   return out;
 }
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

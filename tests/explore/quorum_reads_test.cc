@@ -1,5 +1,5 @@
-// A glance at two registers, `data` and `flag`, which are each written once. The owners accept the
-// writes and answer the questions at any time.
+// A quorum read of two registers, `data` and `flag`, which are each written once. The owners accept
+// the writes and answer the questions at any time.
 
 #include <doctest/doctest.h>
 
@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "node/registers/glance.h"
+#include "node/registers/quorum_read.h"
 #include "storage/records/record.h"
 #include "tests/explore/explorer.h"
 #include "tests/scale.h"
 
-namespace coterie::explore::glances {
+namespace coterie::explore::quorum_reads {
 
-using registers::Glance;
 using registers::LogMark;
+using registers::QuorumRead;
 
 constexpr std::array<BytesView, 2> names = {"data", "flag"};
 constexpr ConfigurationNumber configuration{1};
@@ -33,7 +33,7 @@ static std::string describe(const Step& step) {
   const std::string who = "owner " + std::to_string(step.owner);
   const std::array texts = {who + " accepts " + Bytes(names.at(step.subject)),
                             "the reader hears the position of " + who, who + " restarts",
-                            std::string("the glance begins"),
+                            std::string("the quorum read begins"),
                             who + " votes on " + Bytes(names.at(step.subject))};
   return texts.at(std::to_underlying(step.kind));
 }
@@ -46,7 +46,7 @@ class World {
   [[nodiscard]] std::vector<Step> actions() const {
     using enum Step::Kind;
     std::vector<Step> out;
-    if (glance_.state() != Glance::State::open) return out;
+    if (quorum_read_.state() != QuorumRead::State::open) return out;
     if (!has_begun()) out.push_back({begin});
     for (std::size_t owner = 0; owner < owners_.size(); ++owner) {
       if (!has_begun()) out.push_back({hear, owner});
@@ -70,7 +70,7 @@ class World {
     if (step.kind == Step::Kind::hear) owner.heard = owner.log;
     // The positions of a new run say nothing about those of the old one.
     if (step.kind == Step::Kind::restart) owner = {.log = {RunId{2}}, .heard = owner.heard};
-    if (step.kind == Step::Kind::begin) begin_glance();
+    if (step.kind == Step::Kind::begin) begin_quorum_read();
     if (step.kind == Step::Kind::vote) give_vote(step.subject, step.owner);
     if (has_begun() || step.kind == Step::Kind::begin) moments_ |= 1U << chosen();
   }
@@ -89,15 +89,15 @@ class World {
       writer.varint(accepted_.at(subject));
       writer.varint(unanswered_.at(subject));
       writer.varint(new_votes_.at(subject));
-      writer.varint(has_begun() ? glance_.subject(subject).asked : 0);
+      writer.varint(has_begun() ? quorum_read_.subject(subject).asked : 0);
     }
     writer.varint(moments_);
-    writer.u8(std::to_underlying(glance_.state()));
+    writer.u8(std::to_underlying(quorum_read_.state()));
     return out;
   }
 
   [[nodiscard]] std::string violation() const {
-    if (glance_.state() != Glance::State::confirmed) return "";
+    if (quorum_read_.state() != QuorumRead::State::confirmed) return "";
     ++confirmed;
     const registers::Function revisions{
         .name = "revisions", .run = [](registers::Draft& draft, BytesView) -> Result<Bytes> {
@@ -106,10 +106,10 @@ class World {
         }};
     const registers::Queued call{.call = {.function = &revisions, .only_reads = true}};
     unsigned seen = 0;
-    Glance(glance_).run({&call, 1}, {}, [&seen](auto, const auto& answer) {
+    QuorumRead(quorum_read_).run({&call, 1}, {}, [&seen](auto, const auto& answer) {
       seen = static_cast<unsigned char>(answer.value().result->front());
     });
-    return (moments_ >> seen & 1) != 0 ? "" : "the glance shows a state that never was";
+    return (moments_ >> seen & 1) != 0 ? "" : "the quorum read shows a state that never was";
   }
 
   static inline std::size_t confirmed = 0;
@@ -127,14 +127,14 @@ class World {
     return (std::popcount(accepted_[0]) >= 2 ? 1U : 0U) |
            (std::popcount(accepted_[1]) >= 2 ? 2U : 0U);
   }
-  void begin_glance() {
-    std::vector<Glance::Subject> subjects;
+  void begin_quorum_read() {
+    std::vector<QuorumRead::Subject> subjects;
     for (std::size_t subject = 0; subject < names.size(); ++subject) {
       subjects.push_back({Bytes(names.at(subject)), Bytes(names.at(subject)), configuration,
                           transition::PlaceQuorum::of_register({.old_owners = 0b111}),
                           unanswered_.at(subject)});
     }
-    glance_ = Glance(std::move(subjects), {}, {});
+    quorum_read_ = QuorumRead(std::move(subjects), {}, {});
   }
   void give_vote(std::size_t subject, std::size_t place) {
     const Owner& owner = owners_.at(place);
@@ -144,22 +144,22 @@ class World {
         (accepted_.at(subject) & bit) != 0 ? encode_register(names.at(subject), written) : "";
     unanswered_.at(subject) &= ~bit;
     new_votes_.at(subject) |= accepted_.at(subject) & bit;
-    glance_.on_vote(subject, place,
-                    {.digest = record.empty() ? 0 : digest_of_encoded(record),
-                     .record = record,
-                     .changed = {owner.log.run, owner.changed.at(subject)},
-                     .heard = owner.heard});
+    quorum_read_.on_vote(subject, place,
+                         {.digest = record.empty() ? 0 : digest_of_encoded(record),
+                          .record = record,
+                          .changed = {owner.log.run, owner.changed.at(subject)},
+                          .heard = owner.heard});
   }
 
   std::array<Owner, 3> owners_;
   std::array<transition::Places, 2> accepted_ = {};
   std::array<transition::Places, 2> unanswered_;
   std::array<transition::Places, 2> new_votes_ = {};
-  unsigned moments_ = 0;  // a bit for each value of chosen() since the glance began
-  Glance glance_;
+  unsigned moments_ = 0;  // a bit for each value of chosen() since the quorum read began
+  QuorumRead quorum_read_;
 };
 
-TEST_CASE("a glance shows two registers as they were at one moment") {
+TEST_CASE("a quorum read shows two registers as they were at one moment") {
   using Asked = std::array<transition::Places, 2>;
   std::vector<Asked> scopes = {{0b011, 0b101}};
   if (!test::is_small()) scopes.push_back({0b011, 0b011});
@@ -174,4 +174,4 @@ TEST_CASE("a glance shows two registers as they were at one moment") {
   }
 }
 
-}  // namespace coterie::explore::glances
+}  // namespace coterie::explore::quorum_reads

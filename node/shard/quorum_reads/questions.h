@@ -8,19 +8,20 @@
 
 #include "base/lifeline.h"
 #include "node/peers/peer_calls.h"
-#include "node/registers/glance.h"
+#include "node/registers/quorum_read.h"
 #include "node/shard/copies/durable_gate.h"
-#include "node/shard/glances/own_votes.h"
+#include "node/shard/quorum_reads/own_votes.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 
-/// Takes the questions of one shard's glances to the owners, and brings back their votes. All
-/// questions of a turn to one shard share a message. Used by the shard's thread.
+/// Takes the questions of one shard's quorum reads to the owners, and brings back their votes. All
+/// questions of a turn to one shard share a message, which the protocol calls a Glance. Used by the
+/// shard's thread.
 class Questions {
  public:
-  /// Says for which glance, register and owner a vote is meant.
+  /// Says for which quorum read, register and owner a vote is meant.
   struct Ticket {
-    std::uint64_t glance = 0;
+    std::uint64_t quorum_read = 0;
     std::size_t subject = 0;
     std::size_t place = 0;
     NodeId node;
@@ -39,7 +40,7 @@ class Questions {
   };
   struct Listener {
     /// The vote is null if the owner has refused, or cannot be asked. A vote may also never come.
-    std::function<void(const Ticket&, const registers::Glance::Vote*)> on_vote;
+    std::function<void(const Ticket&, const registers::QuorumRead::Vote*)> on_vote;
     /// Called after on_vote has got all votes of a reply, or a vote that waited for the disk. It is
     /// not called for the votes that ask() and send() deliver themselves.
     std::function<void()> after_votes;
@@ -78,4 +79,4 @@ class Questions {
   Lifeline lifeline_;
 };
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

@@ -1,4 +1,4 @@
-#include "tests/explore/flushes/loans.h"
+#include "tests/explore/flushes/attempts.h"
 
 #include <algorithm>
 #include <cctype>
@@ -9,8 +9,8 @@
 namespace coterie::explore::flushes {
 namespace {
 
-/// Errands have request numbers from here on.
-constexpr registers::RequestNumber first_errand = 100;
+/// RPCs have request numbers from here on.
+constexpr registers::RequestNumber first_rpc = 100;
 
 Bytes name_of(std::size_t at) {
   return {static_cast<char>('A' + at)};
@@ -20,14 +20,14 @@ std::size_t index_of(char letter) {
   return static_cast<std::size_t>(std::toupper(letter) - 'A');
 }
 
-std::string text_of(const registers::Errand& errand) {
-  return std::string(registers::function_of(errand.kind).name) + " of " +
-         std::to_string(errand.holder) + " at " + errand.partition_key;
+std::string text_of(const registers::Rpc& rpc) {
+  return std::string(registers::function_of(rpc.kind).name) + " of " + std::to_string(rpc.holder) +
+         " at " + rpc.partition_key;
 }
 
 }  // namespace
 
-Loans::Loans(const std::vector<std::string>& calls) : calls_(&calls), history_(calls) {
+Attempts::Attempts(const std::vector<std::string>& calls) : calls_(&calls), history_(calls) {
   const Bytes key = list_key();
   for (std::size_t at = 0; at < records_.size(); ++at) {
     coordinators_.emplace_back(name_of(at), 100 * (at + 1));
@@ -37,7 +37,7 @@ Loans::Loans(const std::vector<std::string>& calls) : calls_(&calls), history_(c
   }
 }
 
-std::vector<Step> Loans::actions() const {
+std::vector<Step> Attempts::actions() const {
   using enum Step::Kind;
   std::vector<Step> out;
   for (std::size_t i = 0; i < calls_->size(); ++i) {
@@ -51,14 +51,14 @@ std::vector<Step> Loans::actions() const {
       out.push_back({lost_round, at, "a round at " + name_of(at) + " seems lost"});
   }
   for (std::size_t i = 0; i < messages_.size(); ++i) {
-    const std::string what = text_of(messages_[i].errand);
+    const std::string what = text_of(messages_[i].rpc);
     if (messages_[i].request == 0) out.push_back({deliver, i, what});
     if (messages_[i].answer) out.push_back({answer, i, "the answer to " + what});
   }
   return out;
 }
 
-void Loans::perform(const Step& step) {
+void Attempts::perform(const Step& step) {
   const std::size_t which = step.which;
   if (step.kind == Step::Kind::submit) {
     history_.begin(which);
@@ -68,24 +68,24 @@ void Loans::perform(const Step& step) {
     history_.end(history_.flush(), Bytes());
   } else if (step.kind == Step::Kind::deliver) {
     Message& sent = messages_[which];
-    // The number depends on the errand alone, so that equal states have equal fingerprints.
-    sent.request = first_errand + hash64(text_of(sent.errand)) % 1'000'000'000;
-    coordinators_[index_of(sent.errand.partition_key[0])].add(
+    // The number depends on the RPC alone, so that equal states have equal fingerprints.
+    sent.request = first_rpc + hash64(text_of(sent.rpc)) % 1'000'000'000;
+    coordinators_[index_of(sent.rpc.partition_key[0])].add(
         {.request = sent.request,
-         .function = &registers::function_of(sent.errand.kind),
-         .arguments = sent.errand.arguments,
+         .function = &registers::function_of(sent.rpc.kind),
+         .arguments = sent.rpc.arguments,
          .only_reads = true});
   } else if (step.kind == Step::Kind::answer) {
     const Message ended = std::move(messages_[which]);
     messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(which));
-    coordinators_[ended.from].on_errand(ended.errand, BytesView(ended.answer.value()), 0);
-    collect_errands(ended.from);
+    coordinators_[ended.from].on_rpc(ended.rpc, BytesView(ended.answer.value()), 0);
+    collect_rpcs(ended.from);
   } else {
     run_round(which, step.kind == Step::Kind::lost_round);
   }
 }
 
-void Loans::run_round(std::size_t at, bool seems_lost) {
+void Attempts::run_round(std::size_t at, bool seems_lost) {
   registers::Calls& calls = coordinators_[at];
   const Bytes key = name_of(at);
   const FlushState flush{.flushes = history_.has_begun(history_.flush()) ? 1U : 0U};
@@ -100,7 +100,7 @@ void Loans::run_round(std::size_t at, bool seems_lost) {
   }
   has_lost_round_ = has_lost_round_ || seems_lost;
   for (const auto& answer : seems_lost ? std::vector<registers::Answer>() : calls.end_round()) {
-    if (answer.request > 0 && answer.request < first_errand) {
+    if (answer.request > 0 && answer.request < first_rpc) {
       history_.end(answer.request - 1, answer.result.value());
       ++answers_;
     }
@@ -109,16 +109,16 @@ void Loans::run_round(std::size_t at, bool seems_lost) {
     });
     if (asked != messages_.end()) asked->answer = answer.result.value();
   }
-  collect_errands(at);
+  collect_rpcs(at);
 }
 
-void Loans::collect_errands(std::size_t at) {
-  for (auto& errand : coordinators_[at].take_errands()) {
-    messages_.push_back({.from = at, .errand = std::move(errand)});
+void Attempts::collect_rpcs(std::size_t at) {
+  for (auto& rpc : coordinators_[at].take_rpcs()) {
+    messages_.push_back({.from = at, .rpc = std::move(rpc)});
   }
 }
 
-Bytes Loans::fingerprint() const {
+Bytes Attempts::fingerprint() const {
   Bytes out;
   ByteWriter writer(out);
   for (const Bytes& record : records_) writer.sized(record);
@@ -126,7 +126,7 @@ Bytes Loans::fingerprint() const {
   std::vector<Bytes> messages;
   messages.reserve(messages_.size());
   for (const Message& each : messages_) {
-    messages.push_back(text_of(each.errand) + each.errand.arguments + std::to_string(each.request) +
+    messages.push_back(text_of(each.rpc) + each.rpc.arguments + std::to_string(each.request) +
                        each.answer.value_or("?"));
   }
   std::ranges::sort(messages);
@@ -136,7 +136,7 @@ Bytes Loans::fingerprint() const {
   return out;
 }
 
-std::string Loans::violation() const {
+std::string Attempts::violation() const {
   if (answers_ < calls_->size() && actions().empty()) return "a call gets no answer";
   return history_.violation();
 }

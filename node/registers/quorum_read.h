@@ -19,14 +19,15 @@ struct LogMark {
 };
 
 /// Reads registers as they were at one moment, with one question to each owner that it needs
-/// (docs/internals/linearizable.md, A glance). It changes nothing, and so disturbs no coordinator.
-/// For several registers, that moment is when the caller begins to ask. This class does no I/O.
-class Glance {
+/// (docs/internals/linearizable.md, A quorum read). It changes nothing, and so disturbs no
+/// coordinator. For several registers, that moment is when the caller begins to ask. This class
+/// does no I/O.
+class QuorumRead {
  public:
   enum class State : std::uint8_t {
     open,
     confirmed,  ///< the calls can run
-    spoiled,    ///< too few votes count; a glance that asks all owners may succeed
+    spoiled,    ///< too few votes count; a quorum read that asks all owners may succeed
     dismissed,  ///< only a coordinator can serve the calls
   };
   /// One register, and the owners that are asked about it.
@@ -44,12 +45,12 @@ class Glance {
     bool is_too_large = false;             ///< true if the record was wanted, but is left out
     std::uint64_t floor = 0;               ///< as in Situation
     LogMark changed = {};                  ///< the copy has not changed after this position
-    LogMark heard = {};  ///< the owner's shard had reached this position when the glance began
+    LogMark heard = {};  ///< the owner's shard had reached this position when the quorum read began
   };
 
-  Glance() = default;
+  QuorumRead() = default;
   /// The calls will run on the first subject. The step of `flush` must be even.
-  Glance(std::vector<Subject> subjects, WallTime now, const FlushState& flush);
+  QuorumRead(std::vector<Subject> subjects, WallTime now, const FlushState& flush);
 
   /// `place` is the index of the owner's bit in Subject::asked.
   void on_vote(std::size_t subject, std::size_t place, const Vote& vote);
@@ -71,7 +72,7 @@ class Glance {
   struct Tally {
     transition::Places agreed = 0;
     std::optional<std::uint64_t> digest = {};
-    std::optional<Sight> sight = {};
+    std::optional<ReadEntry> entry = {};
     std::uint64_t floor = 0;
     bool is_confirmed = false;
   };

@@ -6,10 +6,10 @@
 
 #include "base/wire/batch.h"
 #include "base/wire/feature_bits.h"
-#include "node/shard/glances/limits.h"
+#include "node/shard/quorum_reads/limits.h"
 #include "tests/unit/node/shard/shard_world.h"
 
-namespace coterie::glances_test {
+namespace coterie::quorum_reads_test {
 
 using namespace std::chrono_literals;
 using Vote = wire::GlanceReply::Vote;
@@ -137,10 +137,10 @@ TEST_CASE_FIXTURE(Reader, "the reads of a turn share one message for each owner"
   CHECK(outcome == std::string(20, '='));
 }
 
-TEST_CASE("several keys need a second glance only if a copy is newer than a known position") {
+TEST_CASE("several keys need a second quorum read only if a copy is newer than a known position") {
   for (const bool is_owned : {true, false}) {
     Reader world(is_owned ? 3 : 5);
-    const auto glances = [&](std::uint64_t changed) {
+    const auto tries = [&](std::uint64_t changed) {
       world.outcome.clear();
       world.read({world.name(0, is_owned), world.name(1, is_owned)});
       int count = 0;
@@ -150,13 +150,13 @@ TEST_CASE("several keys need a second glance only if a copy is newer than a know
       }
       return count;
     };
-    CHECK(glances(10) == 2);
-    CHECK(glances(10) == 1);
-    CHECK(glances(11) == -1);
+    CHECK(tries(10) == 2);
+    CHECK(tries(10) == 1);
+    CHECK(tries(11) == -1);
   }
 }
 
-TEST_CASE_FIXTURE(Reader, "a glance asks all owners if the first is late") {
+TEST_CASE_FIXTURE(Reader, "a quorum read asks all owners if the first is late") {
   read({name(0)});
   const ConnectionId late = sent().at(0).link;
   for (const Sent& each : sent(2 * coordinator::LatencyTracker::unknown)) {
@@ -166,7 +166,7 @@ TEST_CASE_FIXTURE(Reader, "a glance asks all owners if the first is late") {
   CHECK(outcome == "=");
 }
 
-TEST_CASE_FIXTURE(Reader, "a second glance does not wait long for its last hope") {
+TEST_CASE_FIXTURE(Reader, "a second quorum read does not wait long for its last hope") {
   read({name(0), name(1)});
   for (const Sent& each : sent()) vote(each, {.changed = 10});
   vote(sent().at(0), {.changed = 11});
@@ -174,8 +174,8 @@ TEST_CASE_FIXTURE(Reader, "a second glance does not wait long for its last hope"
   CHECK(sent(2 * coordinator::LatencyTracker::unknown).back().header.kind == wire::Kind::apply);
 }
 
-TEST_CASE_FIXTURE(Reader, "of the registers of a glance, only the first may be large") {
-  const Bytes large(limits::glance_record_bytes, 'v');
+TEST_CASE_FIXTURE(Reader, "of the registers of a quorum read, only the first may be large") {
+  const Bytes large(limits::quorum_read_record_bytes, 'v');
   store_register(name(0), {.revision = 1, .entries = {{.revision = 1, .value = large}}});
   store.sync();
   read({name(0)});
@@ -186,7 +186,7 @@ TEST_CASE_FIXTURE(Reader, "of the registers of a glance, only the first may be l
   CHECK(is_dismissed());
 }
 
-TEST_CASE_FIXTURE(Reader, "a glance waits until the own copy is on the disk") {
+TEST_CASE_FIXTURE(Reader, "a quorum read waits until the own copy is on the disk") {
   store_register(name(0), {.revision = 1, .entries = {{.revision = 1, .value = "one"}}});
   read({name(0)});
   vote(sent().at(0), {.digest = digest});
@@ -206,7 +206,7 @@ TEST_CASE_FIXTURE(Reader, "only the first owner serves a read that needs a chang
     timers.advance(1s);
     contents.entries[0].expires_ms = 1;
   }
-  SUBCASE("the other nodes do not know glances") {
+  SUBCASE("the other nodes do not know quorum reads") {
     change([](EpochContents&) {}, wire::own_features & ~wire::glances_feature);
   }
   SUBCASE("the node is short of memory") {
@@ -222,7 +222,7 @@ TEST_CASE_FIXTURE(Reader, "only the first owner serves a read that needs a chang
 }
 
 TEST_CASE_FIXTURE(Reader, "an owner votes when its copies are on the disk, with their positions") {
-  const Bytes large(limits::glance_record_bytes, 'v');
+  const Bytes large(limits::quorum_read_record_bytes, 'v');
   store_register("large", {.entries = {{.value = large}}});
   store_register("small", {.revision = 1});
   const std::vector keys = {key("small"), key("absent"), key("large")};
@@ -242,4 +242,4 @@ TEST_CASE_FIXTURE(Reader, "an owner votes when its copies are on the disk, with 
   CHECK((reply.votes.at(2).is_too_large && reply.votes.at(2).record.empty()));
 }
 
-}  // namespace coterie::glances_test
+}  // namespace coterie::quorum_reads_test

@@ -1,4 +1,4 @@
-#include "node/shard/glances/glances.h"
+#include "node/shard/quorum_reads/quorum_reads.h"
 
 #include <algorithm>
 #include <bit>
@@ -9,15 +9,15 @@
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/stretched.h"
-#include "node/shard/glances/limits.h"
+#include "node/shard/quorum_reads/limits.h"
 #include "ring/flush/steps.h"
 #include "storage/records/key.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 namespace {
 
 using coordinator::ClientHandle;
-using State = registers::Glance::State;
+using State = registers::QuorumRead::State;
 using transition::Places;
 
 Error dismissal() {
@@ -26,14 +26,14 @@ Error dismissal() {
 
 }  // namespace
 
-Glances::Glances(Parts parts)
+QuorumReads::QuorumReads(Parts parts)
     : parts_(std::move(parts)),
-      questions_(parts_.questions, {.on_vote = std::bind_front(&Glances::on_vote, this),
+      questions_(parts_.questions, {.on_vote = std::bind_front(&QuorumReads::on_vote, this),
                                     .after_votes = [this] { end_decided(); }}),
       begin_due_(parts_.clock, parts_.timers, [this] { begin_all(); }),
       late_due_(parts_.clock, parts_.timers, [this] { look_at_late(); }) {}
 
-void Glances::set_view(std::shared_ptr<const RingView> view) {
+void QuorumReads::set_view(std::shared_ptr<const RingView> view) {
   if (view_ != nullptr && view_->epoch != view->epoch) questions_.forget_positions();
   view_ = std::move(view);
   older_.clear();
@@ -43,13 +43,13 @@ void Glances::set_view(std::shared_ptr<const RingView> view) {
   }
 }
 
-void Glances::add(service::GuestRead read) {
+void QuorumReads::add(service::FollowerRead read) {
   added_.push_back(std::move(read));
   begin_due_.set(Instant());
 }
 
-/// All glances of this event have the same moment, because no reply arrives meanwhile.
-void Glances::begin_all() {
+/// All quorum reads of this event have the same moment, because no reply arrives meanwhile.
+void QuorumReads::begin_all() {
   const ClampedClock::Hold hold(parts_.clock);
   form_groups();
   const bool is_race = partners_.is_race();
@@ -63,15 +63,15 @@ void Glances::begin_all() {
   parts_.service.settle();
 }
 
-void Glances::form_groups() {
-  std::vector<service::GuestRead*> reads;
+void QuorumReads::form_groups() {
+  std::vector<service::FollowerRead*> reads;
   reads.reserve(added_.size());
-  for (service::GuestRead& read : added_) reads.push_back(&read);
-  std::ranges::sort(reads, {}, [](const service::GuestRead* read) {
+  for (service::FollowerRead& read : added_) reads.push_back(&read);
+  std::ranges::sort(reads, {}, [](const service::FollowerRead* read) {
     return std::tie(read->has_others, read->key, read->call.request);
   });
   Group* group = nullptr;
-  for (service::GuestRead* read : reads) {
+  for (service::FollowerRead* read : reads) {
     registers::Queued queued{.call = std::move(read->call)};
     if (group == nullptr || read->has_others || read->key != group->first.key) {
       // The service admits fewer requests than this.
@@ -86,23 +86,23 @@ void Glances::form_groups() {
   added_.clear();
 }
 
-/// Returns false if the reads cannot have a glance.
-bool Glances::begin(std::uint64_t id, Group& group) {
-  const service::GuestRead& read = group.first;
+/// Returns false if the reads cannot share a quorum read.
+bool QuorumReads::begin(std::uint64_t id, Group& group) {
+  const service::FollowerRead& read = group.first;
   const KeyParts home = decode_key(read.key).value_or(KeyParts{});
   const Bucket* bucket = view_->epoch->bucket(home.bucket);
   // The service has fetched only the first register into memory.
   const bool is_cold = read.has_others && !parts_.questions.store.is_at_hand(Space::records, {});
   if (bucket == nullptr || bucket->is_flushing() || is_cold ||
-      subjects_ >= limits::glance_registers_a_shard ||
-      held_bytes_ >= limits::glance_bytes_a_shard ||
+      subjects_ >= limits::quorum_read_registers_a_shard ||
+      held_bytes_ >= limits::quorum_read_bytes_a_shard ||
       (parts_.is_short_of_memory && parts_.is_short_of_memory())) {
     return false;
   }
   const WallTime now = parts_.clock.wall_now();
   registers::Needs others;
   if (read.has_others) others = registers_named_by(group.calls.front(), home.partition_key, now);
-  if (others.size() >= limits::glance_registers) return false;
+  if (others.size() >= limits::quorum_read_registers) return false;
   std::vector<Subject> subjects;
   subjects.reserve(1 + others.size());
   if (!add_subject(group, *bucket, home.partition_key, subjects)) return false;
@@ -115,7 +115,7 @@ bool Glances::begin(std::uint64_t id, Group& group) {
   for (const Subject& each : subjects)
     group.awaited += static_cast<std::size_t>(std::popcount(each.asked));
   subjects_ += group.subjects;
-  group.glance = {std::move(subjects), now, flush_state_of(*bucket, parts_.questions.self)};
+  group.quorum_read = {std::move(subjects), now, flush_state_of(*bucket, parts_.questions.self)};
   group.began = parts_.clock.now();
   const Duration patience =
       group.is_second ? Duration(stretched(limits::register_patience)) : partners_.patience();
@@ -128,8 +128,8 @@ bool Glances::begin(std::uint64_t id, Group& group) {
 }
 
 /// Chooses the owners to ask about a register. Returns false if no majority is within reach.
-bool Glances::add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
-                          std::vector<Subject>& subjects) {
+bool QuorumReads::add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
+                              std::vector<Subject>& subjects) {
   const Token token = view_->epoch->token(bucket, partition_key);
   auto key = encode_key({.token = token, .bucket = bucket.id, .partition_key = partition_key});
   if (!key || partition_key.size() > limits::register_key_bytes) return false;
@@ -154,12 +154,13 @@ bool Glances::add_subject(const Group& group, const Bucket& bucket, BytesView pa
   return quorum.is_reached(able & ~spared);
 }
 
-PartitionId Glances::partition_of(const Subject& subject) const {
+PartitionId QuorumReads::partition_of(const Subject& subject) const {
   return view_->epoch->partition(Token{ByteReader(subject.key).u64_sorted()});
 }
 
-void Glances::ask(std::uint64_t id, Group& group, std::size_t subject, std::uint64_t flush_step) {
-  const Subject& about = group.glance.subject(subject);
+void QuorumReads::ask(std::uint64_t id, Group& group, std::size_t subject,
+                      std::uint64_t flush_step) {
+  const Subject& about = group.quorum_read.subject(subject);
   const PartitionId partition = partition_of(about);
   const auto owners = parts_.placements.of({.partition = partition}).owners;
   const NodeId self = parts_.questions.self;
@@ -167,7 +168,7 @@ void Glances::ask(std::uint64_t id, Group& group, std::size_t subject, std::uint
   const bool is_owner = std::ranges::count(owners, self, &coordinator::Owner::node) != 0;
   const Places asked = about.asked;
   // One owner sends the record, this node if it can. But in a race, that owner might be the last to
-  // answer, and before a second glance it may have refused.
+  // answer, and before a second try it may have refused.
   const bool is_here = is_owner && own_shard == parts_.questions.shard;
   const bool all_send = group.is_second || (group.is_race && !is_here);
   bool has_sender = is_owner;
@@ -176,7 +177,7 @@ void Glances::ask(std::uint64_t id, Group& group, std::size_t subject, std::uint
     const NodeId node = owners[place].node;
     questions_.ask(node == self ? PeerLinks::Target{self, own_shard}
                                 : parts_.links.shard_of(node, partition).value(),
-                   {.glance = id, .subject = subject, .place = place, .node = node},
+                   {.quorum_read = id, .subject = subject, .place = place, .node = node},
                    {.scope = {.partition = partition, .configuration = about.configuration},
                     .key = about.key,
                     .digest_only = node != self && !all_send && std::exchange(has_sender, true),
@@ -184,52 +185,54 @@ void Glances::ask(std::uint64_t id, Group& group, std::size_t subject, std::uint
   }
 }
 
-void Glances::on_vote(const Questions::Ticket& ticket, const registers::Glance::Vote* vote) {
-  Group* group = groups_.find(ticket.glance);
+void QuorumReads::on_vote(const Questions::Ticket& ticket,
+                          const registers::QuorumRead::Vote* vote) {
+  Group* group = groups_.find(ticket.quorum_read);
   if (group == nullptr || group->is_decided) return;
-  registers::Glance& glance = group->glance;
-  const Places asked = glance.subject(ticket.subject).asked;
-  vote != nullptr ? glance.on_vote(ticket.subject, ticket.place, *vote)
-                  : glance.on_refused(ticket.subject, ticket.place);
+  registers::QuorumRead& quorum_read = group->quorum_read;
+  const Places asked = quorum_read.subject(ticket.subject).asked;
+  vote != nullptr ? quorum_read.on_vote(ticket.subject, ticket.place, *vote)
+                  : quorum_read.on_refused(ticket.subject, ticket.place);
   --group->awaited;
-  held_bytes_ += glance.held_bytes() - std::exchange(group->held_bytes, glance.held_bytes());
+  held_bytes_ +=
+      quorum_read.held_bytes() - std::exchange(group->held_bytes, quorum_read.held_bytes());
   const Instant now = parts_.clock.now();
-  if (group->is_second && glance.subject(ticket.subject).asked != asked) {
-    // The glance may now depend on an owner that has stopped answering.
+  if (group->is_second && quorum_read.subject(ticket.subject).asked != asked) {
+    // The quorum read may now depend on an owner that has stopped answering.
     group->late_at = std::min(group->late_at, now + partners_.patience());
     late_due_.set(group->late_at);
   }
-  // The second glance needs the positions that the other replies bring.
+  // The second try needs the positions that the other replies bring.
   const bool awaits_positions =
-      glance.state() == State::spoiled && !group->is_second && group->awaited > 0;
-  if (glance.state() == State::open || awaits_positions) return;
+      quorum_read.state() == State::spoiled && !group->is_second && group->awaited > 0;
+  if (quorum_read.state() == State::open || awaits_positions) return;
   group->is_decided = true;
   group->waits.end(ticket.node, ticket.node == parts_.questions.self, now);
-  decided_.push_back(ticket.glance);
-  if (glance.state() == State::confirmed) note_success(*group, ticket.subject);
+  decided_.push_back(ticket.quorum_read);
+  if (quorum_read.state() == State::confirmed) note_success(*group, ticket.subject);
 }
 
-void Glances::note_success(const Group& group, std::size_t last_subject) {
+void QuorumReads::note_success(const Group& group, std::size_t last_subject) {
   partners_.note_time(parts_.clock.now() - group.began);
   if (!group.is_race) return;
-  const Subject& last = group.glance.subject(last_subject);
+  const Subject& last = group.quorum_read.subject(last_subject);
   const auto placement = parts_.placements.of({.partition = partition_of(last)});
   if (placement.configuration != last.configuration) return;
   partners_.note_race(owners_of(placement, parts_.questions.self),
-                      group.glance.awaited(last_subject));
+                      group.quorum_read.awaited(last_subject));
 }
 
-void Glances::end_decided() {
+void QuorumReads::end_decided() {
   const ClampedClock::Hold hold(parts_.clock);
   for (const std::uint64_t id : std::exchange(decided_, {})) {
-    const State state = groups_.find(id)->glance.state();
+    const State state = groups_.find(id)->quorum_read.state();
     if (state == State::confirmed) answer(id);
     if (state == State::spoiled) repeat(id);
     if (state == State::dismissed) dismiss(id);
   }
 }
 
-void Glances::look_at_late() {
+void QuorumReads::look_at_late() {
   const ClampedClock::Hold hold(parts_.clock);
   Instant next = Instant::max();
   groups_.for_each([&](std::uint64_t id) {
@@ -247,8 +250,8 @@ void Glances::look_at_late() {
   }
 }
 
-/// The second glance has an id of its own, so that the votes of the first do not count for it.
-void Glances::repeat(std::uint64_t id) {
+/// The second try has an id of its own, so that the votes of the first do not count for it.
+void QuorumReads::repeat(std::uint64_t id) {
   Group& first = *groups_.find(id);
   if (first.is_second || first.first.deadline <= parts_.clock.now()) return dismiss(id);
   Group second{.calls = std::move(first.calls),
@@ -261,12 +264,12 @@ void Glances::repeat(std::uint64_t id) {
   begin_due_.set(Instant());
 }
 
-void Glances::answer(std::uint64_t id) {
+void QuorumReads::answer(std::uint64_t id) {
   Group& group = *groups_.find(id);
   const auto stored_page = [this](BytesView key) {
     return parts_.questions.replicas.stored_page(key);
   };
-  group.glance.run(group.calls, stored_page, [&](auto request, const auto& answer) {
+  group.quorum_read.run(group.calls, stored_page, [&](auto request, const auto& answer) {
     const ClientHandle client{request};
     if (!answer) return parts_.service.fail(client, dismissal());
     if (!answer->result) return parts_.service.fail(client, answer->result.error());
@@ -277,21 +280,21 @@ void Glances::answer(std::uint64_t id) {
   release(id);
 }
 
-void Glances::dismiss(std::uint64_t id) {
+void QuorumReads::dismiss(std::uint64_t id) {
   for (const registers::Queued& each : groups_.find(id)->calls) {
     parts_.service.fail(ClientHandle{each.call.request}, dismissal());
   }
   release(id);
 }
 
-void Glances::release(std::uint64_t id) {
+void QuorumReads::release(std::uint64_t id) {
   Group& group = *groups_.find(id);
   subjects_ -= std::exchange(group.subjects, 0);
   held_bytes_ -= std::exchange(group.held_bytes, 0);
   group.late_at = Instant::max();
-  group.glance = {};
+  group.quorum_read = {};
   group.calls.clear();
   groups_.release(id);
 }
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

@@ -1,4 +1,4 @@
-#include "node/registers/transactions/loan.h"
+#include "node/registers/transactions/attempt.h"
 
 #include <algorithm>
 #include <string>
@@ -10,16 +10,16 @@
 
 namespace coterie::registers {
 
-void Loan::want(const Needs& needs) {
+void TransactionAttempt::want(const Needs& needs) {
   phase_ = Phase::gathering;
   for (const auto& [partition_key, pages] : needs) {
-    const auto [sight, is_new] = sights_.try_emplace(partition_key);
+    const auto [entry, is_new] = read_set_.try_emplace(partition_key);
     if (is_new && takes_locks_) {
-      ask(Errand::Kind::lock, partition_key, lock_arguments(terms_));
+      ask(Rpc::Kind::lock, partition_key, lock_arguments(terms_));
     } else if (is_new) {
-      ask(Errand::Kind::look, partition_key);
+      ask(Rpc::Kind::look, partition_key);
     } else if (!pages.empty()) {
-      ask(Errand::Kind::pages, partition_key, pages_arguments(sight->second.revision, pages));
+      ask(Rpc::Kind::pages, partition_key, pages_arguments(entry->second.revision, pages));
     }
   }
   if (fruitless_runs > limits::transaction_runs) {
@@ -27,45 +27,46 @@ void Loan::want(const Needs& needs) {
                .message = "the transaction has found further keys in each of " +
                           std::to_string(limits::transaction_runs) + " runs; declare its keys"});
   }
-  if (sights_.size() < limits::transaction_keys) return;
+  if (read_set_.size() < limits::transaction_keys) return;
   fail(Error{.code = ErrorCode::too_large,
              .message = "a transaction may use at most " +
                         std::to_string(limits::transaction_keys) + " partition keys"});
 }
 
-void Loan::recheck() {
+void TransactionAttempt::recheck() {
   phase_ = Phase::rechecking;
   if (is_planted("one look")) {
     phase_ = Phase::confirmed;
     return;
   }
-  for (const auto& entry : sights_) ask(Errand::Kind::recheck, entry.first);
+  for (const auto& entry : read_set_) ask(Rpc::Kind::recheck, entry.first);
 }
 
-void Loan::fail(std::optional<Error> error) {
+void TransactionAttempt::fail(std::optional<Error> error) {
   if (phase_ == Phase::failed) return;
   phase_ = Phase::failed;
   error_ = std::move(error);
   unsent_.clear();
 }
 
-void Loan::ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments) {
+void TransactionAttempt::ask(Rpc::Kind kind, const Bytes& partition_key, Bytes arguments) {
   unsent_.push_back({kind, partition_key, terms_.holder, std::move(arguments)});
 }
 
-void Loan::send(Errands& out) {
+void TransactionAttempt::send(Rpcs& out) {
   for (; !unsent_.empty() && in_flight_ < limits::transaction_window; ++in_flight_) {
     out.push_back(std::move(unsent_.back()));
     unsent_.pop_back();
   }
 }
 
-void Loan::on_answer(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms) {
+void TransactionAttempt::on_answer(const Rpc& rpc, const Result<BytesView>& answer,
+                                   std::uint64_t now_ms) {
   --in_flight_;
   progress_ms_ = now_ms;
   if (phase_ == Phase::failed) return;
   if (!answer) return fail(answer.error());
-  if (!take(errand, *answer)) return fail();
+  if (!take(rpc, *answer)) return fail();
   bytes_ += answer->size();
   if (bytes_ > limits::transaction_read_bytes) {
     fail(Error{.code = ErrorCode::too_large,
@@ -77,34 +78,34 @@ void Loan::on_answer(const Errand& errand, const Result<BytesView>& answer, std:
 }
 
 /// Stores an answer. Returns false if the register has changed since the first look.
-bool Loan::take(const Errand& errand, BytesView answer) {
-  Sight& known = sights_.at(errand.partition_key);
-  if (errand.kind == Errand::Kind::pages) return read_pages(answer, known);
-  auto sight = read_sight(answer);
-  if (!sight) return false;
-  if (errand.kind == Errand::Kind::recheck) {
-    return sight->revision == known.revision && sight->next_revision == known.next_revision;
+bool TransactionAttempt::take(const Rpc& rpc, BytesView answer) {
+  ReadEntry& known = read_set_.at(rpc.partition_key);
+  if (rpc.kind == Rpc::Kind::pages) return read_pages(answer, known);
+  auto entry = decode_read_entry(answer);
+  if (!entry) return false;
+  if (rpc.kind == Rpc::Kind::recheck) {
+    return entry->revision == known.revision && entry->next_revision == known.next_revision;
   }
-  known = *std::move(sight);
+  known = *std::move(entry);
   return true;
 }
 
-bool Loan::covers(const Needs& needs) const {
+bool TransactionAttempt::covers(const Needs& needs) const {
   return std::ranges::all_of(needs,
-                             [this](const auto& need) { return sights_.contains(need.first); });
+                             [this](const auto& need) { return read_set_.contains(need.first); });
 }
 
-bool Loan::waits_for(const Needs& needs) const {
+bool TransactionAttempt::waits_for(const Needs& needs) const {
   return std::ranges::any_of(
-      needs, [this](const auto& need) { return sights_.at(need.first).record.empty(); });
+      needs, [this](const auto& need) { return read_set_.at(need.first).record.empty(); });
 }
 
-bool Loan::is_lively(std::uint64_t now_ms) const {
+bool TransactionAttempt::is_lively(std::uint64_t now_ms) const {
   return phase_ != Phase::failed &&
          time_between(now_ms, progress_ms_) < stretched(limits::transaction_stall_ms);
 }
 
-void Loan::describe(ByteWriter& writer) const {
+void TransactionAttempt::describe(ByteWriter& writer) const {
   writer.sized(lock_arguments(terms_));
   writer.u8(std::to_underlying(phase_));
   writer.u8(static_cast<std::uint8_t>((takes_locks_ ? 1 : 0) | (was_proposed ? 2 : 0) |
@@ -112,10 +113,10 @@ void Loan::describe(ByteWriter& writer) const {
   writer.varint(fruitless_runs);
   writer.varint(progress_ms_);
   writer.varint(in_flight_);
-  for (const auto& [partition_key, sight] : sights_) {
+  for (const auto& [partition_key, entry] : read_set_) {
     writer.sized(partition_key);
-    writer.varint(sight.next_revision);
-    writer.sized(sight.record);
+    writer.varint(entry.next_revision);
+    writer.sized(entry.record);
   }
 }
 

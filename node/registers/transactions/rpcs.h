@@ -13,17 +13,17 @@
 /// run. They may be repeated, so they need no request id.
 namespace coterie::registers {
 
-struct Errand {
+struct Rpc {
   enum class Kind : std::uint8_t {
-    lock,     ///< takes a lock, and returns a Sight
-    look,     ///< returns a Sight without taking a lock
-    recheck,  ///< returns a Sight without its records
-    pages,    ///< returns further pages of a Sight, or nothing if the register has changed
+    lock,     ///< takes a lock, and returns a ReadEntry
+    look,     ///< returns a ReadEntry without taking a lock
+    recheck,  ///< returns a ReadEntry without its records
+    pages,    ///< returns further pages of a ReadEntry, or nothing if the register has changed
     unlock,   ///< applies a transaction's writes, and removes its lock
     /// Asks a home about a lock, and makes sure that its transaction cannot commit later. Returns
     /// the arguments for `unlock`, or nothing if the asker shall wait.
     settle,
-    // The errands of large changes; see large_errands.h. The last two need a request id.
+    // The RPCs of large changes; see large_rpcs.h. The last two need a request id.
     large_lock,
     renew,
     store,
@@ -34,14 +34,14 @@ struct Errand {
   std::uint64_t holder = 0;
   Bytes arguments = {};
 };
-using Errands = std::vector<Errand>;
+using Rpcs = std::vector<Rpc>;
 
-/// Returns the functions, in the order of Errand::Kind.
-[[nodiscard]] std::span<const Function> errand_functions();
-[[nodiscard]] const Function& function_of(Errand::Kind kind);
+/// Returns the functions, in the order of Rpc::Kind.
+[[nodiscard]] std::span<const Function> rpc_functions();
+[[nodiscard]] const Function& function_of(Rpc::Kind kind);
 
-/// A register as a transaction has borrowed it.
-struct Sight {
+/// A register as a transaction has read it. The transaction may also hold its lock.
+struct ReadEntry {
   std::uint64_t revision = 0;
   std::uint64_t next_revision = 0;  ///< the revision of the transaction's first write
   /// Set if the register must not grow: its owners' disks are full, or its bucket is.
@@ -51,7 +51,8 @@ struct Sight {
   std::map<PageName, Bytes> pages;  ///< the pages that were fetched later
   unsigned fetches = 0;
 };
-using Sights = std::map<Bytes, Sight, std::less<>>;
+/// The registers that a transaction has borrowed, by partition key.
+using ReadSet = std::map<Bytes, ReadEntry, std::less<>>;
 /// The registers that a function has missed, each with the pages that it has missed there.
 using Needs = std::map<Bytes, std::set<PageName>, std::less<>>;
 
@@ -63,9 +64,9 @@ struct Doubt {
   bool is_urgent = false;  ///< true if an older transaction waits for the lock
 };
 
-/// Encodes a Sight of the draft.
-[[nodiscard]] Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records);
-[[nodiscard]] std::unexpected<Error> malformed_errand();
+/// Encodes a ReadEntry of the draft.
+[[nodiscard]] Bytes encode_read_entry(Draft& draft, std::uint64_t next_revision, bool has_records);
+[[nodiscard]] std::unexpected<Error> malformed_rpc();
 
 [[nodiscard]] Bytes lock_arguments(const RegisterLock& lock);
 [[nodiscard]] Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages);
@@ -75,8 +76,8 @@ struct Doubt {
 // These functions return nullopt or false if the bytes are malformed.
 [[nodiscard]] std::optional<RegisterLock> read_lock(BytesView arguments);
 [[nodiscard]] std::optional<Doubt> read_doubt(BytesView arguments);
-[[nodiscard]] std::optional<Sight> read_sight(BytesView answer);
-/// Adds the answer of `pages` to a sight. Also returns false if it has no new page.
-[[nodiscard]] bool read_pages(BytesView answer, Sight& sight);
+[[nodiscard]] std::optional<ReadEntry> decode_read_entry(BytesView answer);
+/// Adds the answer of `pages` to an entry. Also returns false if it has no new page.
+[[nodiscard]] bool read_pages(BytesView answer, ReadEntry& entry);
 
 }  // namespace coterie::registers

@@ -1,4 +1,4 @@
-#include "node/shard/glances/questions.h"
+#include "node/shard/quorum_reads/questions.h"
 
 #include <algorithm>
 #include <memory>
@@ -8,12 +8,12 @@
 #include "base/spare_buffers.h"
 #include "base/wire/stretched.h"
 #include "node/replica/register_votes.h"
-#include "node/shard/glances/limits.h"
+#include "node/shard/quorum_reads/limits.h"
 
-namespace coterie::glances {
+namespace coterie::quorum_reads {
 namespace {
 
-using Vote = registers::Glance::Vote;
+using Vote = registers::QuorumRead::Vote;
 
 /// Returns a copy, which is aligned as wire::decode() needs it.
 Bytes body_of(BytesView frame) {
@@ -38,13 +38,14 @@ void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
   open->glance.questions.push_back(question);
 }
 
-/// The copy is read at the moment of the glance, so its vote needs no positions.
+/// The copy is read at the moment of the quorum read, so its vote needs no positions.
 void Questions::ask_self(const Ticket& ticket, const wire::ReplicaRead& question) {
   auto copy = own_.read(question);
   if (!copy) return listener_.on_vote(ticket, nullptr);
   const LogPosition position = copy->rests.position;
   const bool is_durable = parts_.gate.is_durable(position, Durability::commit);
-  if (copy->record.size() > limits::glance_record_bytes && (ticket.subject != 0 || !is_durable)) {
+  if (copy->record.size() > limits::quorum_read_record_bytes &&
+      (ticket.subject != 0 || !is_durable)) {
     const Vote large{.digest = copy->digest, .is_too_large = true};
     return listener_.on_vote(ticket, &large);
   }
@@ -80,7 +81,7 @@ bool Questions::transmit(const std::shared_ptr<const Message>& message, Bytes fr
       on_reply(*message, body);
     };
     const bool is_sent =
-        in_flight_ < limits::glance_messages &&
+        in_flight_ < limits::quorum_read_messages &&
         parts_.calls.ask_for_client(message->to, std::move(frame),
                                     stretched(limits::register_patience), lifeline_.guard(done));
     if (is_sent) ++in_flight_;
@@ -121,4 +122,4 @@ void Questions::on_reply(const Message& message, const Result<BytesView>& body) 
   listener_.after_votes();
 }
 
-}  // namespace coterie::glances
+}  // namespace coterie::quorum_reads

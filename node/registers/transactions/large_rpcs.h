@@ -5,12 +5,12 @@
 #include <optional>
 #include <span>
 
-#include "node/registers/transactions/errands.h"
+#include "node/registers/transactions/rpcs.h"
 
-/// The errands that only large changes send, and the functions that they run.
+/// The RPCs that only large changes send, and the functions that they run.
 namespace coterie::registers {
 
-/// Like the errand `lock`. If the ticket is 0, the register is the home and chooses the ticket.
+/// Like the RPC `lock`. If the ticket is 0, the register is the home and chooses the ticket.
 [[nodiscard]] Result<Bytes> run_large_lock(Draft& draft, BytesView arguments);
 /// Shows that the lock's holder is alive.
 [[nodiscard]] Result<Bytes> run_renew(Draft& draft, BytesView arguments);
@@ -24,7 +24,7 @@ struct LargeTerms {
   std::uint64_t ticket = 0;
   std::uint64_t flushes = 0;  ///< see Draft::flushes()
 };
-/// Consumes the beginning of the answer to run_large_lock(). A Sight follows.
+/// Consumes the beginning of the answer to run_large_lock(). A ReadEntry follows.
 [[nodiscard]] LargeTerms read_terms(BytesView& answer);
 
 /// The names that run_store() has given to consecutive pages of a Graft.
