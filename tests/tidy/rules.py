@@ -5,8 +5,10 @@ import collections
 import graphlib
 import os
 import re
+from collections.abc import Iterator
 
 from . import cpp, table
+from .tree import File
 
 RULES = []
 
@@ -306,6 +308,50 @@ def lifetimes_have_one_guard(tree):
         if not is_test(file.path) and file.path != "base/lifeline.h":
             for where, word in matches(file, file.code, r"\b(?:shared|weak)_ptr<bool>"):
                 yield f"{where}: {word}: guard callbacks with Lifeline of base/lifeline.h"
+
+
+RETIRED = {form: better for forms, better in table.RETIRED_WORDS.items() for form in forms}
+MAY_BE_RETIRED = re.compile("|".join(RETIRED), re.I)
+WORD_OF_NAME = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
+
+
+@rule
+def new_names_use_the_fields_words(tree):
+    listed = tree.by_path.get(table.OLD_NAMES)
+    old = set(listed.lines if listed else ())
+    found = {}
+    for file in tree.files:
+        for line, name in names_in(file):
+            if word := retired_word_of(name):
+                found.setdefault(name, (f"{file.path}:{line}", word))
+    for name, (where, word) in found.items():
+        if name not in old:
+            yield f"{where}: {name} is a new name with '{word}': say {RETIRED[word]}"
+    for name in sorted(old - found.keys()):
+        yield f"{table.OLD_NAMES}: {name} no longer occurs: remove its line"
+
+
+def names_in(file: File) -> Iterator[tuple[int, str]]:
+    """Yields the line and name of each identifier that may contain a retired word."""
+    is_python = file.path.endswith(".py") or (file.is_script and "python" in file.lines[0])
+    if not file.is_code or not MAY_BE_RETIRED.search(file.text):
+        return
+    if is_python:
+        for node in ast.walk(ast.parse(file.text)):
+            for field in ("id", "name", "attr", "arg", "asname"):
+                if isinstance(name := getattr(node, field, None), str):
+                    yield node.lineno, name
+    elif file.is_cpp or file.path.endswith(".fbs"):
+        for number, line in enumerate(file.code.split("\n"), 1):
+            if MAY_BE_RETIRED.search(line):
+                yield from ((number, name) for name in re.findall(r"\w+", line))
+
+
+def retired_word_of(name: str) -> str | None:
+    """Returns the first retired word of a name. The verb "look up" is not retired."""
+    words = " ".join(WORD_OF_NAME.findall(name)).lower()
+    words = re.sub(r"\blook\w* up\b", "", words)
+    return next((word for word in words.split() if word in RETIRED), None)
 
 
 # These patterns are written so that they do not match this file.

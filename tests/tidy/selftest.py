@@ -20,6 +20,10 @@ GOOD = {
     "ring/token.cc": '#include "ring/token.h"\n\n// The system_clock is not for us.\n'
                      'int f() { return lookup_.at(1); }\nint g() { for (int x : sorted_) {} }\n'
                      'const char* clock_name = "steady_clock";\n',
+    "ring/names.h": '#pragma once\n// A new door.\nint old_door, outlook, look_up, indoors;\n'
+                    'const char* text = "patience";\n',
+    "tests/names.py": '# A new door.\nold_door = lookup("patience")\n',
+    table.OLD_NAMES: "old_door\n",
     "tests/unit/README.md": "# unit tests\n",
     "tests/unit/ring/deep_test.cc": '#include "ring/deep/deep.h"\n\n#include <doctest/doctest.h>\n',
     "tests/unit/ring/token_test.cc": '#include "ring/token.h"\n\n#include <doctest/doctest.h>\n'
@@ -96,6 +100,13 @@ BAD = {
     "headers_open_no_namespace": [("ring/a.h", "#pragma once\nusing namespace std;\n")],
     "check_instead_of_assert": [("ring/a.cc", "void f() { assert(true); }\n")],
     "lifetimes_have_one_guard": [("ring/a.cc", "std::shared_ptr<bool> alive_;\n")],
+    "new_names_use_the_fields_words": [
+        ("ring/a.cc", "int read_patience_;\n"), ("ring/a.cc", "class TLSDoors {};\n"),
+        ("ring/a.cc", "struct SecondLook {};\n"), ("ring/a.cc", "int looks2;\n"),
+        ("ring/a.cc", "int old_door_;\n"), ("base/a.fbs", "table A { door:int; }\n"),
+        ("tests/a.py", "PATIENCE = 1\n"), ("tests/a.py", "def look_again(): pass\n"),
+        ("tests/a", "#!/usr/bin/env python3\ndef f(door): pass\n"),
+        (table.OLD_NAMES, ""), (table.OLD_NAMES, "gone_door\nold_door\n")],
     "nothing_is_left_unfinished": [
         ("ring/a.cc", f"// {UNDONE}: later\n"), ("docs/a.md", "FIX" + "ME\n"),
         ("check", "# XX" + "X\n")],
@@ -142,6 +153,11 @@ class Rules(unittest.TestCase):
         files = {f"gossip/a{i}.h": "" for i in range(45)} | {"gossip/encryption/a.h": ""}
         self.assertEqual(list(rules.folders_are_small(sample(files))), [])
         self.assertTrue(list(rules.folders_are_small(sample(files | {"gossip/b.cc": ""}))))
+
+    def test_a_retired_word_names_its_replacement(self) -> None:
+        tree = sample({"ring/a.cc": "\nint read_patience;\n"})
+        self.assertEqual(list(rules.new_names_use_the_fields_words(tree)),
+                         ["ring/a.cc:2: read_patience is a new name with 'patience': say timeout"])
 
     def test_executables_are_scripts(self):
         tree = Tree([File("a.md", "text", 4, executable=True)])

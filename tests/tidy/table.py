@@ -133,7 +133,7 @@ ARROWS = {
                           "node/coordinator/reads", "node/feed", "node/transfer/hinted_handoff",
                           "node/transfer/purge"),
     "node/shard/quorum_reads": (*SHARD, "node/registers", "node/replica", "node/service",
-                           "node/shard/copies"),
+                                "node/shard/copies"),
     "node/shard/sizes": (*SHARD, "storage/merging", "node/shard/copies"),
     "node/shard/snapshots": (*SHARD, "node/registers", "node/replica", "node/service",
                              "node/shard/copies"),
@@ -216,6 +216,15 @@ PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction
               "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
               "node/http/message", "node/http/text")
+
+# A word that no new name may contain, with its forms -> the field's word for it.
+RETIRED_WORDS = {
+    ("patience", "patiences"): "timeout",
+    ("door", "doors"): "port or listener",
+    ("look", "looks", "looked", "looking"): "poll, check or read",
+}
+# This file lists the old names that contain such a word. Remove lines from it, and never add one.
+OLD_NAMES = "tests/tidy/old_names.txt"
 
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800
