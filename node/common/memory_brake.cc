@@ -20,12 +20,6 @@ constexpr std::size_t brake_harmless_bytes = 8U << 20;
 
 }  // namespace
 
-Error MemoryBrake::refusal() {
-  return {.code = ErrorCode::overloaded,
-          .message = "this node is short of memory (limits.memory_bytes); try again later",
-          .retry_after_ms = 50};
-}
-
 bool MemoryBrake::has_room_for(std::size_t bytes, Instant now) {
   if (bytes <= brake_harmless_bytes) return true;
   const std::uint64_t excess = usual_mark_bytes_ / brake_excess_part;

@@ -5,7 +5,6 @@
 #include <functional>
 #include <utility>
 
-#include "base/error.h"
 #include "base/instant.h"
 
 namespace coterie {
@@ -17,9 +16,6 @@ namespace coterie {
 /// little, so that the node never stops serving. Used by one thread.
 class MemoryBrake {
  public:
-  /// A node that is short of memory still sends answers up to this size.
-  static constexpr std::size_t small_answer_bytes = 16U << 10;
-
   struct Process {
     std::function<std::uint64_t()> used_bytes;
     std::function<void()> give_back;  ///< makes the allocator return its free memory
@@ -37,7 +33,6 @@ class MemoryBrake {
   /// Returns false if a step that takes so much memory at once could end the process. This check
   /// ignores the raised mark.
   bool has_room_for(std::size_t bytes, Instant now);
-  [[nodiscard]] static Error refusal();
 
  private:
   std::uint64_t measure(std::uint64_t wanted_bytes, Instant now);

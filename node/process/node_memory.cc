@@ -101,10 +101,9 @@ void add_memory_brake(Shard::Options& shard, const Clock& clock, Log& log) {
       plan.brake_bytes,
       MemoryBrake::Process{
           .used_bytes = anonymous_memory_bytes, .give_back = give_back_idle_memory, .warn = warn});
-  shard.is_short_of_memory = [brake, &clock] { return brake->is_on(clock.now()); };
-  shard.has_room_for = [brake, &clock](std::size_t bytes) {
-    return brake->has_room_for(bytes, clock.now());
-  };
+  shard.memory_gauge = {
+      [brake, &clock] { return brake->is_on(clock.now()); },
+      [brake, &clock](std::size_t bytes) { return brake->has_room_for(bytes, clock.now()); }};
 }
 
 }  // namespace coterie

@@ -191,7 +191,7 @@ Result<void> ShardThread::Running::open_store(FileSystem& on_files, Table& on_ta
   flush = loop.at_turn_end(UvLoop::TurnEnd::gather, [&store = life->store(), &shard] {
     store.flush();
     // A shard that only stores the writes of its peers must give back free memory, too.
-    if (shard.is_short_of_memory) shard.is_short_of_memory();
+    (void)shard.memory_gauge.is_short();
   });
   return {};
 }

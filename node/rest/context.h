@@ -10,6 +10,7 @@
 #include "node/accounts/accounts.h"
 #include "node/common/ring_view.h"
 #include "node/config/host_rules.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/http/connection.h"
 #include "node/rest/shard_calls.h"
 #include "node/service/local_client.h"
@@ -29,7 +30,7 @@ struct Context {
   std::function<const RingView&()> view;
   std::size_t value_bytes = 0;   ///< the limit of a value
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet
-  std::function<bool()> is_short_of_memory = {};
+  MemoryGauge memory = {};
   bool requires_tls = false;  ///< if true, only local programs get plain connections
 
   /// The connections that must log in and have never done so, the oldest first.

@@ -6,7 +6,6 @@
 
 #include "base/account_limits.h"
 #include "base/wire/bucket_full.h"
-#include "node/common/memory_brake.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
@@ -143,8 +142,7 @@ void Exchange::advance() {
       body_ += piece;
     }
     if (body_.size() <= limits::http_early_body_bytes) continue;
-    if (context_.is_short_of_memory && context_.is_short_of_memory())
-      return refuse(MemoryBrake::refusal());
+    if (context_.memory.is_short()) return refuse(MemoryGauge::refusal());
     if (context_.body_bytes > limits::rest_body_bytes_a_shard) {
       return refuse(
           {ErrorCode::overloaded, "this node has too many large requests in progress", 100});

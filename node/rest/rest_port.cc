@@ -41,7 +41,7 @@ class ShardServer final : public PortServer {
                  .view = [&shard = parts.shard]() -> const RingView& { return shard.view(); },
                  .value_bytes = parts.shard.options().value_bytes,
                  .unread_bytes = parts.shard.options().memory.unread_bytes,
-                 .is_short_of_memory = parts.shard.options().is_short_of_memory,
+                 .memory = parts.shard.options().memory_gauge,
                  .requires_tls = node.requires_tls},
         server_(context_.loop, [this](ConnectionId id, const StreamEnds& ends) {
           return std::make_unique<Connection>(context_, id, ends);

@@ -9,7 +9,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/write_window.h"
-#include "node/common/memory_brake.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
@@ -581,8 +581,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   }
   // A write that was parked frees its memory when it ends, but a read takes its memory only now.
   const bool may_grow = !in.client || is_reading(clients_.find(in.client->value)->timing.operation);
-  if (may_grow && options_.is_short_of_memory && options_.is_short_of_memory()) {
-    refuse(in, MemoryBrake::refusal());
+  if (may_grow && options_.memory.is_short()) {
+    refuse(in, MemoryGauge::refusal());
     return std::nullopt;
   }
   if (in.client) {
@@ -737,8 +737,8 @@ void Service::refuse(const Incoming& in, const Error& error) {
 }
 
 bool Service::may_send_large(std::size_t answer_bytes) {
-  if (options_.has_room_for && !options_.has_room_for(answer_copies * answer_bytes)) return false;
-  if (!options_.is_short_of_memory || !options_.is_short_of_memory()) return true;
+  if (!options_.memory.has_room_for(answer_copies * answer_bytes)) return false;
+  if (!options_.memory.is_short()) return true;
   const Instant now = parts_.clock.now();
   if (now < next_large_answer_) return false;
   next_large_answer_ = now + large_answer_pause;
@@ -747,9 +747,9 @@ bool Service::may_send_large(std::size_t answer_bytes) {
 
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
   // Many reads may have begun before their answers filled the memory. A read can be repeated.
-  if (answer.bytes.size() > MemoryBrake::small_answer_bytes && ending.error == nullptr &&
+  if (answer.bytes.size() > MemoryGauge::small_answer_bytes && ending.error == nullptr &&
       is_reading(client.timing.operation) && !may_send_large(answer.bytes.size())) {
-    return fail(handle, MemoryBrake::refusal());
+    return fail(handle, MemoryGauge::refusal());
   }
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.

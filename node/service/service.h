@@ -14,6 +14,7 @@
 #include "base/wire/messages.h"
 #include "node/common/clamped_clock.h"
 #include "node/coordinator/admission.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/coordinator.h"
 #include "node/service/activity/request_meter.h"
@@ -63,8 +64,7 @@ class Service {
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
-    std::function<bool()> is_short_of_memory = {};             ///< may be empty
-    std::function<bool(std::size_t bytes)> has_room_for = {};  ///< may be empty
+    MemoryGauge memory = {};
   };
   struct Counters {
     std::uint64_t gets = 0;

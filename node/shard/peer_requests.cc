@@ -10,7 +10,7 @@
 #include "base/planted.h"
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
-#include "node/common/memory_brake.h"
+#include "node/coordinator/common/memory_gauge.h"
 
 namespace coterie {
 namespace {
@@ -257,10 +257,10 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
   const std::size_t bytes = answer->frame.size();
   // The overlays bound the memory of writes, but a small read may have a large answer. A digest
   // must pass: if it were refused, a register's coordinator would ask all owners for whole records.
-  if (bytes > MemoryBrake::small_answer_bytes &&
+  if (bytes > MemoryGauge::small_answer_bytes &&
       (row.kind == wire::Kind::replica_read || row.kind == wire::Kind::glance) &&
-      parts_.is_short_of_memory && parts_.is_short_of_memory()) {
-    return refuse(connection, header.request_id, MemoryBrake::refusal());
+      parts_.memory.is_short()) {
+    return refuse(connection, header.request_id, MemoryGauge::refusal());
   }
   if (bytes > limits::frame_bytes && bytes > parts_.connections.frame_limit(connection)) {
     answer->frame = wire::encode_peer_error(

@@ -9,6 +9,7 @@
 #include "base/wire/codec.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/peers/connections.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
@@ -44,7 +45,7 @@ class PeerRequests {
     /// wait for the disk resumes outside those events, so PeerRequests must make the call
     /// afterwards.
     std::function<void()> settle;
-    std::function<bool()> is_short_of_memory = {};  ///< may be empty
+    MemoryGauge memory = {};
   };
 
   explicit PeerRequests(const Parts& parts) : parts_(parts) {}

@@ -126,8 +126,7 @@ service::Service::Options Shard::service_options() const {
           .value_bytes = options_.value_bytes,
           .admission = options_.admission,
           .slow = options_.slow,
-          .is_short_of_memory = options_.is_short_of_memory,
-          .has_room_for = options_.has_room_for};
+          .memory = options_.memory_gauge};
 }
 
 CoordinatorPort::Parts Shard::port_parts() {
@@ -184,7 +183,7 @@ quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
           .links = links_,
           .placements = placements_,
           .service = service_,
-          .is_short_of_memory = options_.is_short_of_memory};
+          .memory = options_.memory_gauge};
 }
 
 Upkeep::Parts Shard::upkeep_parts() {
@@ -212,8 +211,7 @@ coordinator::Options Shard::coordinator_options() {
   coordinator::Options out = options_.coordinator;
   out.run = options_.run;
   out.running_now = [this] { return clock_.running_now(); };
-  out.is_short_of_memory = options_.is_short_of_memory;
-  out.has_room_for = options_.has_room_for;
+  out.memory = options_.memory_gauge;
   out.bucket_refusal = [this](BucketId bucket) { return sizes().refusal(bucket); };
   return out;
 }
@@ -232,7 +230,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .connections = connections_,
           .mesh = env_.mesh,
           .settle = [this] { settle(); },
-          .is_short_of_memory = options_.is_short_of_memory};
+          .memory = options_.memory_gauge};
 }
 
 NoteRequests::Parts Shard::note_requests_parts() {

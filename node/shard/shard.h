@@ -20,6 +20,7 @@
 #include "node/common/port.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/admission.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/coordinator.h"
 #include "node/native/native_protocol.h"
 #include "node/peers/connections.h"
@@ -80,9 +81,7 @@ class Shard final : public TransportHandler {
     std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds
     Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
     MemoryPlan memory = {};
-    /// These two ask the MemoryBrake, if there is one.
-    std::function<bool()> is_short_of_memory = {};
-    std::function<bool(std::size_t bytes)> has_room_for = {};
+    MemoryGauge memory_gauge = {};
   };
 
   Shard(const Environment& environment, Options options, Random random,

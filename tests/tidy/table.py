@@ -112,7 +112,7 @@ ARROWS = {
                        "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records", "storage/merging"),
-    "node/rest": (*REST, "base/env/posix", "node/shard"),
+    "node/rest": (*REST, "base/env/posix", "node/coordinator/common", "node/shard"),
     "node/rest/formats": (*BASE, "node/http"),
     "node/rest/handlers": (*REST, "client/feed"),
     "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
@@ -196,6 +196,7 @@ ONLY_HEADERS = {
        for folder in ("node/rest/formats", "node/s3/formats")},
     # A backup has the stored records of the S3 buckets, and a restore reads their protections.
     ("client/backup", "node/s3/index"): ("fields.h", "records.h"),
+    ("node/rest", "node/coordinator/common"): ("memory_gauge.h",),
     ("node/common", "storage/values"): ("cipher.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }

@@ -13,6 +13,7 @@
 #include "base/transaction_limits.h"
 #include "node/coordinator/common/latency_tracker.h"
 #include "node/coordinator/common/local_replica.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/coordinator/common/peer_load.h"
 #include "node/coordinator/common/placement.h"
@@ -35,8 +36,7 @@ struct Options {
   std::span<const registers::Function> functions = {};
   /// Reads the clock. Unlike the `now` of an event, it advances during that event. May be empty.
   std::function<Instant()> running_now = {};
-  std::function<bool()> is_short_of_memory = {};             ///< may be empty
-  std::function<bool(std::size_t bytes)> has_room_for = {};  ///< may be empty
+  MemoryGauge memory = {};
   /// Returns the error for growth of a bucket that is at its size limit. May be empty.
   std::function<std::optional<Error>(BucketId)> bucket_refusal = {};
 };

@@ -20,8 +20,8 @@ bool has_room_for_round(const Options& options, std::size_t round_bytes,
   constexpr std::size_t round_copies = 6;
   using Role = registers::Function::Role;
   const Role role = call.function == nullptr ? Role::plain : call.function->role;
-  return !options.has_room_for || role == Role::passing || role == Role::settling ||
-         options.has_room_for(round_copies * round_bytes);
+  return role == Role::passing || role == Role::settling ||
+         options.memory.has_room_for(round_copies * round_bytes);
 }
 
 }  // namespace
@@ -71,12 +71,9 @@ void Applies::add(BytesView key, Caller caller, registers::Call call, const Now&
       by_key_.erase(known);
       if (!caller.client) return;
       const Answering answering(parts_, caller.waits);
-      return refuse_call(
-          parts_, *caller.client,
-          {.code = ErrorCode::overloaded,
-           .message = has_room ? "too many partition keys are in use at once"
-                               : "this node is short of memory (limits.memory_bytes)",
-           .retry_after_ms = 10});
+      Error refusal = MemoryGauge::refusal(10);
+      if (has_room) refusal.message = "too many partition keys are in use at once";
+      return refuse_call(parts_, *caller.client, refusal);
     }
     known->second = *id;
     Round::Subject subject{.driver = *id,

@@ -198,13 +198,11 @@ void Driver::give_up_all(const Error& error) {
 }
 
 void Driver::shed_reads() {
-  if (!parts_.options.is_short_of_memory || !parts_.options.is_short_of_memory()) return;
+  if (!parts_.options.memory.is_short()) return;
   std::erase_if(callers_, [this](const Caller& caller) {
     const registers::Call* call = proposer_.calls().find(caller.request);
     if (!caller.client || call == nullptr || !call->only_reads) return false;
-    give_up(caller, {.code = ErrorCode::overloaded,
-                     .message = "this node is short of memory; try again later",
-                     .retry_after_ms = unavailable_retry_ms});
+    give_up(caller, MemoryGauge::refusal(unavailable_retry_ms));
     return true;
   });
 }

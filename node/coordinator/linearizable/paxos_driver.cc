@@ -125,7 +125,7 @@ std::size_t PaxosDriver::run_bytes() {
 }
 
 bool PaxosDriver::may_borrow_more() {
-  if (parts_.options.has_room_for && !parts_.options.has_room_for(run_bytes())) return false;
+  if (!parts_.options.memory.has_room_for(run_bytes())) return false;
   if (room_.borrowed_bytes <= parts_.options.borrowed_bytes ||
       borrowed_bytes_ <= limits::register_round_bytes) {
     return true;

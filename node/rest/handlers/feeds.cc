@@ -9,7 +9,6 @@
 #include "base/wire/feed_cursor.h"
 #include "client/feed/reader.h"
 #include "client/feed/reader_names.h"
-#include "node/common/memory_brake.h"
 #include "node/rest/exchange.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
@@ -181,8 +180,7 @@ void stream_feed(Exchange& exchange) {
     if (!exchange.accepts(body)) return;
     asked.cursor = std::move(body->cursor).value_or("");
   }
-  const auto& is_short_of_memory = exchange.context().is_short_of_memory;
-  if (is_short_of_memory && is_short_of_memory()) return exchange.refuse(MemoryBrake::refusal());
+  if (exchange.context().memory.is_short()) return exchange.refuse(MemoryGauge::refusal());
   if (exchange.context().feeds >= limits::rest_feeds_a_shard) {
     return exchange.refuse({ErrorCode::overloaded, "this node streams too many feeds", 1000});
   }

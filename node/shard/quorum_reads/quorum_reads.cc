@@ -95,8 +95,7 @@ bool QuorumReads::begin(std::uint64_t id, Group& group) {
   const bool is_cold = read.has_others && !parts_.questions.store.is_at_hand(Space::records, {});
   if (bucket == nullptr || bucket->is_flushing() || is_cold ||
       subjects_ >= limits::quorum_read_registers_a_shard ||
-      held_bytes_ >= limits::quorum_read_bytes_a_shard ||
-      (parts_.is_short_of_memory && parts_.is_short_of_memory())) {
+      held_bytes_ >= limits::quorum_read_bytes_a_shard || parts_.memory.is_short()) {
     return false;
   }
   const WallTime now = parts_.clock.wall_now();

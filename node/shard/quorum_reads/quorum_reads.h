@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/common/alarm.h"
+#include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/linearizable/read_partners.h"
 #include "node/registers/quorum_read.h"
 #include "node/service/service.h"
@@ -27,7 +28,7 @@ class QuorumReads {
     PeerLinks& links;
     service::Placements& placements;
     service::Service& service;
-    std::function<bool()> is_short_of_memory = {};  ///< may be empty
+    MemoryGauge memory = {};
   };
 
   explicit QuorumReads(Parts parts);

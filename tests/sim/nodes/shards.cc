@@ -74,7 +74,8 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
     loop.pages.emplace(world, parts_.node, table, parts_.disk, loop.clock);
   options.shard.upkeep.handoff.book = options_.hints;
   options.shard.coordinator.functions = options_.port.functions;
-  if (options_.brakes) options.shard.is_short_of_memory = [this] { return random_.chance(0.01); };
+  if (options_.brakes)
+    options.shard.memory_gauge = {[this] { return random_.chance(0.01); }, nullptr};
   options.store = options_.store;
   options.store.directory = std::string(log_prefix) + std::to_string(shard.value);
   options.store.values_directory = std::string(values_prefix) + std::to_string(shard.value);

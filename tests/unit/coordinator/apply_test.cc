@@ -491,7 +491,7 @@ TEST_CASE("a change that is passed on cannot arrive after its answer is forgotte
 TEST_CASE("a coordinator that is short of memory refuses reads, but not changes") {
   World world;
   bool is_short = true;
-  world.nodes[0]->set_options({.is_short_of_memory = [&is_short] { return is_short; }});
+  world.nodes[0]->set_options({.memory = {[&is_short] { return is_short; }, nullptr}});
   CHECK(reply_of(world.now_at(0, put("one"), 1)).is_applied);
   CHECK(world.now_at(0, reading).error.value().code == ErrorCode::overloaded);
   CHECK(world.nodes[0]->coordinator().operations() == 0);
@@ -503,7 +503,8 @@ TEST_CASE("a coordinator begins no further register while its rounds could fill 
   World world;
   const Bytes value(10'000, 'v');
   CHECK(reply_of(world.now_at(0, put(value), 1)).is_applied);
-  world.nodes[0]->set_options({.has_room_for = [](std::size_t bytes) { return bytes < 20'000; }});
+  world.nodes[0]->set_options(
+      {.memory = {nullptr, [](std::size_t bytes) { return bytes < 20'000; }}});
   const auto large = world.apply(0, "k", reading);
   CHECK(world.answer(world.apply(0, "other", reading)).code() == ErrorCode::overloaded);
   world.deliver_all();

@@ -54,7 +54,7 @@ struct ShardWorld {
                              .shards = shards,
                              .upkeep = {.anti_entropy = {.enabled = false}},
                              .slow = std::chrono::milliseconds(100),
-                             .is_short_of_memory = [this] { return is_short_of_memory; }},
+                             .memory_gauge = {[this] { return is_short_of_memory; }, nullptr}},
               Random(4), view()) {
     shard.attach(transport);
     shard.on_open(client, wire::Hello{.role = wire::Role::client});
