@@ -1,5 +1,5 @@
 coordinator_lib = static_library('coterie_coordinator',
-  'admission.cc', 'coordinator.cc', 'merging_puts.cc',
+  'coordinator.cc', 'merging_puts.cc',
   'common/latency_tracker.cc', 'common/parts.cc', 'common/peer_load.cc', 'common/timer_wheel.cc',
   'common/visible.cc',
   'linearizable/applies.cc', 'linearizable/apply_calls.cc', 'linearizable/driver.cc',

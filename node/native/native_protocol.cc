@@ -258,7 +258,7 @@ void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id,
   parts_.connections.send(connection, std::move(answer.bytes));
 }
 
-coordinator::Admission::Connection* NativeProtocol::load(ConnectionId connection) {
+ConnectionLoad* NativeProtocol::load(ConnectionId connection) {
   auto* found = parts_.connections.find(connection);
   return found == nullptr ? nullptr : &found->load;
 }

@@ -41,7 +41,7 @@ class NativeProtocol final : public service::ClientProtocol {
   [[nodiscard]] service::Answer translate(const wire::FrameHeader& header,
                                           BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, service::Answer&& answer) override;
-  [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
+  [[nodiscard]] ConnectionLoad* load(ConnectionId connection) override;
   [[nodiscard]] std::string_view name() const override { return "native"; }
 
  private:

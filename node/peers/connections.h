@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/wire/messages.h"
-#include "node/coordinator/admission.h"
+#include "node/common/connection_load.h"
 #include "node/peers/client_guard.h"
 
 namespace coterie {
@@ -24,7 +24,7 @@ class Connections {
     wire::Role role = wire::Role::client;
     NodeId node;                 // the node at the other end; zero for clients
     std::uint64_t features = 0;  // the feature bits of the other end (base/wire/feature_bits.h)
-    coordinator::Admission::Connection load;
+    ConnectionLoad load;
   };
 
   /// Stands for code in this node that sends frames to Shard::on_frame(). No transport has this id.

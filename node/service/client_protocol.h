@@ -9,7 +9,7 @@
 #include "base/ids.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages_registers.h"
-#include "node/coordinator/admission.h"
+#include "node/common/connection_load.h"
 #include "node/service/owned_messages.h"
 
 namespace coterie::service {
@@ -43,7 +43,7 @@ class ClientProtocol {
   virtual void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) = 0;
   /// Returns the number and size of the connection's requests in progress, or null if the
   /// connection has ended.
-  [[nodiscard]] virtual coordinator::Admission::Connection* load(ConnectionId connection) = 0;
+  [[nodiscard]] virtual ConnectionLoad* load(ConnectionId connection) = 0;
 };
 
 }  // namespace coterie::service

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,17 +17,6 @@ inline constexpr std::string_view evict_function = "evict";
 
 [[nodiscard]] inline bool evicts(const Bucket& bucket) {
   return bucket.eviction != Eviction::none && bucket.max_bytes != 0 && !bucket.is_staging();
-}
-
-/// Returns how long a write may wait for eviction. It keeps half of the time until its deadline,
-/// and half of its window (wire::Put::not_after_ms), so that it is slowed but not refused.
-[[nodiscard]] inline Duration longest_delay(Duration left, std::uint64_t not_after_ms,
-                                            WallTime now) {
-  if (not_after_ms == 0) return left / 2;
-  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
-  const auto window_ms =
-      std::min<std::uint64_t>(std::max(not_after_ms, now_ms) - now_ms, UINT32_MAX);
-  return std::min<Duration>(left, std::chrono::milliseconds(window_ms)) / 2;
 }
 
 /// What a shard needs from node/eviction. It is told only of buckets that evict.

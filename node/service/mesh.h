@@ -7,8 +7,8 @@
 
 #include "base/ids.h"
 #include "node/common/ring_view.h"
-#include "node/coordinator/admission.h"
 #include "node/coordinator/common/outbox.h"
+#include "node/service/admission.h"
 #include "node/service/client_protocol.h"
 #include "node/service/follower_read.h"
 
@@ -22,7 +22,7 @@ struct PassedRequest {
   ShardIndex from;
   coordinator::ClientHandle client;
   service::ProtocolId protocol;
-  coordinator::Arrival arrived;
+  service::Arrival arrived;
   // The next two fields are those of Service::Call.
   std::uint32_t deadline_ms = 0;
   std::size_t bytes = 0;

@@ -15,12 +15,6 @@
 
 namespace coterie::service {
 
-[[nodiscard]] inline Error disk_is_behind() {
-  return {.code = ErrorCode::overloaded,
-          .message = "the disk of this node is too slow for the writes; try again later",
-          .retry_after_ms = 100};
-}
-
 [[nodiscard]] inline std::unexpected<Error> value_too_large(std::size_t bytes,
                                                             std::size_t value_bytes) {
   return fail(ErrorCode::too_large, "the value has " + std::to_string(bytes) +

@@ -338,7 +338,7 @@ void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   ended.then(std::move(reply));
 }
 
-coordinator::Admission::Connection* RetryingClient::load(ConnectionId connection) {
+ConnectionLoad* RetryingClient::load(ConnectionId connection) {
   Pending* pending = pending_.find(connection.value);
   return pending == nullptr ? nullptr : &pending->load;
 }

@@ -57,7 +57,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] Answer to_answer(const Error& error) const override;
   [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) override;
-  [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
+  [[nodiscard]] ConnectionLoad* load(ConnectionId connection) override;
   [[nodiscard]] std::string_view name() const override { return name_; }
 
  private:
@@ -76,7 +76,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
-    coordinator::Admission::Connection load;
+    ConnectionLoad load;
     void reset() { *this = {}; }
   };
   struct Arrived {

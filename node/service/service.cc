@@ -4,11 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "base/hash.h"
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/feature_bits.h"
-#include "base/wire/write_window.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/rpcs.h"
@@ -72,14 +70,14 @@ Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
           .bytes = limits::scan_page_bytes};
 }
 
-/// A node that is short of memory sends a large answer this often, because a single answer may be
-/// the cause of the shortage.
-constexpr auto large_answer_pause = std::chrono::milliseconds(250);
-/// Sending an answer to a client may make this many extra copies of it.
-constexpr std::size_t answer_copies = 3;
-
 bool is_reading(activity::Operation operation) {
   return operation != activity::Operation::put && operation != activity::Operation::change;
+}
+
+template <class Request>
+bool is_write(const Request& request) {
+  if constexpr (std::is_same_v<Request, wire::Apply>) return !request.id.is_zero();
+  return std::is_same_v<Request, wire::Put>;
 }
 
 }  // namespace
@@ -87,7 +85,7 @@ bool is_reading(activity::Operation operation) {
 Service::Service(const Parts& parts, const Options& options)
     : parts_(parts),
       options_(options),
-      admission_(options.admission),
+      admission_({parts.clock, options.memory, parts.check_room}, options.admission),
       forwards_(
           parts.clock, parts.timers, parts.links,
           [this](ClientHandle client, const wire::FrameHeader& header, BytesView body) {
@@ -99,8 +97,7 @@ Service::Service(const Parts& parts, const Options& options)
           },
           parts.settle),
       meter_(parts.log, options.slow),
-      quorums_(options.node, parts.clock, parts.links),
-      stalls_(parts.clock.now()) {}
+      quorums_(options.node, parts.clock, parts.links) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -136,19 +133,9 @@ void Service::refuse(const Call& call, const Error& error) {
   refuse(from_here(call), error);
 }
 
-bool Service::refuses_after_stall(const Incoming& in) {
-  if (view_->epoch->autopilot().policy.replace_after.count() == 0) return false;
-  note_running();
-  if (!stalls_.may_be_removed()) return false;
-  refuse(in, {.code = ErrorCode::unavailable,
-              .message = "this node was frozen for so long that the autopilot may have removed it; "
-                         "use another node, or try again in a few seconds"});
-  return true;
-}
-
 void Service::execute(const Incoming& in, const wire::Get& get) {
   const ClampedClock::Hold hold(parts_.clock);
-  if (refuses_after_stall(in)) return;
+  if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
   const auto place = find(get.key, get.sloppy, {.asked = get.r, .is_for_feed = get.for_feed});
   if (!place) return refuse(in, place.error());
   if (!is_ours(in, *place, get)) return;
@@ -158,7 +145,8 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, get, *client, {{.key = *key}});
   ++counters_.gets;
-  if (is_evicting(*place->bucket) && !get.for_feed) evictions_->note_get(*place->bucket, *key);
+  Evictions* evictions = admission_.evictions_of(*place->bucket);
+  if (evictions != nullptr && !get.for_feed) evictions->note_get(*place->bucket, *key);
   parts_.coordinator.get({.client = *client,
                           .deadline = deadline_of(in.call),
                           .bucket = *place->bucket,
@@ -169,7 +157,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
 
 void Service::execute(const Incoming& in, const wire::Put& put) {
   const ClampedClock::Hold hold(parts_.clock);
-  if (refuses_after_stall(in)) return;
+  if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
   auto place = find(put.key, put.sloppy, {put.w, &transition::Quorums::w_sites});
   if (!place) return refuse(in, place.error());
   place->asked.is_put = true;
@@ -179,9 +167,6 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   if (!is_ours(in, *place, put)) return;
   auto key = stored_key(place->token, put.key);
   if (!key) return refuse(in, key.error());
-  if (parts_.store.backlog() >= Backlog::clients_wait) {
-    return refuse(in, disk_is_behind());
-  }
   const auto client = admit(in, *place, put);
   if (!client) return;
   if (!is_at_hand(in, *key)) {
@@ -190,12 +175,11 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
     const Detail detail = needs_values ? Detail::whole : Detail::outline;
     return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
-  if (place->bucket->max_bytes != 0 && parts_.check_room) {
-    if (auto room = parts_.check_room(*key, put); !room) return fail(*client, room.error());
-  }
-  if (is_evicting(*place->bucket)) {
-    if (!put.is_delete && waits_for_eviction(in, put, *client)) return;
-    evictions_->note_put(*place->bucket, *key, put);
+  if (const Bucket& bucket = *place->bucket; bucket.max_bytes != 0) {
+    const auto verdict = admission_.on_write(ticket_of(*client), bucket, *key, put);
+    if (!verdict) return fail(*client, verdict.error());
+    if (*verdict == Admission::Verdict::wait) return delay(in, put, *client);
+    if (auto* evictions = admission_.evictions_of(bucket)) evictions->note_put(bucket, *key, put);
   }
   ++counters_.puts;
   parts_.coordinator.put({.client = *client,
@@ -207,7 +191,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
 }
 
 void Service::execute(const Incoming& in, const wire::Scan& scan) {
-  if (refuses_after_stall(in)) return;
+  if (auto goes = admission_.on_arrival(policy()); !goes) return refuse(in, goes.error());
   // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
   // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
@@ -254,23 +238,18 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   if (!is_ours(in, *place, apply)) return;
   auto key = stored_key(place->token, apply.key);
   if (!key) return refuse(in, key.error());
-  if (!apply.id.is_zero() && parts_.store.backlog() >= Backlog::clients_wait) {
-    return refuse(in, disk_is_behind());
-  }
-  if (apply.not_after_ms != 0 && !in.client) {
-    const auto now_ms = static_cast<std::uint64_t>(wall_now().time_since_epoch().count());
-    if (auto in_time = check_window(apply.not_after_ms, now_ms); !in_time) {
-      return refuse(in, in_time.error());
-    }
-  }
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
-  const bool is_heard = is_evicting(*place->bucket) && apply.function != evict_function;
+  Evictions* evictions = admission_.evictions_of(*place->bucket);
+  const bool is_heard = evictions != nullptr && apply.function != evict_function;
   // An RPC must not wait, because its transaction holds locks.
   const bool is_paced =
       is_heard && !apply.id.is_zero() && !apply.function.starts_with("transaction.");
-  if (is_paced && waits_for_eviction(in, apply, *client)) return;
+  if (is_paced && admission_.on_write(ticket_of(*client), *place->bucket,
+                                      apply.key.partition_key) == Admission::Verdict::wait) {
+    return delay(in, apply, *client);
+  }
   const coordinator::Placement placement = parts_.placements.of(place->asked);
   const coordinator::Coordinator::Request request{
       .client = *client,
@@ -279,7 +258,7 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .placement = placement,
       .has_transactions = view_->epoch->contents().has_transactions,
       .has_large_changes = view_->epoch->contents().has_large_changes,
-      .uses = is_heard ? evictions_ : nullptr};
+      .uses = is_heard ? evictions : nullptr};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.followers == Followers::none)
@@ -354,7 +333,7 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
                              .connection = client->from.connection,
                              .request_id = client->request_id,
                              .deadline_ms = static_cast<std::uint32_t>(left.count()),
-                             .bytes = client->bytes,
+                             .bytes = client->ticket.bytes,
                              .arrived = {.earliest = now, .latest = now}},
                     .from = client->from,
                     .client = handle,
@@ -573,53 +552,45 @@ template <class Request>
 std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Place& place,
                                                     const Request& request, activity::Route route) {
   const Instant now = parts_.clock.now();
-  if (deadline_of(in.call) <= now) {
-    ++counters_.expired;
-    refuse(in,
-           {.code = ErrorCode::expired, .message = "the deadline passed before the request began"});
-    return std::nullopt;
+  Admission::Request asked{.bytes = in.call.bytes,
+                           .arrived = in.call.arrived,
+                           .deadline = deadline_of(in.call),
+                           .only_reads = !is_write(request)};
+  if (route == activity::Route::here) {
+    if (!asked.only_reads) asked.backlog = parts_.store.backlog();
+    // The window of a put is checked against its timestamp, in node/replica/mint.cc.
+    if constexpr (std::is_same_v<Request, wire::Apply>) asked.not_after_ms = request.not_after_ms;
   }
-  // A write that was parked frees its memory when it ends, but a read takes its memory only now.
-  const bool may_grow = !in.client || is_reading(clients_.find(in.client->value)->timing.operation);
-  if (may_grow && options_.memory.is_short()) {
-    refuse(in, MemoryGauge::refusal());
+  // A dummy connection, used if the client is connected to another shard. That shard counts the
+  // request against the real connection's limits.
+  ConnectionLoad elsewhere;
+  const bool is_here = in.from.shard == options_.shard;
+  ConnectionLoad* load = nullptr;
+  if (!in.client) {
+    if (is_here) load = protocols_[in.call.protocol.value]->load(in.call.connection);
+    if (load == nullptr) load = &elsewhere;
+  }
+  if (auto goes = admission_.admit(asked, load, now); !goes) {
+    refuse(in, goes.error());
     return std::nullopt;
   }
   if (in.client) {
     clients_.find(in.client->value)->timing.route = route;
     return in.client;
   }
-  // A dummy connection for admission_.start(), used if the client is connected to another shard.
-  // That shard counts the request against the real connection's limits.
-  coordinator::Admission::Connection elsewhere;
-  const bool is_here = in.from.shard == options_.shard;
-  auto* load = is_here ? protocols_[in.call.protocol.value]->load(in.call.connection) : &elsewhere;
-  if (load == nullptr) load = &elsewhere;
-  if (auto started = admission_.start(*load, in.call.bytes, in.call.arrived, now); !started) {
-    refuse(in, started.error());
-    return std::nullopt;
-  }
   parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
-  const auto id = clients_.take(limits::in_flight_requests_a_shard);
-  if (!id) {
-    admission_.finish(*load, in.call.bytes);
-    refuse(in, {.code = ErrorCode::overloaded,
-                .message = "this node has too many requests in progress",
-                .retry_after_ms = 10});
-    return std::nullopt;
-  }
-  Client& client = *clients_.find(*id);
+  const std::uint64_t id = clients_.take(options_.admission.requests_a_shard).value();
+  Client& client = *clients_.find(id);
   client.from = in.from;
   client.protocol = in.call.protocol;
   client.request_id = in.call.request_id;
-  client.bytes = in.call.bytes;
+  client.ticket = {.bytes = in.call.bytes};
   client.arrived = in.call.arrived.latest;
   client.latency = nullptr;
   if (is_here && std::is_same_v<Request, wire::Get>) client.latency = &counters_.get_latency;
   if (is_here && std::is_same_v<Request, wire::Put>) client.latency = &counters_.put_latency;
   client.patience = {};
   client.moves = 0;
-  client.paced = {};
   client.may_have_run = in.may_have_run;
   client.followers = in.call.followers;
   client.is_repeatable = in.call.is_repeatable;
@@ -630,7 +601,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
                                                in.call.followers == Followers::none);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
-  return ClientHandle{*id};
+  return ClientHandle{id};
 }
 
 bool Service::is_at_hand(const Incoming& in, BytesView key) const {
@@ -651,23 +622,11 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
   }
 }
 
-/// Holds a write back while eviction is behind. Returns false if the write may begin now.
+/// Holds a write back while eviction is behind, then restarts it.
 template <class Request>
-bool Service::waits_for_eviction(const Incoming& in, const Request& request, ClientHandle handle) {
-  constexpr std::size_t record_overhead_bytes = 64;
-  Evictions::Write& write = clients_.find(handle.value)->paced;
-  if (write.bytes != 0) return false;
-  // A request need not add as much as it brings, so it gets at most a tenth of the limit.
-  const std::uint64_t tenth = view_->epoch->bucket(request.key.bucket)->max_bytes / 10 + 1;
-  write = {.bucket = request.key.bucket,
-           .bytes = std::min<std::uint64_t>(in.call.bytes + record_overhead_bytes, tenth),
-           .key_hash = hash64(request.key.partition_key)};
-  if (evictions_->begin(write)) return false;
-  const Instant now = parts_.clock.now();
-  const Duration most = longest_delay(deadline_of(in.call) - now, request.not_after_ms, wall_now());
-  evictions_->delay(write, now + most,
-                    [resume = resumption(in, request, handle)]() mutable { resume(true); });
-  return true;
+void Service::delay(const Incoming& in, const Request& request, ClientHandle client) {
+  admission_.delay(ticket_of(client), deadline_of(in.call), request.not_after_ms,
+                   [resume = resumption(in, request, client)]() mutable { resume(true); });
 }
 
 /// Returns the callback that restarts an admitted request after a wait.
@@ -736,31 +695,20 @@ void Service::refuse(const Incoming& in, const Error& error) {
   }
 }
 
-bool Service::may_send_large(std::size_t answer_bytes) {
-  if (!options_.memory.has_room_for(answer_copies * answer_bytes)) return false;
-  if (!options_.memory.is_short()) return true;
-  const Instant now = parts_.clock.now();
-  if (now < next_large_answer_) return false;
-  next_large_answer_ = now + large_answer_pause;
-  return true;
-}
-
 void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
-  // Many reads may have begun before their answers filled the memory. A read can be repeated.
-  if (answer.bytes.size() > MemoryGauge::small_answer_bytes && ending.error == nullptr &&
-      is_reading(client.timing.operation) && !may_send_large(answer.bytes.size())) {
+  const bool is_read = ending.error == nullptr && is_reading(client.timing.operation);
+  if (!admission_.may_answer(answer.bytes.size(), is_read)) {
     return fail(handle, MemoryGauge::refusal());
   }
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.
   clients_.release(handle.value);
-  if (client.paced.bytes != 0) evictions_->end(client.paced);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
   auto& protocol = protocol_of(client);
   const bool is_here = client.from.shard == options_.shard;
-  coordinator::Admission::Connection elsewhere{.requests = 1, .bytes = client.bytes};
+  ConnectionLoad elsewhere{.requests = 1, .bytes = client.ticket.bytes};
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
-  admission_.finish(load != nullptr ? *load : elsewhere, client.bytes);
+  admission_.finish(client.ticket, load != nullptr ? *load : elsewhere);
   measure(client, ending);
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));

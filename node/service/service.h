@@ -13,11 +13,11 @@
 #include "base/ids.h"
 #include "base/wire/messages.h"
 #include "node/common/clamped_clock.h"
-#include "node/coordinator/admission.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/coordinator.h"
 #include "node/service/activity/request_meter.h"
+#include "node/service/admission.h"
 #include "node/service/client_protocol.h"
 #include "node/service/evictions.h"
 #include "node/service/forwards.h"
@@ -25,12 +25,11 @@
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
-#include "node/service/stall_watch.h"
 
 namespace coterie::service {
 
 /// Serves the requests of clients on one shard, for all client protocols. It finds the bucket, the
-/// partition and the owners of a key, and checks whether there is room for the request. It waits
+/// partition and the owners of a key, and asks Admission whether the request may go. It waits
 /// for records that are not in memory. Then the coordinator executes the request, or it is passed
 /// on to another shard or node. Every request gets exactly one answer.
 ///
@@ -54,15 +53,15 @@ class Service {
     std::function<void()> settle;
     /// Serves a read without a coordinator. It must end with answer() or fail().
     std::function<void(FollowerRead)> read_as_follower;
-    /// Refuses a put that would make a full bucket grow. May be empty.
-    std::function<Result<void>(BytesView key, const wire::Put& put)> check_room = {};
+    /// Refuses a put that would make a full bucket grow.
+    std::function<Result<void>(BytesView key, const wire::Put& put)> check_room;
   };
   struct Options {
     NodeId node;
     ShardIndex shard;
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
-    coordinator::Admission::Limits admission;
+    Admission::Limits admission;
     Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
     MemoryGauge memory = {};
   };
@@ -72,7 +71,7 @@ class Service {
     std::uint64_t scans = 0;
     std::uint64_t applies = 0;
     std::uint64_t failed = 0;
-    std::uint64_t expired = 0;  // requests whose deadline passed before they were started
+    std::uint64_t expired = 0;  // requests whose deadline passed while they were parked
     std::uint64_t passed_between_shards = 0;
     Histogram get_latency;
     Histogram put_latency;
@@ -87,7 +86,7 @@ class Service {
     // limits::request_deadline_default.
     std::uint32_t deadline_ms = 0;
     std::size_t bytes = 0;  // the size of the request, for the limits of admission control
-    coordinator::Arrival arrived;
+    Arrival arrived;
     /// If a follower read fails with not_owner, the caller must repeat it with Followers::none.
     Followers followers = Followers::none;
     /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
@@ -104,8 +103,8 @@ class Service {
   /// shard. The protocol must outlive this object.
   ProtocolId add(ClientProtocol& protocol);
   /// `evictions` must live as long as requests are served.
-  void set_evictions(Evictions& evictions) { evictions_ = &evictions; }
-  [[nodiscard]] Evictions* evictions() const { return evictions_; }
+  void set_evictions(Evictions& evictions) { admission_.set_evictions(evictions); }
+  [[nodiscard]] Evictions* evictions() const { return admission_.evictions(); }
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);
@@ -171,12 +170,10 @@ class Service {
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }
   void announce_stop() { quorums_.announce_stop(); }
-  /// Call this about once a second (see StallWatch).
-  void note_running() {
-    stalls_.note_running(parts_.clock.now(), view_->epoch->autopilot().policy);
-  }
+  /// Call this about once a second (see Admission).
+  void note_running() { admission_.note_running(policy()); }
 
-  [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
+  [[nodiscard]] const Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
   [[nodiscard]] std::uint64_t forwarded() const { return forwards_.passed_on(); }
@@ -196,7 +193,7 @@ class Service {
     Origin from;
     ProtocolId protocol;
     std::uint64_t request_id = 0;
-    std::size_t bytes = 0;
+    Admission::Ticket ticket;
     Instant arrived;
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
@@ -205,7 +202,6 @@ class Service {
     bool may_have_run = false;  // true for a change that such an owner may have executed
     Followers followers = Followers::none;  // as in Call
     bool is_repeatable = false;             // as in Call
-    Evictions::Write paced;  // has no bytes unless this is a write to a bucket that evicts
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -275,24 +271,21 @@ class Service {
   template <class Request>
   [[nodiscard]] ParkedFrames::Serve resumption(const Incoming& in, const Request& request,
                                                ClientHandle client);
-  [[nodiscard]] bool is_evicting(const Bucket& bucket) const {
-    return evicts(bucket) && evictions_ != nullptr;
-  }
   template <class Request>
-  [[nodiscard]] bool waits_for_eviction(const Incoming& in, const Request& request,
-                                        ClientHandle handle);
+  void delay(const Incoming& in, const Request& request, ClientHandle client);
+  [[nodiscard]] Admission::Ticket& ticket_of(ClientHandle client) {
+    return clients_.find(client.value)->ticket;
+  }
   [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
   [[nodiscard]] bool park_for_pages(const Incoming& in,
                                     const coordinator::Coordinator::Request& request, BytesView key,
                                     const wire::Apply& apply);
 
   void refuse(const Incoming& in, const Error& error);
-  /// Refuses the request and returns true if this node may have been removed while it was frozen.
-  [[nodiscard]] bool refuses_after_stall(const Incoming& in);
+  [[nodiscard]] const autopilot::Policy& policy() const { return view_->epoch->autopilot().policy; }
   [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {
     return *protocols_[client.protocol.value];
   }
-  [[nodiscard]] bool may_send_large(std::size_t answer_bytes);
   /// Ends a request, and sends its answer to where the request came from.
   void send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending);
   static Ending ending_of(const wire::GetReply& get) {
@@ -310,15 +303,12 @@ class Service {
   // the protocols in which clients are answered, indexed by ProtocolId
   std::vector<ClientProtocol*> protocols_;
   std::shared_ptr<const RingView> view_;
-  coordinator::Admission admission_;
+  Admission admission_;
   Forwards forwards_;
   coordinator::Slab<Client> clients_;
   Counters counters_;
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
-  StallWatch stalls_;
-  Evictions* evictions_ = nullptr;
-  Instant next_large_answer_ = Instant::min();
 };
 
 }  // namespace coterie::service

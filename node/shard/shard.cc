@@ -585,7 +585,7 @@ ShardStatus Shard::status() const {
   out.requests = service_.meter().report(clock_.now(), clock_.wall_now());
   out.owner_times = coordinator_.owner_times().owners();
   out.traffic = thread_traffic();
-  out.expired = served.expired + peer_requests_.expired();
+  out.expired = served.expired + service_.admission().expired() + peer_requests_.expired();
   out.refused = service_.admission().refused();
   out.forwarded = service_.forwarded();
   out.hints_left = port_.hints_left();

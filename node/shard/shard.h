@@ -19,7 +19,6 @@
 #include "node/common/memory_plan.h"
 #include "node/common/port.h"
 #include "node/common/ring_view.h"
-#include "node/coordinator/admission.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/coordinator.h"
 #include "node/native/native_protocol.h"
@@ -27,6 +26,7 @@
 #include "node/peers/packing_transport.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
+#include "node/service/admission.h"
 #include "node/service/change_numbers.h"
 #include "node/service/local_client.h"
 #include "node/service/mesh.h"
@@ -75,7 +75,7 @@ class Shard final : public TransportHandler {
     std::uint64_t doubt = 0;
     std::string build;
     std::uint64_t value_bytes = limits::value_bytes_default;
-    coordinator::Admission::Limits admission;
+    service::Admission::Limits admission;
     coordinator::Options coordinator;
     Upkeep::Options upkeep;
     std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds

@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "node/common/ring_view.h"
-#include "node/coordinator/admission.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
+#include "node/service/admission.h"
 #include "node/shard/copies/local_copies.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
 
@@ -20,7 +20,7 @@ class HandoffPerformer final : public transfer::HandoffPort {
     LocalCopies& copies;
     const PeerLinks& links;
     PeerCalls& calls;
-    const coordinator::Admission& admission;
+    const service::Admission& admission;
   };
 
   explicit HandoffPerformer(const Parts& parts) : parts_(parts) {}

@@ -37,7 +37,7 @@ class Upkeep {
     const PeerLinks& links;
     PeerCalls& calls;
     ParkedFrames& parked;
-    const coordinator::Admission& admission;
+    const service::Admission& admission;
     ShardStreams::OnEvidence on_evidence;
     /// Repairs a register by having its owners vote on it again. Used when simply copying the
     /// record fails, because the receiving owner has promised a higher ballot.
@@ -92,7 +92,7 @@ class Upkeep {
   NodeId self_;
   const Clock& clock_;
   Store& store_;
-  const coordinator::Admission& admission_;
+  const service::Admission& admission_;
   std::shared_ptr<const RingView> view_;
   HandoffPerformer handoff_performer_;
   transfer::Handoff handoff_;

@@ -1,0 +1,174 @@
+#include "node/service/admission.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/wire/write_window.h"
+
+namespace coterie::service {
+namespace {
+
+/// Gossip needs longer than this to declare a node dead.
+constexpr auto unnoticed_stall = std::chrono::seconds(2);
+constexpr auto time_to_hear_of_removal = std::chrono::seconds(5);
+
+/// A node that is short of memory sends a large answer this often, because a single answer may be
+/// the cause of the shortage.
+constexpr auto large_answer_pause = std::chrono::milliseconds(250);
+/// Sending an answer to a client may make this many extra copies of it.
+constexpr std::size_t answer_copies = 3;
+
+}  // namespace
+
+Admission::Admission(Parts parts, const Limits& limits)
+    : parts_(std::move(parts)), limits_(limits), ran_at_(parts_.clock.now()) {}
+
+void Admission::note_running(const autopilot::Policy& policy) {
+  const Instant now = parts_.clock.now();
+  const bool removes = policy.replace_after.count() != 0 && !policy.is_dry_run;
+  if (removes && now - ran_at_ > policy.replace_after + unnoticed_stall) {
+    may_be_removed_until_ = now + time_to_hear_of_removal;
+  }
+  ran_at_ = now;
+}
+
+Result<void> Admission::check_stall(const autopilot::Policy& policy) {
+  note_running(policy);
+  if (ran_at_ >= may_be_removed_until_) return {};
+  return fail(ErrorCode::unavailable,
+              "this node was frozen for so long that the autopilot may have removed it; "
+              "use another node, or try again in a few seconds");
+}
+
+Result<void> Admission::admit(const Request& request, ConnectionLoad* connection, Instant now) {
+  const bool is_new = connection != nullptr;
+  if (request.backlog >= Backlog::clients_wait) {
+    return std::unexpected(
+        Error{.code = ErrorCode::overloaded,
+              .message = "the disk of this node is too slow for the writes; try again later",
+              .retry_after_ms = 100});
+  }
+  if (request.not_after_ms != 0 && is_new) {
+    if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
+  }
+  if (request.deadline <= now) {
+    ++expired_;
+    return fail(ErrorCode::expired, "the deadline passed before the request began");
+  }
+  // A write that was parked frees its memory when it ends, but a read takes its memory only now.
+  if ((is_new || request.only_reads) && parts_.memory.is_short()) {
+    return std::unexpected(MemoryGauge::refusal());
+  }
+  return is_new ? reserve(request, *connection, now) : Result<void>();
+}
+
+Result<void> Admission::reserve(const Request& request, ConnectionLoad& connection, Instant now) {
+  const std::size_t bytes = request.bytes;
+  const Duration delay = std::max(now - request.arrived.latest, Duration(0));
+  // Measure the queueing delay before deciding whether to refuse the request. Otherwise, the
+  // measured delay would depend on which requests are refused.
+  look_at_queue(std::max(now - request.arrived.earliest, delay), now);
+  if (connection.requests >= limits_.requests_a_connection) {
+    return refuse("this connection has too many unanswered requests", limits_.delay_target);
+  }
+  if (connection.requests > 0 && connection.bytes + bytes > limits_.bytes_a_connection) {
+    return refuse("the unanswered requests of this connection are too large", limits_.delay_target);
+  }
+  if (requests_ >= limits_.requests_a_shard) {
+    return refuse("this node has too many unanswered requests", limits_.delay_interval);
+  }
+  if (requests_ > 0 && bytes_ + bytes > limits_.bytes_a_shard) {
+    return refuse("the unanswered requests of this node are too large", limits_.delay_interval);
+  }
+  if (is_standing_ && delay > limits_.delay_most) {
+    return refuse("this node is overloaded", std::max(2 * delay, limits_.delay_interval));
+  }
+  ++connection.requests;
+  connection.bytes += bytes;
+  ++requests_;
+  bytes_ += bytes;
+  return {};
+}
+
+Result<Admission::Verdict> Admission::on_write(Ticket& ticket, const Bucket& bucket, BytesView key,
+                                               const wire::Put& put) {
+  if (auto room = parts_.check_room(key, put); !room) return std::unexpected(room.error());
+  return put.is_delete ? Verdict::go : on_write(ticket, bucket, put.key.partition_key);
+}
+
+Admission::Verdict Admission::on_write(Ticket& ticket, const Bucket& bucket,
+                                       BytesView partition_key) {
+  constexpr std::size_t record_overhead_bytes = 64;
+  if (evictions_of(bucket) == nullptr || ticket.paced.bytes != 0) return Verdict::go;
+  // A request need not add as much as it brings, so it gets at most a tenth of the limit.
+  const std::uint64_t tenth = bucket.max_bytes / 10 + 1;
+  ticket.paced = {.bucket = bucket.id,
+                  .bytes = std::min<std::uint64_t>(ticket.bytes + record_overhead_bytes, tenth),
+                  .key_hash = hash64(partition_key)};
+  return evictions_->begin(ticket.paced) ? Verdict::go : Verdict::wait;
+}
+
+void Admission::delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
+                      std::move_only_function<void()> resume) {
+  const Instant now = parts_.clock.now();
+  Duration left = deadline - now;
+  if (not_after_ms != 0) {
+    const auto window_ms =
+        std::min<std::uint64_t>(not_after_ms - std::min(not_after_ms, wall_ms()), UINT32_MAX);
+    left = std::min<Duration>(left, std::chrono::milliseconds(window_ms));
+  }
+  evictions_->delay(ticket.paced, now + left / 2, std::move(resume));
+}
+
+bool Admission::may_send_large(std::size_t bytes) {
+  if (!parts_.memory.has_room_for(answer_copies * bytes)) return false;
+  if (!parts_.memory.is_short()) return true;
+  const Instant now = parts_.clock.now();
+  if (now < next_large_answer_) return false;
+  next_large_answer_ = now + large_answer_pause;
+  return true;
+}
+
+void Admission::finish(const Ticket& ticket, ConnectionLoad& connection) {
+  const std::size_t bytes = ticket.bytes;
+  check(connection.requests > 0 && connection.bytes >= bytes && requests_ > 0 && bytes_ >= bytes,
+        "what is finished was started");
+  --connection.requests;
+  connection.bytes -= bytes;
+  --requests_;
+  bytes_ -= bytes;
+  if (ticket.paced.bytes != 0) evictions_->end(ticket.paced);
+}
+
+/// Detects a standing queue, that is, a request queue that never drains. This is CoDel for servers
+/// (Nichols, Jacobson, "Controlling Queue Delay", 2012; Maurer, "Fail at Scale", 2015). The queue
+/// counts as standing if even the shortest delay in an interval exceeds the target delay. This is
+/// checked again at the end of each interval.
+void Admission::look_at_queue(Duration delay, Instant now) {
+  if (now >= interval_end_) {
+    is_standing_ =
+        is_recent(now) && least_delay_ != Duration::max() && least_delay_ > limits_.delay_target;
+    interval_end_ = now + limits_.delay_interval;
+    least_delay_ = delay;
+  } else {
+    least_delay_ = std::min(least_delay_, delay);
+  }
+}
+
+std::unexpected<Error> Admission::refuse(const char* why, Duration retry_after) {
+  ++refused_;
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(retry_after).count();
+  return std::unexpected(Error{.code = ErrorCode::overloaded,
+                               .message = std::string(why) + "; nothing was executed",
+                               .retry_after_ms = static_cast<std::uint32_t>(ms)});
+}
+
+std::uint64_t Admission::wall_ms() const {
+  return static_cast<std::uint64_t>(parts_.clock.wall_now().time_since_epoch().count());
+}
+
+}  // namespace coterie::service

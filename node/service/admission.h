@@ -1,0 +1,159 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "base/error.h"
+#include "base/instant.h"
+#include "base/limits.h"
+#include "base/wire/messages.h"
+#include "node/common/clamped_clock.h"
+#include "node/common/connection_load.h"
+#include "node/coordinator/common/memory_gauge.h"
+#include "node/service/evictions.h"
+#include "ring/autopilot_state.h"
+#include "storage/store.h"
+
+namespace coterie::service {
+
+/// A request's arrival time. The event loop knows only that the request arrived between `earliest`
+/// and `latest`.
+struct Arrival {
+  Instant earliest;
+  Instant latest;
+};
+
+/// Decides whether a client's request goes, waits or is refused. An error is a refusal. The service
+/// asks at four points of a request's way, and the first reason that applies wins:
+///
+///     on_arrival()  1. the node was frozen, and may have been removed
+///     admit()       2. the disk is behind with its writes
+///                   3. a change has missed its write window
+///                   4. the deadline has passed
+///                   5. the process is short of memory
+///                   6. the connection or the shard has too much in flight, or a standing queue
+///     on_write()    7. a put would make a full bucket grow
+///                   8. eviction is behind; only this reason makes a request wait
+///     may_answer()  9. the process has no memory for the large answer to a read
+///
+/// This class does no I/O, and is used on the shard's event loop.
+class Admission {
+ public:
+  struct Parts {
+    const ClampedClock& clock;
+    MemoryGauge memory = {};
+    /// Refuses a put that would make a full bucket grow.
+    std::function<Result<void>(BytesView key, const wire::Put& put)> check_room;
+  };
+  struct Limits {
+    std::size_t requests_a_connection = limits::in_flight_requests_a_connection;
+    std::size_t bytes_a_connection = limits::in_flight_bytes_a_connection;
+    std::size_t requests_a_shard = limits::in_flight_requests_a_shard;
+    std::size_t bytes_a_shard = limits::in_flight_bytes_a_shard;
+    Duration delay_target = limits::queue_delay_target;
+    /// While the shard is overloaded (is_under_pressure()), it refuses requests that have waited
+    /// longer than this.
+    Duration delay_most = 10 * limits::queue_delay_target;
+    Duration delay_interval = limits::queue_delay_interval;
+  };
+  struct Request {
+    std::size_t bytes = 0;
+    Arrival arrived;
+    Instant deadline;
+    /// The store's backlog, if the request is a write that this shard executes.
+    Backlog backlog = Backlog::none;
+    std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
+    bool only_reads = false;
+  };
+  /// What an admitted request holds until finish().
+  struct Ticket {
+    std::size_t bytes = 0;
+    Evictions::Write paced = {};  ///< has no bytes unless this is a write to a bucket that evicts
+  };
+  enum class Verdict : std::uint8_t { go, wait };
+
+  Admission(Parts parts, const Limits& limits);
+
+  /// `evictions` must live as long as requests are served.
+  void set_evictions(Evictions& evictions) { evictions_ = &evictions; }
+  [[nodiscard]] Evictions* evictions() const { return evictions_; }
+  /// Returns null unless the bucket evicts.
+  [[nodiscard]] Evictions* evictions_of(const Bucket& bucket) const {
+    return evicts(bucket) ? evictions_ : nullptr;
+  }
+
+  /// Notices that this process was frozen for so long that the autopilot may have removed the node.
+  /// Call this about once a second.
+  void note_running(const autopilot::Policy& policy);
+  /// After such a stall, the node needs a moment to hear of its removal, and must not answer from
+  /// its own copies meanwhile. Calls of registers need not ask, because they ask a majority.
+  [[nodiscard]] Result<void> on_arrival(const autopilot::Policy& policy) {
+    return policy.replace_after.count() == 0 ? Result<void>() : check_stall(policy);
+  }
+
+  /// Counts a request as in flight, or refuses it. A request may exceed the size limit of its
+  /// connection or shard if it is the only one in flight there. `connection` is null for a request
+  /// that was admitted before and has waited; reasons 3 and 6 then do not apply.
+  ///
+  /// How long the request has been queued is known only as a range (see Arrival). The longest
+  /// possible wait is used to detect overload. But the request is refused for its delay only if
+  /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
+  [[nodiscard]] Result<void> admit(const Request& request, ConnectionLoad* connection, Instant now);
+
+  /// Judges an admitted write whose records are in memory. After `wait`, call delay(), and ask
+  /// again when the write resumes: a write waits only once. `key` is the stored key.
+  [[nodiscard]] Result<Verdict> on_write(Ticket& ticket, const Bucket& bucket, BytesView key,
+                                         const wire::Put& put);
+  /// The same for the change of a register, whose size only the coordinator can check.
+  [[nodiscard]] Verdict on_write(Ticket& ticket, const Bucket& bucket, BytesView partition_key);
+  /// Calls `resume` in a later event. The write keeps half of the time until its deadline, and half
+  /// of its window (wire::Put::not_after_ms), so that it is slowed but not refused.
+  void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
+             std::move_only_function<void()> resume);
+
+  /// Many reads may have begun before their answers filled the memory, and a read can be repeated.
+  /// If this returns false, answer with MemoryGauge::refusal().
+  [[nodiscard]] bool may_answer(std::size_t bytes, bool is_read) {
+    return bytes <= MemoryGauge::small_answer_bytes || !is_read || may_send_large(bytes);
+  }
+  /// Releases what a request holds. Call this when its answer is sent.
+  void finish(const Ticket& ticket, ConnectionLoad& connection);
+
+  /// Returns true while the shard is overloaded, meaning that for a whole `delay_interval` every
+  /// request was queued for longer than `delay_target`. In this state, reads contact no more owners
+  /// than necessary, and repairs and transfers are postponed. It also ends if requests stop coming.
+  [[nodiscard]] bool is_under_pressure(Instant now) const { return is_standing_ && is_recent(now); }
+  [[nodiscard]] std::size_t requests() const { return requests_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::uint64_t expired() const { return expired_; }  ///< counts reason 4
+  [[nodiscard]] std::uint64_t refused() const { return refused_; }  ///< counts reason 6
+
+ private:
+  [[nodiscard]] Result<void> check_stall(const autopilot::Policy& policy);
+  [[nodiscard]] Result<void> reserve(const Request& request, ConnectionLoad& connection,
+                                     Instant now);
+  [[nodiscard]] bool may_send_large(std::size_t bytes);
+  [[nodiscard]] bool is_recent(Instant now) const {
+    return now - interval_end_ < limits_.delay_interval;
+  }
+  void look_at_queue(Duration delay, Instant now);
+  [[nodiscard]] std::unexpected<Error> refuse(const char* why, Duration retry_after);
+  [[nodiscard]] std::uint64_t wall_ms() const;
+
+  Parts parts_;
+  Limits limits_;
+  Evictions* evictions_ = nullptr;
+  std::size_t requests_ = 0;
+  std::size_t bytes_ = 0;
+  std::uint64_t expired_ = 0;
+  std::uint64_t refused_ = 0;
+  bool is_standing_ = false;
+  Instant interval_end_{};
+  Duration least_delay_ = Duration::max();
+  Instant ran_at_;
+  Instant may_be_removed_until_ = Instant::min();
+  Instant next_large_answer_ = Instant::min();
+};
+
+}  // namespace coterie::service
