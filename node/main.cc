@@ -39,6 +39,7 @@
 #include "node/process/storage_keys.h"
 #include "node/redis/redis_port.h"
 #include "node/rest/rest_port.h"
+#include "node/s3/native_writes.h"
 #include "node/s3/s3_port.h"
 
 namespace {
@@ -269,6 +270,7 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   }
   node = *std::move(opened_node);
   node->set_functions(functions);
+  node->set_file_rules(coterie::s3::file_rules());
   node->report_files_with(files.status);
   node->delay_readiness_with(first.obstacle);
   if (auto opened = users.open(*node); !opened) {

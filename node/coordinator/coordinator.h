@@ -146,10 +146,8 @@ class Coordinator {
   /// Returns the time of the oldest answered put that still waits for its first vote from another
   /// site, or Instant::max().
   [[nodiscard]] Instant oldest_unconfirmed() const { return puts_.oldest_unconfirmed(); }
-  /// Returns false if the callers of this register function are known never to say goodbye.
-  [[nodiscard]] bool callers_say_goodbye(std::string_view function) const {
-    const auto* row = registers::find_function(function, parts_.options.functions);
-    return row == nullptr || row->callers_say_goodbye;
+  [[nodiscard]] const registers::Function& describe(const wire::Apply& apply) const {
+    return registers::describe_function(apply.function, parts_.options.functions);
   }
 
  private:

@@ -4,7 +4,6 @@
 
 #include "base/codec.h"
 #include "node/redis/formats/keyspace.h"
-#include "node/service/evictions.h"
 #include "redis_formats/records.h"
 
 namespace coterie::eviction {
@@ -53,9 +52,11 @@ std::optional<Victims> decode_victims(BytesView bytes) {
 }
 
 registers::Function register_function() {
-  return {.name = service::evict_function,
+  return {.name = function_name,
           .run = run_victims,
-          .only_reads = [](BytesView /*arguments*/) { return true; }};
+          .only_reads = [](BytesView /*arguments*/) { return true; },
+          .right = registers::Function::Right::admin,
+          .pacing = registers::Function::Pacing::unseen};
 }
 
 }  // namespace coterie::eviction

@@ -9,6 +9,8 @@
 
 namespace coterie::eviction {
 
+inline constexpr BytesView function_name = "evict";
+
 /// The arguments of the register function "evict". Without sort keys, the call removes only what
 /// any call removes: the records that have expired, and those that a flush has left.
 struct Victims {

@@ -84,7 +84,7 @@ void Remover::send_victims(const Running& removal, const Bucket& bucket, BytesVi
                         .sort_keys = {removal->sort_keys.begin(), removal->sort_keys.end()}};
   requests_->apply({.bucket = bucket.id,
                     .partition_key = Bytes(name_in(removal->stored_key).partition_key),
-                    .function = service::evict_function,
+                    .function = function_name,
                     .arguments = encode(victims),
                     .only_reads = true},
                    [this, removal](const Result<wire::ApplyReply>& reply) {

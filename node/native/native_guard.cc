@@ -45,27 +45,33 @@ RecordUse use_of(const wire::Notes& notes) {
   return {accounts::Role::read, notes.bucket};
 }
 
-RecordUse use_of(const wire::Apply& apply) {
-  if (apply.function == "redis") return {accounts::Role::write, apply.key.bucket};
-  RecordUse use{accounts::Role::read, apply.key.bucket, apply.key.partition_key};
-  if (apply.function == "range") return use;
-  if (apply.function == "goodbye") return {accounts::Role::write, use.bucket, use.partition_key};
-  if (apply.function == wire::transact_function) {
-    const auto transact = wire::decode_transact(apply.arguments);
-    if (!transact || !transact->batch.only_reads()) use.role = accounts::Role::write;
-    for (std::size_t i = 0; transact && i < transact->partition_keys.size(); ++i) {
-      const bool writes = transact->batch.steps[i].action != wire::Action::read;
-      use.steps.emplace_back(transact->partition_keys[i], writes);
-    }
-    return use;
+RecordUse use_of(const wire::Apply& apply, const registers::Function& function) {
+  using Right = registers::Function::Right;
+  RecordUse use{accounts::Role::write, apply.key.bucket, apply.key.partition_key};
+  switch (function.right) {
+    case Right::node:
+    case Right::admin:
+      return {};
+    case Right::write_bucket:
+      return {accounts::Role::write, use.bucket};
+    case Right::write:
+      return use;
+    case Right::read:
+      return {accounts::Role::read, use.bucket, use.partition_key};
+    case Right::of_steps:
+      break;
   }
-  if (apply.function != "batch") return {};
-  const auto batch = wire::decode_batch(apply.arguments);
-  if (!batch || !batch->only_reads()) use.role = accounts::Role::write;
+  const auto all = registers::steps_of(function, apply.arguments);
+  if (all && all->batch.only_reads()) use.role = accounts::Role::read;
+  for (std::size_t i = 0; all && i < all->partition_keys.size(); ++i) {
+    const bool writes = all->batch.steps[i].action != wire::Action::read;
+    use.steps.emplace_back(all->partition_keys[i], writes);
+  }
   return use;
 }
 
-Result<RecordUse> use_of(wire::Kind kind, BytesView body) {
+Result<RecordUse> use_of(wire::Kind kind, BytesView body,
+                         std::span<const registers::Function> functions) {
   const auto of = [](const auto& request) -> Result<RecordUse> {
     if (!request) return std::unexpected(request.error());
     return use_of(*request);
@@ -73,9 +79,11 @@ Result<RecordUse> use_of(wire::Kind kind, BytesView body) {
   if (kind == wire::Kind::get) return of(wire::decode<wire::Get>(body));
   if (kind == wire::Kind::put) return of(wire::decode<wire::Put>(body));
   if (kind == wire::Kind::scan) return of(wire::decode<wire::Scan>(body));
-  if (kind == wire::Kind::apply) return of(wire::decode<wire::Apply>(body));
   if (kind == wire::Kind::notes) return of(wire::decode<wire::Notes>(body));
-  return RecordUse{};
+  if (kind != wire::Kind::apply) return RecordUse{};
+  const auto apply = wire::decode<wire::Apply>(body);
+  if (!apply) return std::unexpected(apply.error());
+  return use_of(*apply, registers::describe_function(apply->function, functions));
 }
 
 bool writes_redis_catalog(const RecordUse& use) {
@@ -85,11 +93,12 @@ bool writes_redis_catalog(const RecordUse& use) {
 }
 
 std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch& epoch,
-                                  wire::Kind kind, BytesView body) {
+                                  wire::Kind kind, BytesView body,
+                                  std::span<const registers::Function> functions) {
   const accounts::User* user = visitor.user();
   if (user == nullptr) return visitor.must_log_in();
   if (kind == wire::Kind::ring || user->is_administrator()) return std::nullopt;
-  const auto use = use_of(kind, body);
+  const auto use = use_of(kind, body, functions);
   if (!use) return use.error();
   if (use->role == accounts::Role::admin) return lacks(*user, {});
   const Bucket* bucket = epoch.bucket(use->bucket);
@@ -138,7 +147,7 @@ bool NativeGuard::lets_pass(ConnectionId id, const wire::FrameHeader& header, By
     return false;
   }
   visitor.note_request();
-  const auto objection = objection_to(visitor, parts_.epoch(), header.kind, body);
+  const auto objection = objection_to(visitor, parts_.epoch(), header.kind, body, parts_.functions);
   if (objection) refuse(id, header.request_id, *objection);
   return !objection;
 }

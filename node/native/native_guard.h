@@ -4,12 +4,14 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
 #include "node/accounts/visitor.h"
 #include "node/peers/client_guard.h"
 #include "node/peers/connections.h"
+#include "node/registers/functions.h"
 #include "ring/epoch.h"
 
 namespace coterie {
@@ -24,6 +26,7 @@ class NativeGuard : public ClientGuard {
     std::shared_ptr<Mailbox> mailbox;
     Connections& connections;
     std::function<const Epoch&()> epoch;
+    std::span<const registers::Function> functions;  ///< as in coordinator::Options
   };
 
   explicit NativeGuard(Parts parts);

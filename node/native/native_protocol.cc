@@ -3,17 +3,15 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "base/limits.h"
-#include "base/wire/batch.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
 #include "node/common/copy_health.h"
-#include "ring/file_restore.h"
-#include "ring/file_store.h"
 
 namespace coterie {
 namespace {
@@ -40,51 +38,24 @@ BucketId bucket_asked(const auto& request) {
   return request.key.bucket;
 }
 
-bool is_rpc(const wire::Apply& apply) {
-  return apply.function.starts_with("transaction.");
+bool is_for_nodes(const service::Service& service, const wire::Apply& apply) {
+  return service.describe(apply).right == registers::Function::Right::node;
 }
-bool is_rpc(const auto& /*request*/) {
+bool is_for_nodes(const service::Service& /*service*/, const auto& /*request*/) {
   return false;
 }
 
-/// Returns true if a native client's request would change the file store. A backup may change its
-/// hold and the spare record in the catalog.
-bool meddles_with_files(const wire::Apply& apply) {
-  if (apply.function == "backup" || apply.function == "range" || apply.function == "goodbye") {
-    return false;
-  }
-  const auto batch = wire::decode_batch(apply.arguments);
-  const auto is_harmless = [&apply](const wire::Step& step) {
-    const bool is_hold =
-        apply.key.partition_key == catalog_key &&
-        (step.sort_key.starts_with(catalog_hold_mark) || step.sort_key == catalog_spare_key);
-    return step.action == wire::Action::read || (is_hold && step.action != wire::Action::clear);
-  };
-  return apply.function != "batch" || !batch || !std::ranges::all_of(batch->steps, is_harmless);
-}
+/// Returns a client's request as the file store takes it, or nullopt if the store refuses it.
 template <class Request>
-bool meddles_with_files(const Request& /*request*/) {
-  return std::is_same_v<Request, wire::Put>;
-}
-
-/// If a request is part of the restore of one S3 bucket, returns it as the file store takes it.
-/// NativeGuard lets only administrators use the buckets of the file store.
-std::optional<wire::Apply> as_file_restore(wire::Apply apply) {
-  if (apply.function != "restore" || apply.key.partition_key == catalog_key ||
-      !apply.arguments.starts_with(file_restore::request_mark)) {
-    return std::nullopt;
+std::optional<Request> for_file_store(const NativeProtocol::Parts& parts, const Request& request) {
+  const service::FileRules& rules = parts.file_rules;
+  if constexpr (std::is_same_v<Request, wire::Put>) {
+    return rules.put ? rules.put(request) : std::nullopt;
+  } else if constexpr (std::is_same_v<Request, wire::Apply>) {
+    return rules.apply ? rules.apply(request, parts.service.describe(request)) : std::nullopt;
+  } else {
+    return request;
   }
-  apply.function = "s3";
-  return apply;
-}
-std::optional<wire::Put> as_file_restore(wire::Put put) {
-  if (put.context != file_restore::block_mark || put.is_delete) return std::nullopt;
-  put.context = {};
-  return put;
-}
-template <class Request>
-std::optional<Request> as_file_restore(const Request& /*request*/) {
-  return std::nullopt;
 }
 
 }  // namespace
@@ -122,14 +93,15 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
     }
-    if (is_rpc(*request) && parts_.connections.peer(connection) == nullptr) {
+    if (is_for_nodes(parts_.service, *request) && parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
     }
     const Bucket* bucket = view_->epoch->bucket(bucket_asked(*request));
     if (bucket != nullptr && bucket->holds_files() &&
-        parts_.connections.peer(connection) == nullptr && meddles_with_files(*request)) {
-      if (const auto step = as_file_restore(*request)) return parts_.service.serve(call, *step);
+        parts_.connections.peer(connection) == nullptr) {
+      if (const auto taken = for_file_store(parts_, *request))
+        return parts_.service.serve(call, *taken);
       return parts_.service.refuse(
           call, {.code = ErrorCode::refused,
                  .message = "this bucket holds files; change them through the S3 port"});

@@ -9,6 +9,7 @@
 #include "node/native/client_epochs.h"
 #include "node/peers/connections.h"
 #include "node/service/client_protocol.h"
+#include "node/service/file_rules.h"
 #include "node/service/service.h"
 
 namespace coterie {
@@ -23,6 +24,7 @@ class NativeProtocol final : public service::ClientProtocol {
     const Turns& turns;
     Connections& connections;
     service::Service& service;
+    service::FileRules file_rules;
   };
 
   /// The constructor registers this object with the service.

@@ -96,6 +96,8 @@ class Node {
   void set_functions(std::span<const registers::Function> functions) {
     shards_.set_functions(functions);
   }
+  /// Call this before run().
+  void set_file_rules(service::FileRules rules) { shards_.set_file_rules(rules); }
   /// Sets the source of NodeStatus::files. Call this before run().
   void report_files_with(std::function<FileStatus()> report) { report_files_ = std::move(report); }
   /// Sets the source of NodeStatus::accounts. Call this before run().

@@ -40,7 +40,8 @@ struct ShardAccounts final : NativeGuard {
              .timers = parts.timers,
              .mailbox = parts.mailbox,
              .connections = parts.shard.connections(),
-             .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; }}),
+             .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; },
+             .functions = parts.shard.options().coordinator.functions}),
         requests(parts.shard.make_local_client("accounts", parts.seed)) {}
 
   // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends

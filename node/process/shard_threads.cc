@@ -12,6 +12,7 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
   const std::uint64_t filter_bytes = filter_memory_bytes(memory_) / options.shard.shards;
   apply_memory_plan(memory_, options);
   options.shard.coordinator.functions = functions_;
+  options.shard.file_rules = file_rules_;
   options.store.compaction_turn = compaction_turn_;
   options.store.open_value_files =
       value_files_kept_open(descriptor_use().most, options.shard.shards);

@@ -8,6 +8,7 @@
 
 #include "node/process/shard_loops.h"
 #include "node/process/shard_thread.h"
+#include "node/service/file_rules.h"
 
 namespace coterie {
 
@@ -41,6 +42,7 @@ class ShardThreads final : public ShardLoops {
   [[nodiscard]] const Ports& ports() const { return ports_; }
   void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
   void set_functions(std::span<const registers::Function> functions) { functions_ = functions; }
+  void set_file_rules(service::FileRules rules) { file_rules_ = rules; }
   void set_memory(const MemoryPlan& memory) { memory_ = memory; }
 
  private:
@@ -50,6 +52,7 @@ class ShardThreads final : public ShardLoops {
   Ports ports_;
   PrepareShard prepare_;
   std::span<const registers::Function> functions_;
+  service::FileRules file_rules_;
   std::shared_ptr<Tls> tls_;
   std::shared_ptr<const NetworkCut> cut_;
   Log& log_;

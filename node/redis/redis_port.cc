@@ -114,8 +114,12 @@ std::span<const registers::Function> register_functions() {
       {.name = function_name,
        .run = run_with_clock,
        .only_reads = only_reads,
-       .callers_say_goodbye = false},
-      {.name = catalog_function_name, .run = run_catalog_with_clock, .only_reads = only_reads},
+       .callers_say_goodbye = false,
+       .right = registers::Function::Right::write_bucket},
+      {.name = catalog_function_name,
+       .run = run_catalog_with_clock,
+       .only_reads = only_reads,
+       .right = registers::Function::Right::admin},
   });
   return functions;
 }

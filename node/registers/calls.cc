@@ -78,7 +78,7 @@ std::optional<Answer> run_once(Draft& draft, OtherDrafts& others, const Queued& 
   const Call& call = each.call;
   Answer answer{.request = call.request};
   Outcomes& outcomes = draft.outcomes();
-  if (call.function != nullptr && call.function->name == goodbye_function) {
+  if (call.function != nullptr && call.function->ends_caller) {
     outcomes.end(call.id.high);
     return Answer{call.request, draft.revision(), call.function->run(draft, call.arguments)};
   }

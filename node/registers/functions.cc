@@ -232,16 +232,40 @@ bool never(BytesView /*arguments*/) {
 }  // namespace
 
 const Function* find_function(std::string_view name, std::span<const Function> more) {
+  using enum Function::Right;
   static constexpr std::array functions = {
-      Function{.name = "batch", .run = run_batch, .only_reads = batch_only_reads},
+      Function{.name = "batch",
+               .run = run_batch,
+               .only_reads = batch_only_reads,
+               .right = of_steps,
+               .form = Function::Form::batch},
       Function{.name = wire::transact_function,
                .run = run_transact,
                .only_reads = transact_only_reads,
-               .needs_transactions = true},
-      Function{.name = "range", .run = run_range, .only_reads = always},
-      Function{.name = "backup", .run = run_backup, .only_reads = always},
-      Function{.name = "restore", .run = run_restore, .only_reads = never},
-      Function{.name = goodbye_function, .run = run_goodbye, .only_reads = never},
+               .needs_transactions = true,
+               .right = of_steps,
+               .form = Function::Form::transact},
+      Function{.name = "range",
+               .run = run_range,
+               .only_reads = always,
+               .right = read,
+               .keeps_records = true},
+      Function{.name = "backup",
+               .run = run_backup,
+               .only_reads = always,
+               .right = admin,
+               .keeps_records = true},
+      Function{.name = "restore",
+               .run = run_restore,
+               .only_reads = never,
+               .right = admin,
+               .is_restore = true},
+      Function{.name = goodbye_function,
+               .run = run_goodbye,
+               .only_reads = never,
+               .right = write,
+               .keeps_records = true,
+               .ends_caller = true},
   };
   for (const auto table : {std::span<const Function>(functions), more, rpc_functions()}) {
     for (const auto& function : table) {
@@ -249,6 +273,24 @@ const Function* find_function(std::string_view name, std::span<const Function> m
     }
   }
   return nullptr;
+}
+
+const Function& describe_function(std::string_view name, std::span<const Function> more) {
+  static constexpr Function unknown{
+      .name = {}, .run = nullptr, .only_reads = never, .right = Function::Right::admin};
+  static constexpr Function unknown_rpc{
+      .name = {}, .run = nullptr, .only_reads = never, .pacing = Function::Pacing::unpaced};
+  if (const Function* known = find_function(name, more)) return *known;
+  return name.starts_with("transaction.") ? unknown_rpc : unknown;
+}
+
+std::optional<wire::Transact> steps_of(const Function& function, BytesView arguments) {
+  if (function.form == Function::Form::transact) {
+    if (auto transact = wire::decode_transact(arguments)) return *std::move(transact);
+  } else if (function.form == Function::Form::batch) {
+    if (auto batch = wire::decode_batch(arguments)) return wire::Transact{{}, *std::move(batch)};
+  }
+  return std::nullopt;
 }
 
 }  // namespace coterie::registers

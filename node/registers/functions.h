@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/wire/batch.h"
 #include "node/registers/draft.h"
 
 namespace coterie::registers {
@@ -32,6 +34,29 @@ struct Function {
   /// True if the function may run only when all members of the cluster know transactions.
   bool needs_transactions = false;
   bool callers_say_goodbye = true;  ///< false if its callers never call `goodbye_function`
+  /// What a client of the native protocol needs to call the function.
+  enum class Right : std::uint8_t {
+    node,          ///< no client may call it, not even in a cluster without accounts
+    admin,         ///< the role `admin`
+    write_bucket,  ///< the role `write` for the whole bucket
+    write,         ///< the role `write` for the partition key
+    read,          ///< the role `read` for the partition key
+    of_steps,      ///< `read` or `write`, as the steps in its arguments demand
+  };
+  Right right = Right::node;
+  /// The form of the arguments, if other code than the function reads them.
+  enum class Form : std::uint8_t { opaque, batch, transact, lock };
+  Form form = Form::opaque;
+  bool keeps_records = false;  ///< true if no call changes or removes a record
+  bool is_restore = false;     ///< true if it writes a backup's records; it needs a staging bucket
+  bool ends_caller = false;    ///< true if a call makes the register forget the caller
+  /// How a bucket that evicts treats the calls.
+  enum class Pacing : std::uint8_t {
+    paced,    ///< its lookups count as uses, and its changes wait while eviction is behind
+    unpaced,  ///< it never waits, because its transaction holds locks
+    unseen,   ///< it is a part of eviction, so its lookups are no uses
+  };
+  Pacing pacing = Pacing::paced;
 };
 
 /// The name of the function with which a client says that it has ended (Outcomes::end()).
@@ -41,5 +66,12 @@ inline constexpr std::string_view goodbye_function = "goodbye";
 /// is not found.
 [[nodiscard]] const Function* find_function(std::string_view name,
                                             std::span<const Function> more = {});
+/// Like find_function(), but an unknown name gets a row without `run`. A node may have to pass such
+/// a call on to a node of a newer release.
+[[nodiscard]] const Function& describe_function(std::string_view name,
+                                                std::span<const Function> more);
+/// Returns the steps in the arguments of a call; those of a batch have no partition keys. Returns
+/// nullopt if the function takes no steps, or if the arguments are malformed.
+[[nodiscard]] std::optional<wire::Transact> steps_of(const Function& function, BytesView arguments);
 
 }  // namespace coterie::registers

@@ -21,7 +21,7 @@ s3_store = declare_dependency(link_with: [s3_store_lib, s3_formats_lib], include
   dependencies: [node, registers])
 
 s3_lib = static_library('coterie_s3',
-  's3_port.cc', 'formats/form.cc',
+  'native_writes.cc', 's3_port.cc', 'formats/form.cc',
   'documents/arguments.cc', 'documents/attributes.cc', 'documents/cors.cc',
   'documents/locks.cc', 'rights/policy.cc',
   'handlers/bucket_handlers.cc', 'handlers/change_handlers.cc', 'handlers/listing_handlers.cc',

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <string_view>
 
 #include "base/instant.h"
 #include "base/wire/messages.h"
@@ -11,9 +10,6 @@
 #include "ring/bucket.h"
 
 namespace coterie::service {
-
-/// The name of the register function that evicts keys. Its lookups do not count as uses.
-inline constexpr std::string_view evict_function = "evict";
 
 [[nodiscard]] inline bool evicts(const Bucket& bucket) {
   return bucket.eviction != Eviction::none && bucket.max_bytes != 0 && !bucket.is_staging();

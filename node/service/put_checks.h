@@ -11,6 +11,7 @@
 #include "base/wire/messages.h"
 #include "base/wire/messages_registers.h"
 #include "node/registers/flush.h"
+#include "node/registers/functions.h"
 #include "ring/bucket.h"
 
 namespace coterie::service {
@@ -46,18 +47,13 @@ namespace coterie::service {
 /// Checks that no value in a batch or a transaction exceeds `value_bytes`, and returns the request
 /// to execute. Only the register knows how long an appended value gets, so those steps take the
 /// limit along. The result then points to `arguments`. `bucket` is null if it is unknown.
-[[nodiscard]] inline Result<wire::Apply> with_value_limit(wire::Apply apply, const Bucket* bucket,
+[[nodiscard]] inline Result<wire::Apply> with_value_limit(wire::Apply apply,
+                                                          const registers::Function& function,
+                                                          const Bucket* bucket,
                                                           std::size_t value_bytes,
                                                           Bytes& arguments) {
-  const bool is_batch = apply.function == "batch";
-  if (apply.id.is_zero() || (!is_batch && apply.function != wire::transact_function)) return apply;
   if (bucket == nullptr || bucket->is_system()) return apply;
-  Result<wire::Transact> all;  // without keys, it is encoded like its batch
-  if (!is_batch) {
-    all = wire::decode_transact(apply.arguments);
-  } else if (auto batch = wire::decode_batch(apply.arguments)) {
-    all->batch = *std::move(batch);
-  }
+  auto all = registers::steps_of(function, apply.arguments);
   if (!all) return apply;  // the function reports malformed arguments
   bool appends = false;
   for (wire::Step& step : all->batch.steps) {
@@ -67,7 +63,8 @@ namespace coterie::service {
     }
     if (step.action != wire::Action::put || step.value.size() <= value_bytes) continue;
     // An import writes the records of Redis keys one at a time. They have limits of their own.
-    const bool may_be_import = is_batch && all->batch.steps.size() == 1 &&
+    const bool may_be_import = function.form == registers::Function::Form::batch &&
+                               all->batch.steps.size() == 1 &&
                                registers::is_redis_record(step.sort_key, step.value);
     if (may_be_import && bucket->has_redis_settings()) continue;
     auto refusal = value_too_large(step.value.size(), value_bytes);

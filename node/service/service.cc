@@ -124,9 +124,11 @@ void Service::serve(const Call& call, const wire::Scan& scan) {
   execute(from_here(call), scan);
 }
 void Service::serve(const Call& call, const wire::Apply& apply) {
+  if (!is_write(apply)) return execute(from_here(call), apply);
   Bytes arguments;
   const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
-  const auto bounded = with_value_limit(apply, bucket, options_.value_bytes, arguments);
+  const auto bounded =
+      with_value_limit(apply, describe(apply), bucket, options_.value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded) : refuse(call, bounded.error());
 }
 void Service::refuse(const Call& call, const Error& error) {
@@ -241,14 +243,13 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
+  using Pacing = registers::Function::Pacing;
   Evictions* evictions = admission_.evictions_of(*place->bucket);
-  const bool is_heard = evictions != nullptr && apply.function != evict_function;
-  // An RPC must not wait, because its transaction holds locks.
-  const bool is_paced =
-      is_heard && !apply.id.is_zero() && !apply.function.starts_with("transaction.");
-  if (is_paced && admission_.on_write(ticket_of(*client), *place->bucket,
-                                      apply.key.partition_key) == Admission::Verdict::wait) {
-    return delay(in, apply, *client);
+  if (evictions != nullptr && describe(apply).pacing == Pacing::unseen) evictions = nullptr;
+  if (evictions != nullptr && is_write(apply) && describe(apply).pacing == Pacing::paced) {
+    const auto verdict =
+        admission_.on_write(ticket_of(*client), *place->bucket, apply.key.partition_key);
+    if (verdict == Admission::Verdict::wait) return delay(in, apply, *client);
   }
   const coordinator::Placement placement = parts_.placements.of(place->asked);
   const coordinator::Coordinator::Request request{
@@ -258,7 +259,7 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
       .placement = placement,
       .has_transactions = view_->epoch->contents().has_transactions,
       .has_large_changes = view_->epoch->contents().has_large_changes,
-      .uses = is_heard ? evictions : nullptr};
+      .uses = evictions};
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.followers == Followers::none)
@@ -323,7 +324,7 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
   const bool is_change = apply != nullptr && !apply->id.is_zero();
   // The client would not know of the second try, and would say goodbye while the first one may
   // still run. Only a pin makes that harmless.
-  if (is_change && parts_.coordinator.callers_say_goodbye(apply->function) &&
+  if (is_change && describe(*apply).callers_say_goodbye &&
       parts_.placements.has_owner_without(wire::pins_feature, client->timing.subject.partition)) {
     return false;
   }
@@ -365,7 +366,7 @@ Result<wire::Apply> Service::without_rivalry(wire::Apply apply, const NodeId* se
     apply.forwarded = !first || !parts_.links.is_long(*first);
     return apply;
   }
-  if (apply.function != registers::function_of(registers::Rpc::Kind::lock).name) return apply;
+  if (describe(apply).form != registers::Function::Form::lock) return apply;
   // Such a lock belongs to a transaction that has moved. It would block its key until it is
   // settled.
   const auto lock = registers::read_lock(apply.arguments);

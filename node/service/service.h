@@ -117,6 +117,9 @@ class Service {
     const Bucket* bucket = view_->epoch->bucket(id);
     return bucket != nullptr && bucket->holds_files();
   }
+  [[nodiscard]] const registers::Function& describe(const wire::Apply& apply) const {
+    return parts_.coordinator.describe(apply);
+  }
   /// Returns the time from which this node makes timestamps.
   [[nodiscard]] WallTime wall_now() const { return parts_.clock.wall_now(); }
 

@@ -82,6 +82,7 @@ class Shard final : public TransportHandler {
     Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
     MemoryPlan memory = {};
     MemoryGauge memory_gauge = {};
+    service::FileRules file_rules = {};
   };
 
   Shard(const Environment& environment, Options options, Random random,

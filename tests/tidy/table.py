@@ -90,7 +90,7 @@ ARROWS = {
     "node/first_start": (*NODE, "node/accounts", "node/config", "node/process", "node/s3",
                          "node/s3/index", "node/shard"),
     "node/http": (*SEAMS, "node/common"),
-    "node/native": (*SHARD, "node/accounts", "node/service"),
+    "node/native": (*SHARD, "node/accounts", "node/registers", "node/service"),
     "node/peers": (*NODE, "base/packing", "node/coordinator/*", "node/transfer"),
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/lmdb", "storage/runs",
                      "storage/table", "node/accounts",

@@ -22,13 +22,13 @@ std::uint64_t milliseconds_of(WallTime time) {
 Result<const registers::Function*> function_of(const Applies::Start& start,
                                                const Options& options) {
   const wire::Apply& apply = start.apply;
-  if (apply.function == "restore" && !start.bucket.is_staging()) {
-    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
-  }
   const auto* function = registers::find_function(apply.function, options.functions);
   if (function == nullptr) {
     return fail(ErrorCode::unsupported_version,
                 "this node has no function \"" + Bytes(apply.function) + '"');
+  }
+  if (function->is_restore && !start.bucket.is_staging()) {
+    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
   }
   if (function->needs_transactions && !start.has_transactions) {
     return std::unexpected(Error{

@@ -117,12 +117,14 @@ Result<Bytes> run_settle(Draft& draft, BytesView arguments) {
 }
 
 constexpr Function rpc_function(std::string_view name, Result<Bytes> (*run)(Draft&, BytesView),
-                                Function::Role role) {
+                                Function::Role role, Function::Form form = Function::Form::opaque) {
   return {.name = name,
           .run = run,
           .only_reads = [](BytesView /*arguments*/) { return true; },
           .role = role,
-          .needs_transactions = true};
+          .needs_transactions = true,
+          .form = form,
+          .pacing = Function::Pacing::unpaced};
 }
 
 /// Returns an RPC that is executed once, because its answer matters.
@@ -139,7 +141,7 @@ constexpr Function numbered_function(std::string_view name,
 std::span<const Function> rpc_functions() {
   using enum Function::Role;
   static constexpr std::array functions = {
-      rpc_function("transaction.lock", run_lock, locking),
+      rpc_function("transaction.lock", run_lock, locking, Function::Form::lock),
       rpc_function("transaction.look", run_look, plain),
       rpc_function("transaction.recheck", run_recheck, plain),
       rpc_function("transaction.pages", run_pages, passing),

@@ -86,7 +86,10 @@ bool only_reads_index(BytesView arguments) {
 }  // namespace
 
 registers::Function index_function() {
-  return {.name = function_name, .run = run_on_index, .only_reads = only_reads_index};
+  return {.name = function_name,
+          .run = run_on_index,
+          .only_reads = only_reads_index,
+          .right = registers::Function::Right::admin};
 }
 
 }  // namespace coterie::s3

@@ -62,7 +62,8 @@ class MixRun {
         registers::Function{.name = "redis",
                             .run = [](registers::Draft& draft,
                                       BytesView arguments) { return redis::run(draft, arguments); },
-                            .only_reads = redis::only_reads}};
+                            .only_reads = redis::only_reads,
+                            .right = registers::Function::Right::write_bucket}};
     recipe.cluster.port.functions = functions;
     recipe.cluster.port.make_server = [this](Shard& shard, Timers& timers, Log& log) {
       for (const auto& activity : activities_) activity->serve(shard, timers, log);

@@ -6,7 +6,14 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "node/coordinator/reads/scan_range.h"
+#include "node/eviction/function.h"
 #include "node/native/native_guard.h"
+#include "node/redis/redis_port.h"
+#include "node/registers/transactions/rpcs.h"
+#include "node/s3/index/function.h"
+#include "node/s3/native_writes.h"
+#include "ring/file_restore.h"
+#include "ring/file_store.h"
 #include "tests/unit/accounts/bench.h"
 #include "tests/unit/node/shard/shard_world.h"
 
@@ -16,6 +23,16 @@ namespace {
 constexpr ConnectionId guest{20};
 constexpr BucketId locks{3};
 constexpr BucketId system_id{4};
+
+/// Returns the functions that node/main.cc hands in.
+const std::vector<registers::Function>& port_functions() {
+  static const auto functions = [] {
+    std::vector all{s3::index_function(), eviction::register_function()};
+    for (const auto& function : redis::register_functions()) all.push_back(function);
+    return all;
+  }();
+  return functions;
+}
 
 struct NativeBench : Bench {
   NativeBench() {
@@ -29,7 +46,7 @@ struct NativeBench : Bench {
     Connections& connections = world.shard.connections();
     connections.set_guard(std::make_unique<NativeGuard>(
         NativeGuard::Parts{accounts, world.timers, mailbox, connections,
-                           [this]() -> const Epoch& { return *world.epoch; }}));
+                           [this]() -> const Epoch& { return *world.epoch; }, port_functions()}));
     grant({{Role::write, Scope::cluster, "", "w:"}, {Role::read, Scope::bucket, "locks", "r:"}});
     world.shard.on_open(guest, {.features = wire::own_features});
   }
@@ -129,6 +146,118 @@ TEST_CASE_FIXTURE(
   const Bytes ring = world.take(guest).at(0);
   CHECK(ring.contains("locks"));
   CHECK_FALSE(ring.contains(system_bucket_name));
+}
+
+/// The callers of register functions. Each may do all that the ones before it may do.
+enum class Rank : std::uint8_t { reader, key_writer, bucket_writer, administrator, node };
+
+struct FunctionRights {
+  std::string_view name;
+  Rank least = Rank::node;
+  bool may_use_files = false;
+  registers::Function::Pacing pacing = registers::Function::Pacing::paced;
+  Bytes arguments = {};
+};
+
+std::vector<FunctionRights> rights_of_functions() {
+  using enum Rank;
+  using enum registers::Function::Pacing;
+  const wire::Batch reading{{wire::Step{}}};
+  const wire::Batch writing{{wire::Step{.action = wire::Action::put}}};
+  std::vector<FunctionRights> rows = {
+      {"range", reader, true},
+      {"batch", reader, true, paced, wire::encode(reading)},
+      {"batch", key_writer, false, paced, wire::encode(writing)},
+      {"batch", key_writer, false, paced, "malformed"},
+      {"transact", reader, false, paced, wire::encode(wire::Transact{{"w:1"}, reading})},
+      {"transact", key_writer, false, paced, wire::encode(wire::Transact{{"w:1"}, writing})},
+      {"transact", bucket_writer, false, paced, wire::encode(wire::Transact{{"x"}, writing})},
+      {"transact", key_writer, false, paced, "malformed"},
+      {"goodbye", key_writer, true},
+      {"redis", bucket_writer},
+      {"redis-catalog", administrator},
+      {"backup", administrator, true},
+      {"restore", administrator},
+      {"s3", administrator},
+      {"evict", administrator, false, unseen},
+      {"unknown", administrator}};
+  for (const char* rpc :
+       {"transaction.lock", "transaction.look", "transaction.recheck", "transaction.pages",
+        "transaction.unlock", "transaction.settle", "transaction.large_lock", "transaction.renew",
+        "transaction.store", "transaction.commit", "transaction.unknown"}) {
+    rows.push_back({rpc, node, false, unpaced});
+  }
+  return rows;
+}
+
+TEST_CASE("each register function needs its right") {
+  for (const Rank rank :
+       {Rank::reader, Rank::key_writer, Rank::bucket_writer, Rank::administrator}) {
+    NativeBench bench;
+    if (rank == Rank::reader) bench.grant({{Role::read, Scope::bucket, "locks", ""}});
+    if (rank == Rank::bucket_writer) bench.grant({{Role::write, Scope::bucket, "locks", ""}});
+    if (rank == Rank::administrator) bench.grant({{Role::admin}});
+    bench.log_in();
+    std::uint64_t number = 0;
+    for (const FunctionRights& row : rights_of_functions()) {
+      CAPTURE(number);
+      const std::string outcome = bench.outcome(wire::Apply{.id = {1, ++number},
+                                                            .key = {locks, "w:1", {}},
+                                                            .function = row.name,
+                                                            .arguments = row.arguments});
+      const char* refusal = rank == Rank::administrator ? "invalid_argument" : "forbidden";
+      CHECK((outcome == refusal) == (rank < row.least));
+    }
+  }
+}
+
+TEST_CASE("the file store and eviction treat each register function as its row says") {
+  const auto rows = rights_of_functions();
+  for (const FunctionRights& row : rows) {
+    const std::string function_name(row.name);
+    CAPTURE(function_name);
+    const auto& function = registers::describe_function(row.name, port_functions());
+    const wire::Apply apply{
+        .key = {locks, "photos", {}}, .function = row.name, .arguments = row.arguments};
+    CHECK(s3::file_rules().apply(apply, function).has_value() == row.may_use_files);
+    CHECK(function.pacing == row.pacing);
+    CHECK((function.right == registers::Function::Right::node) == (row.least == Rank::node));
+    CHECK(function.is_restore == (row.name == "restore"));
+    CHECK(function.ends_caller == (row.name == "goodbye"));
+    CHECK((function.form == registers::Function::Form::lock) == (row.name == "transaction.lock"));
+  }
+  for (const auto table : {std::span(port_functions()), registers::rpc_functions()}) {
+    for (const auto& function : table)
+      CHECK(std::ranges::count(rows, function.name, &FunctionRights::name) > 0);
+  }
+}
+
+TEST_CASE("native clients change the file store only to hold it, or to restore a bucket") {
+  const service::FileRules rules = s3::file_rules();
+  const auto served_as = [&](BytesView function, BytesView key, const Bytes& arguments) {
+    const auto taken =
+        rules.apply({.key = {locks, key, {}}, .function = function, .arguments = arguments},
+                    registers::describe_function(function, {}));
+    return taken ? std::string(taken->function) : std::string("refused");
+  };
+  const auto step = [](BytesView sort_key, wire::Action action) {
+    return wire::encode(wire::Batch{{wire::Step{.sort_key = sort_key, .action = action}}});
+  };
+  CHECK(served_as("batch", catalog_key, step("h1", wire::Action::put)) == "batch");
+  CHECK(served_as("batch", catalog_key, step(catalog_spare_key, wire::Action::put)) == "batch");
+  CHECK(served_as("batch", catalog_key, step("h1", wire::Action::clear)) == "refused");
+  CHECK(served_as("batch", catalog_key, step("b1", wire::Action::put)) == "refused");
+  CHECK(served_as("batch", "photos", step("h1", wire::Action::put)) == "refused");
+  const Bytes request = file_restore::encode({});
+  CHECK(served_as("restore", "photos", request) == "s3");
+  CHECK(served_as("restore", catalog_key, request) == "refused");
+  CHECK(served_as("s3", "photos", request) == "refused");
+  wire::Put put;
+  CHECK_FALSE(rules.put(put).has_value());
+  put.context = file_restore::block_mark;
+  CHECK(rules.put(put).value().context.empty());
+  put.is_delete = true;
+  CHECK_FALSE(rules.put(put).has_value());
 }
 
 TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another bucket") {
