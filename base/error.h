@@ -74,6 +74,25 @@ enum class ErrorCode : std::uint8_t {
 };
 inline constexpr ErrorCode last_error_code = ErrorCode::overflow;
 
+/// Tells errors with the same code apart, so that no program needs to read a message. The numbers
+/// are part of the wire protocol and are never reused. Treat an unknown one like `none`.
+enum class ErrorReason : std::uint8_t {
+  none = 0,
+  bucket_full = 1,         ///< the bucket is at its size limit, so no other node takes the data
+  needs_linearizable = 2,  ///< the request does not work in an eventual bucket
+  // Only nodes act on these reasons.
+  exceeds_round = 3,       ///< the call must run as a large change (Pages::hurry())
+  lacks_listing = 4,       ///< the call must bring the keys that match a pattern
+  other_cluster = 5,       ///< the two nodes are members of different clusters
+  other_cluster_name = 6,  ///< the two nodes differ in `cluster.name`
+  other_gossip_key = 7,    ///< the two nodes differ in `cluster.gossip_key`
+  stream_too_early = 8,    ///< the source of a stream has not begun the change of owners yet
+  // These reasons arise in the client.
+  damaged_cursor = 9,      ///< the cursor of a feed cannot be read
+  cursors_forbidden = 10,  ///< the user may not use the bucket that keeps the readers' cursors
+  output_failed = 11,      ///< a tool cannot write to its standard output
+};
+
 /// Whether a failed request may have taken effect.
 enum class Executed : std::uint8_t { no, unknown };
 
@@ -83,8 +102,8 @@ enum class Executed : std::uint8_t { no, unknown };
 /// The stable name of the code, for JSON and logs.
 [[nodiscard]] std::string_view name(ErrorCode code);
 
-/// An expected failure. The code is for the caller. The message tells people what is wrong and what
-/// to do.
+/// An expected failure. The code and the reason are for the caller. The message tells people what
+/// is wrong and what to do.
 struct Error {
   ErrorCode code = ErrorCode::internal;
   std::string message{};
@@ -98,13 +117,22 @@ struct Error {
   /// The epoch of the node that refused the request. Only set if the code is `stale_configuration`
   /// and `generation` is 0.
   EpochNumber epoch = {};
+  /// The reason stays if the code later becomes `unknown_outcome`. Only the code says whether the
+  /// request may have been executed.
+  ErrorReason reason = ErrorReason::none;
 };
+
+/// Returns true if a request had no effect, because its bucket is at its size limit.
+[[nodiscard]] inline bool is_bucket_full(const Error& error) {
+  return error.code == ErrorCode::refused && error.reason == ErrorReason::bucket_full;
+}
 
 template <class T>
 using Result = std::expected<T, Error>;
 
-[[nodiscard]] inline std::unexpected<Error> fail(ErrorCode code, std::string message) {
-  return std::unexpected(Error{.code = code, .message = std::move(message)});
+[[nodiscard]] inline std::unexpected<Error> fail(ErrorCode code, std::string message,
+                                                 ErrorReason reason = ErrorReason::none) {
+  return std::unexpected(Error{.code = code, .message = std::move(message), .reason = reason});
 }
 
 }  // namespace coterie

@@ -23,6 +23,7 @@ Key key_of_cursor(const FeedOptions& options) {
 std::unexpected<Error> about_cursors(Error error) {
   error.message = "named readers keep their cursors in the bucket " +
                   std::string(cursor_bucket_name) + ": " + error.message;
+  if (error.code == ErrorCode::forbidden) error.reason = ErrorReason::cursors_forbidden;
   return std::unexpected(std::move(error));
 }
 

@@ -1,40 +1,22 @@
 #include "gossip/refusals.h"
 
-#include <algorithm>
-#include <array>
-#include <string>
-#include <string_view>
-
 #include "base/limits.h"
+#include "base/wire/error_texts.h"
 
 namespace coterie::gossip {
-namespace {
-
-struct Refusal {
-  EnvelopeFault fault;
-  ErrorCode code;
-  std::string_view words;
-};
-
-constexpr std::array refusals = {
-    Refusal{EnvelopeFault::malformed, ErrorCode::corrupt, "malformed gossip message"},
-    Refusal{EnvelopeFault::newer_version, ErrorCode::unsupported_version,
-            "gossip message of a newer version; upgrade this node"},
-    Refusal{EnvelopeFault::other_cluster, ErrorCode::refused, "gossip message of another cluster"},
-    Refusal{EnvelopeFault::unverified, ErrorCode::refused,
-            "gossip message under another secret; give all nodes the same"}};
-
-}  // namespace
 
 Error refusal(EnvelopeFault fault) {
-  const auto& found = *std::ranges::find(refusals, fault, &Refusal::fault);
-  return {.code = found.code, .message = std::string(found.words)};
-}
-
-std::optional<EnvelopeFault> fault_in(const Error& error) {
-  const auto* found = std::ranges::find(refusals, error.message, &Refusal::words);
-  if (found == refusals.end() || found->code != error.code) return std::nullopt;
-  return found->fault;
+  switch (fault) {
+    case EnvelopeFault::other_cluster:
+      return wire::error_with(ErrorReason::other_cluster_name);
+    case EnvelopeFault::unverified:
+      return wire::error_with(ErrorReason::other_gossip_key);
+    case EnvelopeFault::newer_version:
+      return {.code = ErrorCode::unsupported_version,
+              .message = "gossip message of a newer version; upgrade this node"};
+    default:
+      return {.code = ErrorCode::corrupt, .message = "malformed gossip message"};
+  }
 }
 
 Bytes exchange_to_check_seal(const Header& header, const PacketSeal& seal) {

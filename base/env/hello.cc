@@ -10,10 +10,7 @@ Greeting read_greeting(const FrameReader::Frame& frame) {
   }
   if (frame.header.kind == wire::Kind::error) {
     if (const auto refusal = wire::decode<wire::ErrorReply>(frame.body)) {
-      return {.hello = std::unexpected(Error{.code = refusal->code,
-                                             .message = std::string(refusal->message),
-                                             .retry_after_ms = refusal->retry_after_ms}),
-              .is_refusal = true};
+      return {.hello = std::unexpected(wire::to_error(*refusal)), .is_refusal = true};
     }
   }
   return {.hello = fail(ErrorCode::corrupt, "the first message was not a hello")};

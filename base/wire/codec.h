@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/wire/error_texts.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages.h"
 #include "base/wire/messages_accounts.h"
@@ -47,5 +48,24 @@ template <class T>
 /// - unsupported_version: a hello offers no protocol version that this build speaks.
 template <class T>
 [[nodiscard]] Result<T> decode(BytesView body);
+
+/// Returns the message for an error, which borrows from it. It lacks the details that only peers
+/// get (peer_errors.h).
+[[nodiscard]] inline ErrorReply to_reply(const Error& error) {
+  return {.code = error.code,
+          .retry_after_ms = error.retry_after_ms,
+          .message = error.message,
+          .reason = error.reason};
+}
+
+[[nodiscard]] inline Error to_error(const ErrorReply& reply) {
+  const bool has_reason = reply.reason != ErrorReason::none;
+  return {.code = reply.code,
+          .message = std::string(reply.message),
+          .retry_after_ms = reply.retry_after_ms,
+          .generation = reply.generation,
+          .epoch = reply.epoch,
+          .reason = has_reason ? reply.reason : reason_in_text(reply.code, reply.message)};
+}
 
 }  // namespace coterie::wire

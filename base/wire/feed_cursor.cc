@@ -76,7 +76,9 @@ Bytes encode(const FeedCursor& cursor) {
 }
 
 Result<FeedCursor> decode_feed_cursor(BytesView bytes) {
-  const auto damaged = [] { return fail(ErrorCode::corrupt, "the cursor is damaged"); };
+  const auto damaged = [] {
+    return fail(ErrorCode::corrupt, "the cursor is damaged", ErrorReason::damaged_cursor);
+  };
   if (bytes.size() <= sizeof(std::uint64_t)) return damaged();
   const BytesView body = bytes.substr(0, bytes.size() - sizeof(std::uint64_t));
   if (ByteReader(bytes.substr(body.size())).u64() != hash64(body)) return damaged();

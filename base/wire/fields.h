@@ -71,6 +71,9 @@ constexpr auto known_values(SnapshotAction) {
 constexpr auto known_values(SnapshotPart) {
   return std::pair(SnapshotPart::page, SnapshotPart::decision);
 }
+constexpr auto known_values(ErrorReason) {
+  return std::pair(ErrorReason::none, ErrorReason{255});
+}
 constexpr auto known_values(Broadcast::Topic) {
   return std::pair(Broadcast::Topic{}, Broadcast::Topic{255});
 }

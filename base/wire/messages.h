@@ -45,6 +45,7 @@ struct ErrorReply {
   /// These two fields give details of a `stale_configuration` error. See Error in base/error.h.
   std::uint64_t generation = 0;
   EpochNumber epoch = {};
+  ErrorReason reason = ErrorReason::none;
 };
 
 /// Announces that the sender will soon close this connection. Requests in flight are still

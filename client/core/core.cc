@@ -630,11 +630,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
   if (is_error) {
     if (const auto error = wire::decode<wire::ErrorReply>(body)) {
       note_late_error(*call, error->code, now);
-      return on_failure(*call,
-                        {.code = error->code,
-                         .message = std::string(error->message),
-                         .retry_after_ms = error->retry_after_ms},
-                        true);
+      return on_failure(*call, wire::to_error(*error), true);
     }
   } else if (auto reply =
                  read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());

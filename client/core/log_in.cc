@@ -77,9 +77,7 @@ void LogIns::on_frame(ConnectionId connection, const wire::FrameHeader& header, 
                     .message = "the cluster no longer accepts the user \"" + account_.user +
                                "\": the user was deleted or disabled, or has another password"});
   }
-  give_up(connection, {.code = refusal->code,
-                       .message = Bytes(refusal->message),
-                       .retry_after_ms = refusal->retry_after_ms});
+  give_up(connection, wire::to_error(*refusal));
 }
 
 void LogIns::on_closed(ConnectionId connection, const Error& why) {

@@ -75,8 +75,11 @@ Result<void> write_to_pipe(int pipe, const std::string& name, std::string_view t
 
 Result<void> print_now(std::string_view text, const Patience& patience) {
   if (is_reader_gone()) return fail(ErrorCode::closed, "standard output is closed");
-  if (is_regular_file(STDOUT_FILENO)) return print_to_file(text, patience);
-  return write_to_pipe(STDOUT_FILENO, "standard output", text, patience);
+  auto printed = is_regular_file(STDOUT_FILENO)
+                     ? print_to_file(text, patience)
+                     : write_to_pipe(STDOUT_FILENO, "standard output", text, patience);
+  if (!printed) printed.error().reason = ErrorReason::output_failed;
+  return printed;
 }
 
 bool is_reader_gone() {

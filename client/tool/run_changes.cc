@@ -81,7 +81,7 @@ Exit run_add(const Arguments& arguments, client::Client& client) {
   warn_of_redis_database(arguments, client);
   const auto done = client.apply(
       batch_of(arguments, client::Change::add(arguments.sort_key, arguments.coordination.amount)));
-  if (!done && done.error().message.starts_with("the bucket is eventual")) {
+  if (!done && done.error().reason == ErrorReason::needs_linearizable) {
     Error error = done.error();
     error.message +=
         ". Counters also work in a bucket from: cluster-admin bucket create NAME --resolver merge";

@@ -54,14 +54,13 @@ Visitor::Loss Visitor::look_up() {
   return Loss::log_in;
 }
 
-Error Visitor::must_log_in() const {
+Error Visitor::must_log_in(std::string_view means) const {
   if (!certificate_user_.empty()) {
     if (table_ == nullptr) return users_unknown();
     return {.code = ErrorCode::unauthenticated,
             .message = "the user that the certificate names does not exist or is disabled"};
   }
-  std::string text =
-      "log in with a user and a password (--user, --password-file), or with a user's certificate";
+  std::string text = "log in with " + std::string(means) + ", or with a user's certificate";
   if (table_ != nullptr && table_->users.empty()) {
     text =
         "a log-in is needed, but there is no user yet; make one on a member's machine: "

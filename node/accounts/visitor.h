@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "node/accounts/accounts.h"
 
@@ -31,8 +32,9 @@ class Visitor {
   /// optional, an anonymous client gets a user with an empty name and all rights.
   [[nodiscard]] const User* user() const { return user_; }
   [[nodiscard]] bool is_logged_in() const { return user_ != nullptr && !user_->name.empty(); }
-  /// Returns the error that tells the client to log in first.
-  [[nodiscard]] Error must_log_in() const;
+  /// Returns the error that tells the client to log in first. `means` says how it sends a password.
+  [[nodiscard]] Error must_log_in(
+      std::string_view means = "a user and a password (--user, --password-file)") const;
   [[nodiscard]] bool is_redis_bucket(std::string_view bucket) const {
     return table_ != nullptr && table_->redis_buckets.contains(bucket);
   }

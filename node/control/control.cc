@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/host.h"
 #include "base/siphash.h"
+#include "base/wire/error_texts.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
 #include "node/common/copy_health.h"
@@ -514,9 +515,8 @@ Result<void> Control::admits(const wire::Hello& theirs) const {
   // The gossip door also accepts nodes that have no cluster yet, so that they can join.
   const bool is_foreign = theirs.cluster != epoch->cluster();
   if (is_foreign && (is_peer || !theirs.cluster.is_zero())) {
-    return fail(ErrorCode::refused,
-                std::string(of_another_cluster) +
-                    "; check the addresses in the configurations of both nodes");
+    return std::unexpected(wire::error_with(
+        ErrorReason::other_cluster, "; check the addresses in the configurations of both nodes"));
   }
   if (is_peer && epoch->member(theirs.node) == nullptr) {
     return fail(ErrorCode::refused, "this cluster has no member " + to_hex(theirs.node) +

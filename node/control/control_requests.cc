@@ -90,11 +90,7 @@ void ControlRequests::on_frame(ConnectionId connection, const wire::FrameHeader&
 }
 
 void ControlRequests::answer(const Frame& request, Result<Bytes> answer) {
-  if (!answer) {
-    const Error& why = answer.error();
-    answer = wire::encode(wire::ErrorReply{.code = why.code, .message = why.message},
-                          request.envelope());
-  }
+  if (!answer) answer = wire::encode(wire::to_reply(answer.error()), request.envelope());
   // A failure to send is ignored, because the other node asks again if it gets no answer.
   (void)transport_->send(request.connection, *std::move(answer));
 }

@@ -200,8 +200,7 @@ bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::L
 }
 
 void NativeGuard::refuse(ConnectionId id, std::uint64_t request_id, const Error& why) {
-  wire::ErrorReply reply{
-      .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message};
+  wire::ErrorReply reply = wire::to_reply(why);
   // Older clients treat the error codes `unauthenticated` and `forbidden` as `internal`. Send them
   // `refused` instead, so that they know that nothing was executed.
   if ((why.code == ErrorCode::unauthenticated || why.code == ErrorCode::forbidden) &&

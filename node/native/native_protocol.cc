@@ -203,10 +203,7 @@ Result<service::Answer> NativeProtocol::to_answer(const wire::ApplyReply& reply)
 }
 
 service::Answer NativeProtocol::to_answer(const Error& error) const {
-  return {wire::encode(
-      wire::ErrorReply{
-          .code = error.code, .retry_after_ms = error.retry_after_ms, .message = error.message},
-      {})};
+  return {wire::encode(wire::to_reply(error), {})};
 }
 
 service::Answer NativeProtocol::translate(const wire::FrameHeader& header, BytesView body) const {

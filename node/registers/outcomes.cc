@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/error_texts.h"
 
 namespace coterie::registers {
 namespace {
@@ -99,8 +100,9 @@ std::optional<Outcomes::Outcome> Outcomes::find(RequestId id) const {
   if (at->reply.empty()) return Outcome{.result = fail(ErrorCode::corrupt, "an outcome is empty")};
   Bytes rest(at->reply.substr(1));
   if (at->reply[0] == 0) return Outcome{.revision = at->revision, .result = std::move(rest)};
-  return Outcome{.revision = at->revision,
-                 .result = fail(static_cast<ErrorCode>(at->reply[0]), std::move(rest))};
+  const auto code = static_cast<ErrorCode>(at->reply[0]);
+  const ErrorReason reason = wire::reason_in_text(code, rest);
+  return Outcome{.revision = at->revision, .result = fail(code, std::move(rest), reason)};
 }
 
 void Outcomes::forget(std::uint64_t client, std::uint64_t answered_through) {

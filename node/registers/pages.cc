@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "base/wire/error_texts.h"
 #include "node/registers/large_change_limits.h"
 #include "storage/counts/weight.h"
 
@@ -231,11 +232,10 @@ BytesView Pages::keep(BytesView bytes) {
 void Pages::count_work(std::size_t bytes) {
   work_ += bytes;
   if (work_ <= (is_hurried_ ? limits::round_work_bytes : options_.work_bytes) || error_) return;
+  if (is_hurried_) return refuse(wire::error_with(ErrorReason::exceeds_round));
   refuse({.code = ErrorCode::too_large,
-          .message = is_hurried_
-                         ? Bytes(exceeds_round)
-                         : "one call may read and write at most " +
-                               std::to_string(options_.work_bytes) + " bytes of a partition key"});
+          .message = "one call may read and write at most " + std::to_string(options_.work_bytes) +
+                     " bytes of a partition key"});
 }
 
 bool Pages::forgive_lost_page() {

@@ -20,9 +20,6 @@ namespace coterie::registers {
 /// may differ from the requested one. An error means that no owner has the page.
 using PageSource = std::function<Result<Bytes>(const PageName& page)>;
 
-/// The message of the error too_large with which a hurried call ends (Pages::hurry()).
-inline constexpr BytesView exceeds_round = "the request is too large for one round";
-
 /// One page of a register's tree. Only `height`, `entries` and `links` are used.
 using Page = Register;
 

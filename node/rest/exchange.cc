@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/account_limits.h"
-#include "base/wire/bucket_full.h"
 #include "node/rest/formats/answers.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
@@ -19,15 +18,6 @@ constexpr std::string_view usual_lines =
     "X-Content-Type-Options: nosniff\r\n"
     "Content-Security-Policy: sandbox; default-src 'none'\r\n"
     "Cross-Origin-Resource-Policy: same-origin\r\n";
-
-Error must_log_in(const accounts::Visitor& visitor) {
-  Error out = visitor.must_log_in();
-  // The usual words name the options of the tools.
-  if (out.message.starts_with("log in with")) {
-    out.message = "log in with Basic authentication (curl -u USER), or with a user's certificate";
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -45,7 +35,9 @@ void Exchange::start(std::function<void()> on_user) {
   if (route_->is_public) return route_->handle(*this);
   if (!accepts(guard_.check_page(request_)) || !accepts(guard_.check_encryption(request_))) return;
   if (guard_.knows_sender(request_)) {
-    if (!guard_.has_user()) return refuse(must_log_in(guard_.visitor()));
+    if (!guard_.has_user()) {
+      return refuse(guard_.visitor().must_log_in("Basic authentication (curl -u USER)"));
+    }
     on_user();
     return find_bucket({});
   }

@@ -12,7 +12,6 @@
 #include "base/wire/merging.h"
 #include "base/wire/stretched.h"
 #include "node/registers/large_change_limits.h"
-#include "node/registers/pages.h"
 #include "node/service/local_client_limits.h"
 
 namespace coterie::service {
@@ -72,9 +71,7 @@ Result<AnyReply> decode_reply(BytesView body) {
 Error decode_error(BytesView body) {
   const auto error = wire::decode<wire::ErrorReply>(body);
   if (!error) return {.code = ErrorCode::unknown_outcome, .message = error.error().message};
-  return {.code = error->code,
-          .message = Bytes(error->message),
-          .retry_after_ms = error->retry_after_ms};
+  return wire::to_error(*error);
 }
 
 }  // namespace
@@ -327,7 +324,7 @@ void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   if (ended.number != 0) ended.numbers->finish(ended.number);
   Fallback* fallback = ended.call.fallback;
   if (!reply && fallback != nullptr && reply.error().code == ErrorCode::too_large &&
-      reply.error().message == registers::exceeds_round) {
+      reply.error().reason == ErrorReason::exceeds_round) {
     return fallback->apply(
         std::move(ended.call),
         [then = std::move(ended.then)](const Result<wire::ApplyReply>& answer) mutable {

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "base/wire/error_texts.h"
 #include "base/wire/feature_bits.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/reads/scan_range.h"
@@ -414,9 +415,7 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
   if (client == nullptr) return;
   if (client->may_have_run && header.kind == wire::Kind::error) {
     if (const auto error = wire::decode<wire::ErrorReply>(body)) {
-      return fail(handle, {.code = error->code,
-                           .message = std::string(error->message),
-                           .retry_after_ms = error->retry_after_ms});
+      return fail(handle, wire::to_error(*error));
     }
   }
   send(handle, *client, protocol_of(*client).translate(header, body), {});
@@ -436,11 +435,13 @@ Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, 
                          "the bucket is strict, so only owners may serve its requests");
   }
   if (bucket->kind != kind) {
-    return coterie::fail(
-        ErrorCode::invalid_argument,
-        bucket->is_linearizable()
-            ? "the bucket is linearizable: change and read it with `apply`"
-            : "the bucket is eventual; conditions, counters and locks need a linearizable one");
+    if (bucket->is_linearizable()) {
+      return coterie::fail(ErrorCode::invalid_argument,
+                           "the bucket is linearizable: change and read it with `apply`");
+    }
+    return std::unexpected(
+        wire::error_with(ErrorReason::needs_linearizable,
+                         "; conditions, counters and locks need a linearizable one"));
   }
   if (counted.of_bucket == Counted().of_bucket && counted.asked == wire::Quorum()) {
     if (auto fine = quorums_.check_read(*bucket); !fine) return std::unexpected(fine.error());

@@ -77,8 +77,7 @@ void NoteRequests::refuse(const Request& request, const Error& error) {
   auto* from = parts_.connections.find(request.connection);
   if (from == nullptr) return;
   --from->load.requests;
-  const wire::ErrorReply reply{
-      .code = error.code, .retry_after_ms = error.retry_after_ms, .message = error.message};
+  const wire::ErrorReply reply = wire::to_reply(error);
   parts_.connections.send(request.connection, wire::encode(reply, {.request_id = request.id}));
 }
 

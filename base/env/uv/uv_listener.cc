@@ -23,11 +23,7 @@
 namespace coterie {
 
 void refuse(GreetedSocket socket, const Error& why) {
-  const Bytes frame = wire::encode(
-      wire::ErrorReply{
-          .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message},
-      wire::Envelope{});
-  close_with(std::move(socket), frame);
+  close_with(std::move(socket), wire::encode(wire::to_reply(why), wire::Envelope{}));
 }
 
 namespace {

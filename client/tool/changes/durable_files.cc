@@ -55,12 +55,15 @@ Result<CursorFile> CursorFile::open(const std::string& path) {
   if (file.get() < 0 && errno == ENOENT) return out;
   if (file.get() < 0 || ::fstat(file.get(), &status) != 0) return cannot("read " + path);
   const auto size = static_cast<std::size_t>(status.st_size);
-  if (size > limits::cursor_file_bytes) return fail(ErrorCode::corrupt, "the cursor is damaged");
+  if (size > limits::cursor_file_bytes) {
+    return fail(ErrorCode::corrupt, "the cursor is damaged", ErrorReason::damaged_cursor);
+  }
   std::string text(size, '\0');
   if (::read(file.get(), text.data(), size) != status.st_size) return cannot("read " + path);
   auto cursor = from_base64(bare_line(text));
   if (!cursor || cursor->empty()) {
-    return fail(ErrorCode::corrupt, "the file is no cursor of coterie changes, or it is damaged");
+    return fail(ErrorCode::corrupt, "the file is no cursor of coterie changes, or it is damaged",
+                ErrorReason::damaged_cursor);
   }
   out.cursor_ = *std::move(cursor);
   return out;

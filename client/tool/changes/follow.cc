@@ -141,11 +141,11 @@ Result<void> failed_start(const Error& error, const Interruption& interruption) 
 }
 
 Error with_advice(Error error, const Arguments& arguments, const Target& target) {
-  if (error.code == ErrorCode::corrupt && error.message.contains("cursor")) {
+  if (error.reason == ErrorReason::damaged_cursor) {
     error.message +=
         "; nothing was read. To begin again with all present records, " + target.how_to_reset;
   }
-  if (error.code == ErrorCode::forbidden && error.message.contains("bucket coterie.feeds;")) {
+  if (error.reason == ErrorReason::cursors_forbidden) {
     const std::string& user = arguments.access.account.user;
     error.message += ". An administrator can allow it: cluster-admin user grant " +
                      (user.empty() ? "USER" : user) + " write --bucket coterie.feeds --prefix " +
@@ -163,7 +163,7 @@ Exit end_feed_command(const Arguments& arguments, const Result<void>& outcome,
     // On a full disk, the error's JSON line could become an unfinished line among the events.
     // A full pipe would block it.
     Arguments shown = arguments;
-    shown.json = shown.json && !outcome.error().message.contains(" standard output: ");
+    shown.json = shown.json && outcome.error().reason != ErrorReason::output_failed;
     return complain(shown, outcome.error());
   }
   if (interruption.signal() != 0 && !arguments.feed.follows) {

@@ -40,7 +40,9 @@ class OutputSink final : public Sink {
     if (auto open = print_now({}, patience_); !open) return open;
     // Pipes and terminals cannot be synced.
     if (!is_synced_ && ::fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS) {
-      return cannot("write to standard output");
+      auto failure = cannot("write to standard output");
+      failure.error().reason = ErrorReason::output_failed;
+      return failure;
     }
     is_synced_ = true;
     return {};

@@ -4,20 +4,13 @@
 #include <vector>
 
 #include "base/wire/codec.h"
+#include "base/wire/peer_errors.h"
 
 namespace coterie {
 namespace {
 
 constexpr auto idle_time = std::chrono::seconds(60);
 constexpr unsigned unanswered_most = 4;
-
-Error error_of(const wire::FrameHeader& /*header*/, BytesView body) {
-  const auto reply = wire::decode<wire::ErrorReply>(body);
-  if (!reply) return reply.error();
-  return Error{.code = reply->code,
-               .message = std::string(reply->message),
-               .retry_after_ms = reply->retry_after_ms};
-}
 
 }  // namespace
 
@@ -106,7 +99,7 @@ bool Calls::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
   const auto link = link_of(connection);
   if (link != links_.end()) link->second.unanswered = 0;
   if (header.kind == wire::Kind::error) {
-    finish(header.request_id, std::unexpected(error_of(header, body)));
+    finish(header.request_id, std::unexpected(wire::decode_peer_error(body)));
   } else {
     Reply reply{.header = header, .body = body, .from = {}, .run = {}};
     if (link != links_.end()) {
@@ -129,7 +122,7 @@ bool Calls::on_closed(ConnectionId connection, const Error& why) {
   for (const auto& [id, pending] : pending_) {
     if (pending.connection == connection) lost.push_back(id);
   }
-  for (const auto id : lost) finish(id, fail(ErrorCode::unavailable, why.message));
+  for (const auto id : lost) finish(id, fail(ErrorCode::unavailable, why.message, why.reason));
   return true;
 }
 

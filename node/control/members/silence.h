@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace coterie {
@@ -14,10 +13,6 @@ enum class Silence : std::uint8_t {
   other_node,     ///< a node with another id runs at this address
   no_packets,     ///< the node answers over TCP but not over UDP
 };
-
-/// The first words of the error with which a node refuses a hello from another cluster. Released
-/// versions send and recognize these words, so they must not change.
-inline constexpr std::string_view of_another_cluster = "this node belongs to another cluster";
 
 /// Explains why no gossip arrives from some nodes and what to do about it, for logs, status and
 /// command output. `doors` lists the gossip addresses of these nodes and must not be empty.

@@ -4,8 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "gossip/refusals.h"
-
 namespace coterie {
 namespace {
 
@@ -19,12 +17,9 @@ constexpr unsigned well_most = 5;
 }  // namespace
 
 std::optional<Silence> silence_in(const Error& answer) {
-  if (const auto fault = gossip::fault_in(answer)) {
-    if (*fault == gossip::EnvelopeFault::unverified) return Silence::other_key;
-    if (*fault == gossip::EnvelopeFault::other_cluster) return Silence::other_cluster;
-  }
-  // The transport puts the node's address before the words of a refused hello.
-  if (answer.message.contains(of_another_cluster)) return Silence::other_cluster;
+  if (answer.reason == ErrorReason::other_gossip_key) return Silence::other_key;
+  if (answer.reason == ErrorReason::other_cluster_name) return Silence::other_cluster;
+  if (answer.reason == ErrorReason::other_cluster) return Silence::other_cluster;
   return std::nullopt;
 }
 

@@ -45,10 +45,7 @@ void NodeSurvey::own_facts(const wire::NodeFacts& question,
 void NodeSurvey::answer(BytesView body, const wire::Envelope& envelope,
                         std::function<void(Bytes)> send) const {
   const auto question = wire::decode<wire::NodeFacts>(body);
-  if (!question) {
-    const auto& why = question.error();
-    return send(wire::encode(wire::ErrorReply{.code = why.code, .message = why.message}, envelope));
-  }
+  if (!question) return send(wire::encode(wire::to_reply(question.error()), envelope));
   if (question->with_activity) {
     return own_activity([this, envelope, send = std::move(send)](const auto& report) {
       wire::NodeFactsReply reply = reply_of(self_);

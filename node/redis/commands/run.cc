@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/redis_limits.h"
+#include "base/wire/error_texts.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/hash.h"
 #include "node/redis/formats/key_uses.h"
@@ -58,7 +59,7 @@ void execute(const Request& request, Invocation& call) {
 
 std::unexpected<Error> too_long_a_reply(registers::Draft& draft, const Keyspace& data) {
   if (draft.pages().is_hurried())
-    return fail(ErrorCode::too_large, Bytes(registers::exceeds_round));
+    return std::unexpected(wire::error_with(ErrorReason::exceeds_round));
   return fail(ErrorCode::too_large, "the answer has more than " +
                                         std::to_string(data.most_reply_bytes()) +
                                         " bytes; ask for the data in parts");
@@ -108,9 +109,8 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
     execute(*request, call);
     if (effects.lacked_listing) {
       // In a pipeline, the list must show the earlier commands. So they are sent alone first.
-      const bool is_first = sizes.empty() || request->is_transaction;
-      return fail(ErrorCode::too_large,
-                  is_first ? Bytes(lacks_listing) + *effects.lacked_listing : "");
+      if (!sizes.empty() && !request->is_transaction) return fail(ErrorCode::too_large, "");
+      return std::unexpected(wire::error_with(ErrorReason::lacks_listing, *effects.lacked_listing));
     }
     if (!effects.abort_reason.empty()) {
       return fail(ErrorCode::too_large, std::string(effects.abort_reason));

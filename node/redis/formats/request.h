@@ -17,9 +17,8 @@ namespace coterie::redis {
 inline constexpr BytesView function_name = "redis";
 
 /// A script can list keys only if its request brings the list. Otherwise the request fails with
-/// too_large, and with this text and the pattern as the message. The sender then appends a command
-/// of three words: `listing_word`, the pattern, and the answer of KEYS.
-inline constexpr BytesView lacks_listing = "the script needs the keys that match ";
+/// ErrorReason::lacks_listing, and with the pattern as its details. The sender then appends a
+/// command of three words: `listing_word`, the pattern, and the answer of KEYS.
 inline constexpr BytesView listing_word = "keys listed";
 
 /// The input of that function: Redis commands to execute as one change.
@@ -58,7 +57,7 @@ struct Request {
   /// True if Answer::published shall also hold the events on keys. Older nodes ignore this.
   bool wants_events = false;
   /// True if the sender runs the request as a large change when it fails with
-  /// registers::exceeds_round.
+  /// ErrorReason::exceeds_round.
   bool may_be_large = false;
   /// If not 0, Answer::published also holds the KeyUses of the request, marked with this number.
   std::uint64_t tracker = 0;

@@ -39,11 +39,7 @@ void Broadcasts::on_frame(std::uint64_t request_id, BytesView body,
                           std::move_only_function<void(Bytes)> answer) {
   const wire::Envelope envelope{.request_id = request_id};
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (!message) {
-    return answer(wire::encode(
-        wire::ErrorReply{.code = message.error().code, .message = message.error().message},
-        envelope));
-  }
+  if (!message) return answer(wire::encode(wire::to_reply(message.error()), envelope));
   auto then = [envelope, send_back = std::move(answer)](const Refusable<Counts>& counts) mutable {
     wire::BroadcastReply reply;
     if (counts) {

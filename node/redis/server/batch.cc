@@ -8,7 +8,6 @@
 #include "base/hash.h"
 #include "base/redis_limits.h"
 #include "base/wire/batch.h"
-#include "base/wire/bucket_full.h"
 #include "node/redis/server/eventual.h"
 #include "node/redis/server/merging_requests.h"
 

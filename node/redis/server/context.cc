@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/wire/bucket_full.h"
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/service/evictions.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "base/wire/error_texts.h"
 #include "node/redis/formats/request.h"
 #include "node/redis/keyless/whole_database.h"
 
@@ -28,12 +29,12 @@ class ListingCall : public std::enable_shared_from_this<ListingCall> {
 
  private:
   void on_reply(const Result<wire::ApplyReply>& reply) {
-    if (reply || !reply.error().message.starts_with(lacks_listing)) return then_(reply);
+    if (reply || reply.error().reason != ErrorReason::lacks_listing) return then_(reply);
     if (++listings_ > limits::redis_listings ||
         call_.arguments.size() > limits::redis_command_bytes) {
       return then_(fail(ErrorCode::too_large, "the scripts list keys too often, or too many"));
     }
-    pattern_ = reply.error().message.substr(lacks_listing.size());
+    pattern_ = wire::details_of(reply.error());
     call_.essential_bytes = 0;  // The listings are at the end of the arguments.
     if (!lister_) lister_.emplace(context_);
     lister_->list(database_, pattern_, [self = shared_from_this()](const Bytes& keys) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/transaction_limits.h"
+#include "base/wire/error_texts.h"
 #include "node/registers/large_change_limits.h"
 
 namespace coterie::registers {
@@ -104,7 +105,8 @@ Result<void> OtherDrafts::check_change() const {
     bytes += other.draft->journal().size() - other.journal_bytes;
   }
   if (bytes <= limits::transaction_write_bytes || home_.is_large()) return {};
-  if (home_.pages().is_hurried()) return fail(ErrorCode::too_large, Bytes(exceeds_round));
+  if (home_.pages().is_hurried())
+    return std::unexpected(wire::error_with(ErrorReason::exceeds_round));
   return fail(ErrorCode::too_large, "a transaction over several partition keys may write at most " +
                                         std::to_string(limits::transaction_write_bytes) + " bytes");
 }

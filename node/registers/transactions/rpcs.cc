@@ -7,7 +7,6 @@
 
 #include "base/codec.h"
 #include "base/planted.h"
-#include "base/wire/bucket_full.h"
 #include "node/registers/transactions/large_rpcs.h"
 
 namespace coterie::registers {
@@ -22,7 +21,8 @@ void write_room(ByteWriter& writer, const Error* no_room) {
 std::optional<Error> read_room(ByteReader& reader) {
   const std::uint8_t cause = reader.u8();
   if (cause == 0) return std::nullopt;
-  if (cause == 2) return Error{.code = ErrorCode::refused, .message = Bytes(reader.sized())};
+  if (cause == 2)
+    return fail(ErrorCode::refused, Bytes(reader.sized()), ErrorReason::bucket_full).error();
   return Error{.code = ErrorCode::read_only,
                .message = "the disks of a partition key's owners are full"};
 }

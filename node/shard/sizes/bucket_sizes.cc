@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/text/byte_sizes.h"
-#include "base/wire/bucket_full.h"
+#include "base/wire/error_texts.h"
 #include "base/wire/merging.h"
 #include "node/shard/sizes/limits.h"
 #include "storage/merging/draft.h"
@@ -19,13 +19,12 @@ std::uint64_t distance_between(std::uint64_t one, std::uint64_t other) {
 }
 
 Error refusal_of(const Bucket& bucket) {
-  std::string text(bucket_full_prefix);
-  text += bucket.name + " has reached its limit of " + size_text(bucket.max_bytes) + " (" +
-          std::to_string(bucket.max_bytes) + " bytes)";
+  std::string text = bucket.name + " has reached its limit of " + size_text(bucket.max_bytes) +
+                     " (" + std::to_string(bucket.max_bytes) + " bytes)";
   if (bucket.eviction == Eviction::expiring) text += ", and too few of its keys expire";
   text += "; delete data, or run `cluster-admin bucket set " + bucket.name +
           "` with a higher --max-size or with --evict lru";
-  return {.code = ErrorCode::refused, .message = std::move(text)};
+  return wire::error_with(ErrorReason::bucket_full, text);
 }
 
 /// Returns true if the operation adds a value to the record, or makes one longer.

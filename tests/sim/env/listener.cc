@@ -10,10 +10,7 @@ SimSocket::~SimSocket() {
 }
 
 void refuse(SimSocket socket, const Error& why) {
-  socket.write(wire::encode(
-      wire::ErrorReply{
-          .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message},
-      wire::Envelope{}));
+  socket.write(wire::encode(wire::to_reply(why), wire::Envelope{}));
 }
 
 SimListener::SimListener(SimNetwork& network, NodeIndex node, OnHello on_hello,

@@ -90,6 +90,17 @@ TEST_CASE("a put and a get, refused once with each code") {
   }
 }
 
+TEST_CASE("the reason of a refusal reaches the caller") {
+  Bench bench;
+  REQUIRE(bench.ready());
+  fail_first(
+      bench, 1,
+      Answer::of(wire::ErrorReply{.code = ErrorCode::refused, .reason = ErrorReason::bucket_full}));
+  const auto result = bench.put("k", "v");
+  REQUIRE_FALSE(result);
+  CHECK(is_bucket_full(result.error()));
+}
+
 TEST_CASE("a put that was on a lost connection is tried again at the same node, or is in doubt") {
   Bench bench;
   REQUIRE(bench.ready());

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "base/wire/error_texts.h"
 #include "node/registers/outcomes.h"
 
 namespace coterie::registers::calls_test {
@@ -145,6 +146,17 @@ TEST_CASE("the answers of later changes leave room for a client's oldest change"
   CHECK(!outcomes.has_room({.high = 2, .low = 1}));
   outcomes.remember({.high = 1, .low = 8}, 2, large);
   CHECK(!outcomes.has_room({.high = 1, .low = 5}));
+}
+
+TEST_CASE("a stored error keeps its reason") {
+  std::vector<RegisterClient> clients;
+  Outcomes outcomes(clients, 0);
+  const RequestId id{.high = 1, .low = 1};
+  outcomes.remember(id, 1, std::unexpected(wire::error_with(ErrorReason::bucket_full, "carts")));
+  const auto found = outcomes.find(id);
+  REQUIRE(found);
+  REQUIRE_FALSE(found->result);
+  CHECK(is_bucket_full(found->result.error()));
 }
 
 }  // namespace coterie::registers::calls_test

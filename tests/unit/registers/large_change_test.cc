@@ -176,7 +176,8 @@ TEST_CASE("a hurried change ends before it holds up the loop, and the next one h
       if (is_hurried) draft.pages().hurry();
       for (std::size_t i = 0; i < writes; ++i) draft.put("one", "value", 0);
       const auto fits = draft.check_change(0);
-      CHECK((fits ? "" : fits.error().message) == (is_hurried ? exceeds_round : ""));
+      CHECK(fits.has_value() == !is_hurried);
+      if (!fits) CHECK(fits.error().reason == ErrorReason::exceeds_round);
       draft.undo();
     }
   });
