@@ -354,6 +354,20 @@ def retired_word_of(name: str) -> str | None:
     return next((word for word in words.split() if word in RETIRED), None)
 
 
+MESSAGE_READ = re.compile(
+    r"(?:\.|->)message\s*(?:[=!]=|\)?\.(?:r?find|contains|starts_with|ends_with|compare)\()"
+    r"|[=!]=\s*(?:[\w*]|\.|->|\(\))+(?:\.|->)message\b(?![.(-])"
+    r"|&Error::message\b")
+
+
+@rule
+def nothing_branches_on_a_message(tree):
+    for file in tree.cpp():
+        if not is_test(file.path) and file.path not in table.MESSAGE_READERS:
+            for where, word in matches(file, file.code, MESSAGE_READ):
+                yield f"{where}: {word}: a message may change; give the error an ErrorReason"
+
+
 # These patterns are written so that they do not match this file.
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 ELSEWHERE = re.compile(

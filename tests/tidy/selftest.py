@@ -107,6 +107,11 @@ BAD = {
         ("tests/a.py", "PATIENCE = 1\n"), ("tests/a.py", "def look_again(): pass\n"),
         ("tests/a", "#!/usr/bin/env python3\ndef f(door): pass\n"),
         (table.OLD_NAMES, ""), (table.OLD_NAMES, "gone_door\nold_door\n")],
+    "nothing_branches_on_a_message": [
+        ("ring/a.cc", 'bool f() { return done.error().message.starts_with("full"); }\n'),
+        ("ring/a.cc", 'bool f() { return error->message == "full"; }\n'),
+        ("ring/a.cc", "bool f() { return full != done.error().message; }\n"),
+        ("ring/a.cc", "bool f() { return BytesView(error.message).contains(full); }\n")],
     "nothing_is_left_unfinished": [
         ("ring/a.cc", f"// {UNDONE}: later\n"), ("docs/a.md", "FIX" + "ME\n"),
         ("check", "# XX" + "X\n")],

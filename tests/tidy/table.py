@@ -227,6 +227,14 @@ RETIRED_WORDS = {
 # This file lists the old names that contain such a word. Remove lines from it, and never add one.
 OLD_NAMES = "tests/tidy/old_names.txt"
 
+# File -> why it may branch on an error's message. For old nodes, see base/wire/error_texts.h.
+MESSAGE_READERS = {
+    "client/tool/changes/query.cc": "SQLite has no code for malformed JSON",
+    "client/tool/moving/run_moving.cc": "the message quotes the error code of a Redis server",
+    "client/tool/moving/value_parts.cc": "the message is the answer of a Redis server",
+    "node/process/node_tls.cc": "it only avoids logging the same message twice",
+}
+
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800
 FUNCTION_LINES = 70
