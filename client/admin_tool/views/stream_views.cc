@@ -51,11 +51,7 @@ std::string rate_text(std::uint64_t bytes, bool is_moving) {
 /// exception: a "held" (blocked) stream is shown as "starting" if it only waits for its source to
 /// learn of the change of owners or to store its fence.
 std::string phase_of(const Json& stream) {
-  const auto phase = stream.at("phase").get<std::string>();
-  const auto why = stream.at("why").get<std::string>();
-  const bool is_early = why.ends_with("has not heard of the change yet") ||
-                        why.ends_with("has not durably fenced the change yet");
-  return phase == "held" && is_early ? "starting" : phase;
+  return stream.value("starting", false) ? "starting" : stream.at("phase").get<std::string>();
 }
 
 /// Returns true if the change of owners is not blocked: at least one of its streams is starting or

@@ -23,6 +23,7 @@ Json stream_of(const transfer::StreamStatus& stream) {
           {"phase", transfer::name(stream.phase)},
           {"source", has_source ? Json(to_hex(stream.source)) : Json()},
           {"why", stream.why},
+          {"starting", stream.is_starting},
           {"records", stream.records},
           {"records_total", stream.records_total},
           {"bytes", stream.bytes},

@@ -450,12 +450,15 @@ void Streams::on_failed(Incoming& incoming, const Error& error) {
   incoming.why = short_name(incoming.current) + ": " + error.message;
   auto& source = incoming.sources.at(incoming.current);
   source.retry_at = env_.clock.now() + back_off(++source.failures);
+  incoming.is_starting = error.reason == ErrorReason::stream_too_early &&
+                         back_off(source.failures) < limits::stream_back_off_most;
 }
 
 /// Pauses a stream because this node is temporarily unable to store the partition's records. The
 /// stream resumes after a delay.
 void Streams::hold_here(Incoming& incoming, const Error& error) {
   incoming.why = "this node: " + error.message;
+  incoming.is_starting = false;
   incoming.retry_at = env_.clock.now() + limits::stream_back_off_least;
 }
 
@@ -527,6 +530,7 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
     // If the local store has a problem, such as a full disk, report that instead of the stream's
     // last error.
     out.why = store.state == StoreState::healthy ? incoming.why : "this node: " + store.reason;
+    out.is_starting = store.state == StoreState::healthy && incoming.is_starting;
   } else if (yielding_since_) {
     out.phase = held;
     out.why = "the stream waits, because requests of clients go first";

@@ -105,6 +105,7 @@ class Streams {
     std::uint64_t asked = 0;    // the id of the request in flight, or 0 if there is none
     Instant retry_at;           // when to retry after a local storage error
     std::string why;            // the most recent error message
+    bool is_starting = false;   // whether that error is usual at the start of a change
     RateMeter rate;
   };
   using Entry = std::map<PartitionId, Incoming>::value_type;

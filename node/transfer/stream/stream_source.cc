@@ -58,7 +58,8 @@ Result<const replica::PartitionCopy*> StreamSource::copy_for(const wire::Replica
                 "the change of owners has moved on; fetch the ring again");
   }
   if (scope.configuration > now.number) {
-    return fail(ErrorCode::unsure, "this node does not know yet about the change of owners");
+    return fail(ErrorCode::unsure, "this node does not know yet about the change of owners",
+                ErrorReason::stream_too_early);
   }
   const auto receivers = now.is_changing() ? transition::receivers(now) : std::vector<NodeId>{};
   const bool is_meant = now.stage == Stage::open &&
@@ -76,7 +77,8 @@ Result<const replica::PartitionCopy*> StreamSource::copy_for(const wire::Replica
     return fail(ErrorCode::unsure, lacking(now));
   }
   if (!transition::may_serve_stream(fenced_(scope.partition), now.number)) {
-    return fail(ErrorCode::unsure, "this node has not stored its fence for the change yet");
+    return fail(ErrorCode::unsure, "this node has not stored its fence for the change yet",
+                ErrorReason::stream_too_early);
   }
   return copy;
 }

@@ -25,6 +25,8 @@ struct StreamStatus {
   Phase phase = Phase::queued;
   NodeId source;    ///< the source that was asked most recently; zero if none yet
   std::string why;  ///< what blocks the stream; empty if nothing does
+  /// True in the first seconds in which the stream waits for its source to begin the change.
+  bool is_starting = false;
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   /// The total number of records to transfer, as reported by the sources asked so far.

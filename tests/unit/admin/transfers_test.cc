@@ -123,13 +123,10 @@ TEST_CASE("transfers: a change that has just begun raises no alarm") {
     return view->text;
   };
   const std::string warning = "\033[33m";
-  for (const char* why : {"22222222: this node has not heard of the change yet",
-                          "22222222: this node has not durably fenced the change yet"}) {
-    held = {stream(3, Phase::held)};
-    held[0].why = why;
-    CHECK(contains(shown(), "starting"));
-    CHECK_FALSE(contains(shown(), warning));
-  }
+  held = {stream(3, Phase::held)};
+  held[0].is_starting = true;
+  CHECK(contains(shown(), "starting"));
+  CHECK_FALSE(contains(shown(), warning));
   held.clear();
   CHECK_FALSE(contains(shown(), warning));
   held = {stream(3, Phase::held)};

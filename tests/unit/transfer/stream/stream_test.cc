@@ -78,7 +78,10 @@ TEST_CASE("a source that has not durably fenced the opening does not serve; nobo
     CHECK(world.streams->covered(partition).empty());
     CHECK(world.status(partition).phase == Phase::held);
     CHECK(world.status(partition).why.find("stored its fence") != std::string::npos);
+    CHECK(world.status(partition).is_starting);
   }
+  world.run(10s);
+  for (const auto partition : all(world)) CHECK_FALSE(world.status(partition).is_starting);
   for (const auto& [node, owner] : world.owners) owner->fenced = ConfigurationNumber{2};
   world.run(20s);
   for (const auto partition : all(world)) CHECK(!world.streams->covered(partition).empty());
@@ -131,6 +134,7 @@ TEST_CASE("a damaged record of the source is neither sent nor skipped") {
   CHECK(world.has(keys[1], 1));
   CHECK(!world.store.get(Space::records, keys[3])->has_value());
   CHECK(world.status(partition).why.find("damaged") != std::string::npos);
+  CHECK_FALSE(world.status(partition).is_starting);
   CHECK(world.streams->covered(partition).empty());
   REQUIRE(owner.local.keep(partition, {}, keys[2], StreamWorld::record(keys[2], 1), true));
   world.run(20s);
