@@ -11,6 +11,7 @@
 #include "base/redis_limits.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/moving/limits.h"
+#include "redis_formats/error_words.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
@@ -326,7 +327,7 @@ Result<void> KeyWriter::enter(std::uint32_t database, const Bytes& some_key) {
   database_ = database;
   const auto answer = server_.ask({"PEXPIRETIME", some_key});
   if (!answer) return std::unexpected(answer.error());
-  is_eventual_ = answer->text.contains("needs a linearizable bucket");
+  is_eventual_ = answer->text.contains(redis::error_words::eventual_database);
   return {};
 }
 

@@ -18,13 +18,13 @@
 #include "base/env/uv/look_up.h"
 #include "base/redis_limits.h"
 #include "client/tool/files/excerpt.h"
+#include "redis_formats/error_words.h"
 
 namespace coterie::tool {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr BytesView unknown_outcome_text = "ERR the command may or may not";
 /// A node repeats a command for 10 s, and its last attempt has a window of up to 5 s
 /// (node/service/local_client_limits.h). Clocks may differ by another second.
 constexpr std::chrono::seconds command_in_doubt_time{16};
@@ -52,7 +52,7 @@ std::optional<ErrorCode> trouble_in(const Answer& answer) {
       {"TRYAGAIN", ErrorCode::unavailable},
       {"LOADING", ErrorCode::unavailable},
       {"BUSY ", ErrorCode::unavailable},
-      {unknown_outcome_text, ErrorCode::unavailable},
+      {redis::error_words::in_doubt, ErrorCode::unavailable},
       {"NOAUTH", ErrorCode::unauthenticated},
       {"WRONGPASS", ErrorCode::unauthenticated},
       {"DENIED", ErrorCode::unauthenticated},
@@ -68,7 +68,7 @@ std::optional<ErrorCode> trouble_in(const Answer& answer) {
 bool means_no_database(BytesView error) {
   static constexpr auto known = std::to_array<BytesView>(
       {"DB index is out of range", "invalid DB index", "SELECT is not allowed in cluster mode",
-       "which does not exist", "which the cluster serves as database"});
+       redis::error_words::no_bucket, redis::error_words::other_number});
   return std::ranges::any_of(known, [error](BytesView text) { return error.contains(text); });
 }
 
@@ -245,7 +245,8 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
     }
     answer->is_repeat = place.is_repeat;
     if (const auto code = trouble_in(*answer)) {
-      if (answer->text.starts_with(unknown_outcome_text)) is_in_doubt = place.is_repeat = true;
+      if (answer->text.starts_with(redis::error_words::in_doubt))
+        is_in_doubt = place.is_repeat = true;
       outcome = link_->broken(answer->text, *code);
     } else {
       place = *std::move(answer);

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/redis_limits.h"
 #include "client/tool/moving/value_parts.h"
+#include "redis_formats/error_words.h"
 
 namespace coterie::tool {
 namespace {
@@ -112,7 +113,7 @@ Result<void> ServerKeys::fetch_libraries() {
   const auto all = server_.ask({"FUNCTION", "LIST", "WITHCODE"});
   if (!all) return std::unexpected(all.error());
   const bool can_have_none = all->text.starts_with("ERR unknown command") ||
-                             all->text.contains("needs a database in a linearizable bucket");
+                             all->text.contains(redis::error_words::no_catalog);
   if (all->is_error() && !can_have_none) {
     fetched_.push_back({{.is_library = true, .problem = all->text}});
   }

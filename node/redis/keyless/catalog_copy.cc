@@ -11,6 +11,7 @@
 #include "node/redis/lua/catalog.h"
 #include "node/redis/lua/script.h"
 #include "node/service/local_client_limits.h"
+#include "redis_formats/error_words.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::redis {
@@ -87,7 +88,7 @@ void CatalogCopy::send(Bytes arguments, Instant due, Then then) {
     return locate(database->bucket, std::move(arguments), std::move(then));
   }
   then(fail(ErrorCode::unsupported_version,
-            "this command needs a database in a linearizable bucket (setting redis.databases)"));
+            "this command " + Bytes(error_words::no_catalog) + " (setting redis.databases)"));
 }
 
 void CatalogCopy::locate(BucketId first_database, Bytes arguments, Then then) {

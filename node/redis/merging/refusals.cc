@@ -5,6 +5,7 @@
 
 #include "node/redis/merging/reads.h"
 #include "node/redis/merging/writes.h"
+#include "redis_formats/error_words.h"
 
 namespace coterie::redis {
 namespace {
@@ -57,9 +58,8 @@ constexpr auto objections = std::to_array<Objection>({
 });
 
 Bytes text_of(const Objection& objection) {
-  Bytes text = "ERR " + Bytes(objection.name) +
-               " needs a linearizable bucket. This database merges concurrent writes, so " +
-               Bytes(objection.reason) + ". Use ";
+  Bytes text = "ERR " + Bytes(objection.name) + " " + Bytes(error_words::eventual_database) +
+               ". This database merges concurrent writes, so " + Bytes(objection.reason) + ". Use ";
   if (!objection.instead.empty()) text.append(objection.instead).append(", or ");
   return text +
          "a database made with: cluster-admin bucket create NAME --kind linearizable "

@@ -5,6 +5,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/common/features.h"
 #include "node/service/evictions.h"
+#include "redis_formats/error_words.h"
 #include "redis_formats/partition_key.h"
 #include "ring/bucket_kinds.h"
 
@@ -14,8 +15,6 @@ namespace {
 constexpr BytesView still_loading =
     "LOADING this node has yet to find out how the keys of the database are laid out; if this "
     "does not end, see cluster-admin status";
-
-constexpr BytesView outcome_in_doubt = "ERR the command may or may not have been executed: ";
 
 Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layout) {
   return {.bucket = bucket.id,
@@ -39,24 +38,24 @@ Refusable<const Bucket*> bucket_in_file(const Context& context, std::size_t numb
   const std::string& name = config.redis.databases[number];
   const auto refuse = [&](const Bytes& why) {
     return std::unexpected("ERR database " + std::to_string(number) + " is the bucket \"" + name +
-                           "\" (setting redis.databases), which " + why);
+                           "\" (setting redis.databases), " + why);
   };
   const Bucket* bucket = context.view().epoch->bucket(name);
   if (bucket == nullptr || bucket->is_system()) {
-    return refuse("does not exist; create it with: cluster-admin --node " +
+    return refuse(Bytes(error_words::no_bucket) + "; create it with: cluster-admin --node " +
                   announced(config).admin.text() + " bucket create " + name +
                   " --kind linearizable");
   }
   if (bucket->redis_database) {
-    return refuse("the cluster serves as database " + std::to_string(*bucket->redis_database) +
+    return refuse(Bytes(error_words::other_number) + " " + std::to_string(*bucket->redis_database) +
                   "; select that database, and correct the setting");
   }
   if (!bucket->is_linearizable() && std::ranges::count(config.redis.atomic, name) > 0) {
-    return refuse("is eventual; remove it from the setting redis.atomic");
+    return refuse("which is eventual; remove it from the setting redis.atomic");
   }
   if (!bucket->suits_redis()) {
     return refuse(
-        "keeps siblings; name a linearizable bucket, or one with the resolver lww or merge");
+        "which keeps siblings; name a linearizable bucket, or one with the resolver lww or merge");
   }
   return bucket;
 }
@@ -130,14 +129,14 @@ bool is_outage(BytesView reply) {
   if (!reply.starts_with('-')) return false;
   reply.remove_prefix(1);
   return reply.starts_with("CLUSTERDOWN") || reply.starts_with("TRYAGAIN") ||
-         reply.starts_with("LOADING") || reply.starts_with(outcome_in_doubt);
+         reply.starts_with("LOADING") || reply.starts_with(error_words::in_doubt);
 }
 
 Bytes error_reply(const Error& error) {
   // Redis Cluster clients retry a command after CLUSTERDOWN or TRYAGAIN, so use these errors only
   // if the command certainly had no effect.
   if (executed(error.code) == Executed::unknown) {
-    return error_reply(Bytes(outcome_in_doubt) + error.message);
+    return error_reply(Bytes(error_words::in_doubt) + " have been executed: " + error.message);
   }
   if (is_bucket_full(error)) {
     return error_reply("OOM command not allowed when used memory > 'maxmemory': " + error.message);

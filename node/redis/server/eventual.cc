@@ -8,6 +8,7 @@
 #include "node/redis/formats/numbers.h"
 #include "node/redis/merging/key_request.h"
 #include "node/redis/merging/refusals.h"
+#include "redis_formats/error_words.h"
 
 namespace coterie::redis {
 namespace {
@@ -95,8 +96,8 @@ std::optional<Bytes> refusal_in(const Database& database, const Command& command
 }
 
 Bytes needs_linearizable(BytesView what) {
-  return "ERR " + Bytes(what) +
-         " needs a linearizable bucket; this database is an eventual one, which serves only plain "
+  return "ERR " + Bytes(what) + " " + Bytes(error_words::eventual_database) +
+         "; this database is an eventual one, which serves only plain "
          "reads and writes of strings (see the setting redis.databases)";
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "redis_formats/error_words.h"
 #include "redis_formats/records.h"
 #include "ring/bucket_entries.h"
 #include "ring/bucket_kinds.h"
@@ -186,6 +187,14 @@ TEST_CASE("Redis records: only a sort key with the hash of its name is a head") 
   CHECK_FALSE(head_in("kilogram of tea", "\1text"));
   CHECK(element_in(element_prefix(300) + "x")->object == 300);
   CHECK_FALSE(element_in("other"));
+}
+
+TEST_CASE("Redis errors: the words that the tools of release 0.3 recognize stay") {
+  CHECK(error_words::in_doubt == "ERR the command may or may not");
+  CHECK(error_words::eventual_database == "needs a linearizable bucket");
+  CHECK(error_words::no_catalog == "needs a database in a linearizable bucket");
+  CHECK(error_words::no_bucket == "which does not exist");
+  CHECK(error_words::other_number == "which the cluster serves as database");
 }
 
 }  // namespace coterie::redis::databases_test
