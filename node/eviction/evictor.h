@@ -16,8 +16,9 @@
 
 namespace coterie::eviction {
 
-/// Keeps the buckets that evict within their limits, on one shard (docs/internals/eviction.md). It
-/// hears of each use of their keys, and works in steps. Used by the shard's thread.
+/// Keeps the buckets that evict within their limits, on one shard
+/// (docs/internals/keys-on-registers.md). It hears of each use of their keys, and works in steps.
+/// Used by the shard's thread.
 class Evictor final : public service::Evictions {
  public:
   /// All shards of a node share `board`. `seed` must be random.

@@ -10,7 +10,8 @@
 #include "base/ids.h"
 #include "base/instant.h"
 
-/// How the shards of a cluster divide the eviction of a bucket (docs/internals/eviction.md).
+/// How the shards of a cluster divide the eviction of a bucket
+/// (docs/internals/keys-on-registers.md).
 namespace coterie::eviction {
 
 /// Some keys that may be evicted. Their last uses lie between two ages.

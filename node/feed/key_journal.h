@@ -55,8 +55,8 @@ struct JournalPage {
 [[nodiscard]] std::optional<JournalPage> decode_journal_page(BytesView bytes);
 
 /// Lists the Redis keys that have lately changed in the copies of one shard, for CLIENT TRACKING
-/// (docs/internals/tracking.md). It is kept in memory, and only while somebody reads it. Used by
-/// one thread.
+/// (docs/internals/keys-on-registers.md). It is kept in memory, and only while somebody reads it.
+/// Used by one thread.
 class KeyJournal {
  public:
   using Answer = std::move_only_function<void(BytesView page)>;

@@ -7,8 +7,8 @@
 #include "node/registers/call.h"
 #include "storage/records/register.h"
 
-/// What FLUSHDB does to one register (docs/internals/flushes.md). A flush itself touches no
-/// register. Each one loses its Redis keys when it is next used.
+/// What FLUSHDB does to one register (docs/internals/keys-on-registers.md). A flush itself touches
+/// no register. Each one loses its Redis keys when it is next used.
 namespace coterie::registers {
 
 /// Brings the draft up to its bucket's last flush. `calls` must wait while Draft::is_flushing().

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-/// The limits of changes that are too large for one round (docs/internals/large-changes.md).
+/// The limits of changes that are too large for one round (docs/internals/keys-on-registers.md).
 namespace coterie::limits {
 
 /// A call that may become a large change does so when it has read and written this many bytes of

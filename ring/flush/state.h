@@ -14,7 +14,7 @@ struct MissedFlush {
   bool operator==(const MissedFlush&) const = default;
 };
 
-/// What one node knows about the flushes of one bucket (docs/internals/flushes.md).
+/// What one node knows about the flushes of one bucket (docs/internals/keys-on-registers.md).
 struct FlushState {
   std::uint64_t flushes = 0;        ///< Bucket::flushes
   std::uint64_t step = 0;           ///< Bucket::flush_step

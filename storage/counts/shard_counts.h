@@ -14,7 +14,8 @@
 
 namespace coterie {
 
-/// The keys and bytes of each bucket in each partition of a shard (docs/internals/sizes.md).
+/// The keys and bytes of each bucket in each partition of a shard
+/// (docs/internals/keys-on-registers.md).
 class ShardCounts {
  public:
   /// The sum for those records of a bucket that have the same Weight::flushes.

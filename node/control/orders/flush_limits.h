@@ -2,7 +2,8 @@
 
 #include <chrono>
 
-/// The times of a flush (docs/internals/flushes.md). With several sites, each is twice as long.
+/// The times of a flush (docs/internals/keys-on-registers.md). With several sites, each is twice as
+/// long.
 namespace coterie::limits {
 
 /// A flush waits this long for a live member that it can do without.

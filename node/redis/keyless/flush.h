@@ -10,7 +10,7 @@
 namespace coterie::redis {
 
 /// Serves FLUSHDB and FLUSHALL. The control loop flushes linearizable databases at one moment
-/// (docs/internals/flushes.md). WholeDatabase erases the keys of the others one by one.
+/// (docs/internals/keys-on-registers.md). WholeDatabase erases the keys of the others one by one.
 class Flush final : public Extension {
  public:
   Flush(Context& context, WholeDatabase& walks) : context_(context), walks_(walks) {}

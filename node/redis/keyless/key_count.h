@@ -15,8 +15,8 @@
 namespace coterie::redis {
 
 /// Serves DBSIZE from the counts of all shards. It reads the partitions whose count is in doubt, if
-/// they are small (docs/internals/sizes.md, DBSIZE). It leaves an atomic database to WholeDatabase,
-/// because its only register knows the number.
+/// they are small (docs/internals/keys-on-registers.md, DBSIZE). It leaves an atomic database to
+/// WholeDatabase, because its only register knows the number.
 class KeyCount final : public Extension {
  public:
   KeyCount(Context& context, sizes::Surveys& surveys) : context_(context), surveys_(surveys) {}

@@ -23,8 +23,8 @@ inline constexpr BytesView tracking_needs_linearizable =
     "ERR CLIENT TRACKING needs a linearizable bucket; this database is an eventual one, so use it "
     "on a connection without tracking";
 
-/// Serves CLIENT TRACKING for the connections of one shard (docs/internals/tracking.md). It does
-/// nothing while none of them tracks.
+/// Serves CLIENT TRACKING for the connections of one shard (docs/internals/keys-on-registers.md).
+/// It does nothing while none of them tracks.
 class Tracker final : public Extension {
  public:
   /// Registers this object as Context::tracker.

@@ -12,10 +12,10 @@
 
 namespace coterie::registers {
 
-/// Decides the steps of one call that is too large for a round (docs/internals/large-changes.md).
-/// It borrows all registers of the call, also the home, and runs the function on their pages. Any
-/// node can do that. After each event, the caller sends take_rpcs(), and looks at wants_run() and
-/// result().
+/// Decides the steps of one call that is too large for a round
+/// (docs/internals/keys-on-registers.md). It borrows all registers of the call, also the home, and
+/// runs the function on their pages. Any node can do that. After each event, the caller sends
+/// take_rpcs(), and looks at wants_run() and result().
 class LargeChange {
  public:
   struct Options {

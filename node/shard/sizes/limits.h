@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 
-/// The limits of counting a bucket's keys and bytes (docs/internals/sizes.md).
+/// The limits of counting a bucket's keys and bytes (docs/internals/keys-on-registers.md).
 namespace coterie::limits {
 
 /// A bucket that evicts only expiring keys refuses data if it exceeds its limit by this much.
