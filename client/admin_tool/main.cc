@@ -50,7 +50,7 @@ void add_command(CLI::App& app, const Command& command, Options& options, std::s
                    "set COTERIE_ADMIN")
       ->default_str(options.usual_node)
       ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
-  added->add_flag("--json", options.json, "print JSON; docs/reference/http.md describes it");
+  added->add_flag("--json", options.json, "print JSON; docs/reference/admin-api.md describes it");
   if (about.uses_profile()) coterie::tool::add_profile_option(*added, profile);
   if (about.logs_in) coterie::tool::add_access_options(*added, options.access);
   added->footer((about.examples.empty() ? "" : "Examples:" + about.examples + "\n\n") + exit_codes);

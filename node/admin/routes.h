@@ -8,7 +8,7 @@
 namespace coterie::admin {
 
 /// Returns the function that answers the admin door's requests with data from `source`.
-/// docs/reference/http.md lists the requests.
+/// docs/reference/admin-api.md lists the requests.
 [[nodiscard]] HttpServer::Handler routes(Source source);
 
 /// Returns an HTTP response with the error as JSON, and a status that matches the error code.

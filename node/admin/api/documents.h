@@ -10,9 +10,9 @@
 #include "node/admin/health/verdict.h"
 #include "node/process/node.h"
 
-/// These functions return the JSON documents of the admin door. docs/reference/http.md describes
-/// them. Each begins with "format": 1. Later versions may add fields to a format, but never remove
-/// or change one.
+/// These functions return the JSON documents of the admin door. docs/reference/admin-api.md
+/// describes them. Each begins with "format": 1. Later versions may add fields to a format, but
+/// never remove or change one.
 namespace coterie::admin {
 
 /// Returns the status of this node and the cluster as JSON. `now` is this node's wall-clock time.

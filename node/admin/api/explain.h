@@ -35,7 +35,7 @@ struct Question {
 [[nodiscard]] Result<Question> read_question(const HttpRequest& request, const Epoch& epoch,
                                              RedisLayout layout = RedisLayout::none);
 
-/// Returns the JSON response to an `explain` request; docs/reference/http.md describes it.
+/// Returns the JSON response to an `explain` request; docs/reference/admin-api.md describes it.
 /// `status.view` must be set.
 [[nodiscard]] std::string explain_document(const NodeStatus& status, const Question& question,
                                            std::span<const Inspection> owners, WallTime now);
