@@ -45,7 +45,8 @@ endforeach
 install_man(man_pages)
 documents = get_option('datadir') / 'doc/coterie'
 install_data('../README.md', '../CONTRIBUTING.md', '../LICENSE', install_dir: documents)
-install_data('../client/examples/example.cc', install_dir: documents / 'client/examples')
+install_data('../client/examples/example.cc', '../client/examples/coordination_example.cc',
+  install_dir: documents / 'client/examples')
 install_data('../base/wire/messages.fbs', install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
 install_subdir('../configs/three-machines', install_dir: documents / 'configs')

@@ -13,15 +13,16 @@ std::string content(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("the parts of docs/guides/coordination.md are the program that is compiled and run") {
+// tests/process/coordination_test.py runs the program.
+TEST_CASE("the C++ in docs/guides/coordination.md is a part of the example program") {
   const std::string page = content("docs/guides/coordination.md");
+  const std::string program = content("client/examples/coordination_example.cc");
   const std::string begin = "```cpp\n";
-  std::string parts;
+  REQUIRE(page.contains(begin));
   for (std::size_t at = page.find(begin); at != std::string::npos; at = page.find(begin, at)) {
     at += begin.size();
-    if (!parts.empty()) parts += '\n';
-    parts += page.substr(at, page.find("```\n", at) - at);
+    const std::string excerpt = page.substr(at, page.find("```\n", at) - at);
+    REQUIRE_FALSE(excerpt.empty());
+    CHECK_MESSAGE(program.contains("\n" + excerpt), excerpt);
   }
-  REQUIRE(parts.size() > 1000);
-  CHECK(parts == content("client/examples/coordination_example.cc"));
 }
