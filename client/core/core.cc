@@ -382,7 +382,8 @@ void ClientCore::finish(Call& call, Error error) {
     ++counters_.in_doubt;
     error = {.code = ErrorCode::unknown_outcome,
              .message = "it is not known whether the write was executed (" + error.message +
-                        "); read the key before writing it again"};
+                        "); read the key before writing it again",
+             .reason = error.reason};
   } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
              error.code == ErrorCode::unknown_outcome) {
     // Here it is certain that the call wrote nothing, but these error codes would suggest that it

@@ -101,6 +101,21 @@ TEST_CASE("the reason of a refusal reaches the caller") {
   CHECK(is_bucket_full(result.error()));
 }
 
+TEST_CASE("a put in doubt keeps the reason of its last refusal, but does not count as refused") {
+  Bench bench;
+  REQUIRE(bench.ready());
+  bench.cluster.answer = [&](const Request&) {
+    if (bench.cluster.requests.size() == 1) return Answer::hang_up();
+    return Answer::of(
+        wire::ErrorReply{.code = ErrorCode::refused, .reason = ErrorReason::bucket_full});
+  };
+  const auto result = bench.put("k", "v");
+  REQUIRE_FALSE(result);
+  CHECK(result.error().code == ErrorCode::unknown_outcome);
+  CHECK(result.error().reason == ErrorReason::bucket_full);
+  CHECK_FALSE(is_bucket_full(result.error()));
+}
+
 TEST_CASE("a put that was on a lost connection is tried again at the same node, or is in doubt") {
   Bench bench;
   REQUIRE(bench.ready());
