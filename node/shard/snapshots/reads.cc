@@ -37,10 +37,10 @@ Result<KeyRange> range_asked(const Kept& kept, const wire::SnapshotRead& request
 
 /// One read. It collects a range of records from a quorum, and then the pages of a large register
 /// from any copy that has them. Its pending callbacks keep it alive.
-class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
+class RunningRead : public std::enable_shared_from_this<RunningRead> {
  public:
-  QuorumRead(ReadParts parts, std::shared_ptr<Kept> kept, const wire::SnapshotRead& request,
-             KeyRange range, OnRead done)
+  RunningRead(ReadParts parts, std::shared_ptr<Kept> kept, const wire::SnapshotRead& request,
+              KeyRange range, OnRead done)
       : parts_(std::move(parts)),
         kept_(std::move(kept)),
         range_(std::move(range)),
@@ -65,7 +65,7 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
 
  private:
   using Reply = Result<wire::SnapshotScanReply>;
-  using Step = void (QuorumRead::*)();
+  using Step = void (RunningRead::*)();
   enum class Of : std::uint8_t { quorum, others };
   struct Fetched {
     Bytes record;
@@ -144,7 +144,8 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
     wire::SnapshotScan scan = scan_of(range_);
     scan.known_hash = coordinator::page_hash(answers_.at(own_node()).entries);
     for (const NodeId node : nodes) {
-      ask(node, scan, std::bind_front(&QuorumRead::take_answer, this, node), &QuorumRead::collect);
+      ask(node, scan, std::bind_front(&RunningRead::take_answer, this, node),
+          &RunningRead::collect);
     }
     if (awaited_ == 0) collect();
     return true;
@@ -250,7 +251,7 @@ class QuorumRead : public std::enable_shared_from_this<QuorumRead> {
       const auto take = [&page](const wire::SnapshotScanReply& reply) {
         if (!reply.entries.empty()) page.record = reply.entries.front().record;
       };
-      ask(*node, scan_of(range_of_page(name), true), take, &QuorumRead::answer_register);
+      ask(*node, scan_of(range_of_page(name), true), take, &RunningRead::answer_register);
     }
     if (awaited_ > 0) return;
     if (has_asked) return answer_register();
@@ -280,7 +281,7 @@ void serve_read(const ReadParts& parts, std::shared_ptr<Kept> kept,
                 const wire::SnapshotRead& request, OnRead done) {
   auto range = range_asked(*kept, request);
   if (!range) return done(std::unexpected(range.error()));
-  std::make_shared<QuorumRead>(parts, std::move(kept), request, *std::move(range), std::move(done))
+  std::make_shared<RunningRead>(parts, std::move(kept), request, *std::move(range), std::move(done))
       ->start();
 }
 
