@@ -26,8 +26,8 @@ struct Call {
   std::uint64_t revision_base = 0;  ///< all revisions in the bucket are above this number
   bool has_large_changes = false;   ///< see EpochContents::has_large_changes
   bool only_reads = false;
-  /// True if an earlier attempt of this call may have been executed. The register then stores the
-  /// answer even if the call writes nothing. If the earlier attempt turns up later, it gets that
+  /// True if an earlier try of this call may have been executed. The register then stores the
+  /// answer even if the call writes nothing. If the earlier try turns up later, it gets that
   /// stored answer instead of being executed.
   bool is_retry = false;
   /// If true, the register's newest contents are sent to all owners even if nothing changes.
@@ -50,7 +50,7 @@ struct Answer {
   bool is_refused = false;
 };
 
-/// A call that waits for its answer at a coordinator.
+/// A call that waits for its answer at a coordinator. Here, an attempt is a TransactionAttempt.
 struct Queued {
   enum class State : std::uint8_t {
     own,      ///< runs on its register alone, as far as is known
@@ -68,7 +68,7 @@ struct Queued {
   bool has_lost_attempt = false;
   bool has_lost_locks = false;  ///< somebody else has ended its last attempt, which took locks
   bool is_alone = false;        ///< true if the call must not share an attempt
-  /// If set, the call ends with this error, unless an earlier attempt of the call was executed.
+  /// If set, the call ends with this error, unless an earlier try of the call was executed.
   std::optional<Error> refusal = {};
   /// Bucket::flushes in the first round that has seen the call at this coordinator.
   std::optional<std::uint64_t> came_under = {};
