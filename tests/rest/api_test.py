@@ -444,7 +444,7 @@ class Api(WithCluster):
 
 
 class Coverage(unittest.TestCase):
-    @unittest.skipIf(len(sys.argv) > 1, "only some tests have run")
+    @unittest.skipIf(set(sys.argv[1:]) - {"-v"}, "only some tests have run")
     def test_the_tests_above_use_everything_in_the_file(self):
         self.assertEqual({f"{each.method} {each.path}": each.unused()
                           for each in contract.OPERATIONS if each.unused()}, {})

@@ -151,4 +151,5 @@ class FullDisks(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()
     unittest.main()
