@@ -32,6 +32,8 @@ def parse():
                         help="run only this stage")
     parser.add_argument("--again", action="store_true",
                         help="also run the deterministic tests that have passed before")
+    parser.add_argument("--strict-skips", action="store_true",
+                        help="fail on a skip that tests/runner/skips.py does not allow, as CI does")
     parser.add_argument("-j", "--jobs", type=int, default=len(os.sched_getaffinity(0)),
                         help="processes at once (default: the number of cores)")
     options = parser.parse_args()
@@ -54,7 +56,7 @@ def only_run():
 def main():
     options = parse()
     lock = only_run()
-    tally = Tally()
+    tally = Tally(options.strict_skips)
     PROGRAMS.end_on(signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
     try:
         stages.Run(options, tally).all_stages()

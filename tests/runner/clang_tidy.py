@@ -1,6 +1,6 @@
-"""Runs clang-tidy on the C++ files that changed, and on a few others.
+"""Runs clang-tidy on the C++ files that changed. Its static analyzer checks only a sample.
 
-Most of its time goes into the headers of libraries. So the sources of one target are joined into
+Much of its time goes into the headers of libraries. So the sources of one target are joined into
 one text, a bundle, and share that work. They are joined and not included, because several checks
 look only at the main file."""
 
@@ -13,39 +13,41 @@ import subprocess
 
 from . import lint_mark
 from .lint import LIMIT_S, compile_commands, files
+from .marks import read
 from .programs import run_limited
 from .tally import say
 
 BUNDLE_FILES = 16
 TIDY = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*",
         "--config-file=" + os.path.abspath(".clang-tidy")]
+WITHOUT_ANALYZER = "--checks=-clang-analyzer-*"
+USUAL_HEADERS = ("-include", os.path.join(os.path.dirname(os.path.abspath(__file__)),
+                                          "usual_headers"))
 
 
-def check(build, options, tally, may_advance=True):
+def check(build, options, tally, changed, commit):
+    """Checks the changed files. Without the commit of a mark, the analyzer checks all of them, too.
+    Returns a text that says what ran, or None if it failed."""
     sources = compile_commands(build)
-    try:
-        changed = set(files(".cc", ".h")) if options.long else lint_mark.changed_files()
-    except lint_mark.UnknownMark as error:
-        tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
-        return
     names = lint_mark.sources_for(changed, files(".cc"))
-    if not options.long:
-        sample = lint_mark.sample()
-        say(f"  clang-tidy checks {len(names)} changed files, and again {', '.join(sample)}")
-        names = sorted({*names, *sample})
+    analyzed = lint_mark.sample(names, changed, commit) if commit else set(names)
+    ran = f"{TIDY[0]} on {len(names)} files, with its analyzer on {len(analyzed)}"
+    say(f"  running {ran}")
     flags = {name: flags_of(sources[name]) for name in names if name in sources}
+    work = [(bundle, TIDY) for bundle in bundles(sorted(analyzed), flags)] + \
+        [(bundle, [*TIDY, WITHOUT_ANALYZER])
+         for bundle in bundles([name for name in names if name not in analyzed], flags)]
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results = pool.map(lambda bundle: check_bundle(build, bundle, flags.get(bundle[0])),
-                           bundles(names, flags))
-        bad = [problem for problems in results for problem in problems]
+        running = [pool.submit(check_bundle, build, bundle, tidy, flags.get(bundle[0]))
+                   for bundle, tidy in work]
+        bad = [problem for future in running for problem in future.result()]
     for bundle, output in bad:
         tally.fail(f"house: clang-tidy {' '.join(bundle)}", "it warns", output,
                    f"clang-tidy-19 -p {build.directory} FILE")
     clean = len(names) - sum(len(bundle) for bundle, _ in bad)
-    if clean:
+    if clean or not bad:
         tally.ok("house: clang-tidy", f"{clean} of {len(names)} files are clean")
-    if changed and may_advance and not bad and lint_mark.advance():
-        say(f"  {lint_mark.MARK} now names this commit. Commit it, to spare the next run the work.")
+    return None if bad else ran
 
 
 def flags_of(command):
@@ -69,23 +71,25 @@ def bundles(names, flags):
     return sorted(cut, key=len, reverse=True)
 
 
-def check_bundle(build, names, flags):
+def check_bundle(build, names, tidy, flags):
     """Returns a list of (files, their problems). A clean result is kept until any input changes."""
     if flags is None:  # clang-tidy then takes the flags of a file near it
-        output, exit_code, _ = run_limited([*TIDY, "-p", build.directory, *names],
-                                           build.environment(), ".", LIMIT_S)
+        output, exit_code, _ = run_limited([*tidy, "--extra-arg=-Wno-error", "-p", build.directory,
+                                            *names], build.environment(), ".", LIMIT_S)
         return [(names, output or f"exit code {exit_code}")] if exit_code else []
     directory = os.path.abspath(build.directory)
     path = os.path.join(directory, "clang-tidy", names[0])
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    texts = [lint_mark.read(name) + "\n" for name in names]
+    texts = [read(name) + "\n" for name in names]
     with open(path, "w", encoding="utf-8") as file:
         file.write("".join(texts))
     stamp = path + ".clean"
     key = fingerprint(directory, flags, path)
-    if key and os.path.exists(stamp) and lint_mark.read(stamp) == key:
+    key = key and f"{key} {WITHOUT_ANALYZER in tidy}"
+    if key and os.path.exists(stamp) and read(stamp) == key:
         return []
-    command = [*TIDY, path, "--", "-working-directory", directory, *flags, "-Wno-shadow"]
+    # The builds judge the compiler's warnings. Joined files would get false ones.
+    command = [*tidy, path, "--", "-working-directory", directory, *flags, "-Wno-error"]
     output, exit_code, _ = run_limited(command, build.environment(), ".", LIMIT_S * 2,
                                        f"house: clang-tidy from {names[0]}", yields=True)
     if exit_code == 0:
@@ -93,7 +97,10 @@ def check_bundle(build, names, flags):
             file.write(key)
         return []
     if len(names) > 1 and "[clang-diagnostic-error]" in output:  # perhaps their names collide
-        return [problem for name in names for problem in check_bundle(build, [name], flags)]
+        return [problem for name in names for problem in check_bundle(build, [name], tidy, flags)]
+    # The check of includes takes these headers for granted, so their lack is no fault here either.
+    if "[clang-diagnostic-error]" in output and flags[-2:] != USUAL_HEADERS:
+        return check_bundle(build, names, tidy, flags + USUAL_HEADERS)
     return [(names, with_real_places(output, path, names, texts) or f"exit code {exit_code}")]
 
 
@@ -117,5 +124,5 @@ def fingerprint(directory, flags, path):
                           stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     if done.returncode != 0:
         return ""
-    everything = done.stdout + (lint_mark.read(".clang-tidy") + " ".join(flags)).encode()
+    everything = done.stdout + (read(".clang-tidy") + " ".join(flags)).encode()
     return hashlib.sha256(everything).hexdigest()

@@ -27,6 +27,7 @@ class Lanes:
         self.tally = tally
         self.traces = {}
         self.pool = concurrent.futures.ThreadPoolExecutor(min(jobs + 1, PROCESS_TESTS_MOST))
+        self.computing = concurrent.futures.ThreadPoolExecutor(jobs)
         self.begun = []
 
     def begin(self, tests, scale):
@@ -43,14 +44,18 @@ class Lanes:
         self.begun.append(self.pool.submit(work))
 
     def wait(self):
-        """Waits for all process tests, and for the work beside them."""
+        """Waits for all tests, and for the work beside them."""
         for future in self.begun:
             future.result()
 
     def compute(self, tests, scale):
-        """Runs tests that keep one core busy each, and waits for them."""
-        with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
-            list(pool.map(lambda test: self.run(test, scale), in_order(tests)))
+        """Runs tests that keep one core busy each. Returns when a core is free for other work."""
+        running = {self.computing.submit(self.run, test, scale) for test in in_order(tests)}
+        self.begun += running
+        while len(running) >= self.jobs:
+            ended, running = concurrent.futures.wait(running, return_when="FIRST_COMPLETED")
+            for future in ended:
+                future.result()
 
     def run(self, test, scale):
         key = None

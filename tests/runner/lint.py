@@ -1,4 +1,4 @@
-"""House rules on all files, layout, and self-contained headers."""
+"""House rules on all files, layout, and files that compile alone."""
 
 import json
 import os
@@ -8,8 +8,12 @@ import shutil
 import subprocess
 import sys
 
+from tests.tidy import tree
+
+from . import includes
+from .build import WITH_HEADERS
 from .counting import count, describe
-from .lint_mark import git, reached_by_changes
+from .lint_mark import MARK
 from .programs import run_limited
 from .tally import Counts
 
@@ -20,8 +24,7 @@ FORMATTER = "clang-format-14"
 
 def files(*endings):
     """Returns existing files that git tracks or could add."""
-    names = git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0")
-    return sorted(name for name in set(names) if name.endswith(endings) and os.path.exists(name))
+    return [name for name in tree.paths_of_repository() if name.endswith(endings)]
 
 
 def house_rules(tally):
@@ -69,21 +72,22 @@ def everything_is_compiled(build, tally):
         tally.ok("house: every source is compiled", f"{len(sources)} files")
 
 
-def headers(build, options, tally):
-    """Checks that every header compiles alone, with the flags of a source file near it. A header
-    that has its own source file is checked with that file, which includes it first. Only the long
-    check repeats this for headers that no change has reached. Returns True if all is well."""
+def files_alone(build, options, tally, commit):
+    """Compiles files alone, which shows missing includes: those that a change since the commit has
+    put at risk. Without a commit, it compiles all headers; the builds of the long check compile
+    each source alone. Returns a text that says what ran, or None if it failed."""
     sources = compile_commands(build)
-    names = [name for name in files(".h") if name.removesuffix(".h") + ".cc" not in sources]
-    if not options.long:
-        names = reached_by_changes(names)
-    lines = ["rule header", "  command = $compile -MD -MF $out.d -MT $out && touch $out",
+    changed = MARK.differing(commit) if commit else set(files(".h"))
+    names = includes.at_risk(files(".cc", ".h"), changed, commit) if commit else sorted(changed)
+    lines = ["rule alone", "  command = $compile -MD -MF $out.d -MT $out -o $out && touch $out",
              "  depfile = $out.d", "  deps = gcc", "  description = $in"]
     for name in names:
-        compile_line = syntax_only(build, nearest(name, sources), name)
-        lines += [f"build {name}.alone: header {os.path.abspath(name)}",
+        has_source = name.rpartition(".")[0] + ".cc" in sources
+        compile_line = syntax_only(build, sources.get(name) or nearest(name, sources), name,
+                                   is_thorough=not commit or (name in changed and not has_source))
+        lines += [f"build {name}.alone: alone {os.path.abspath(name)}",
                   f"  compile = {compile_line.replace('$', '$$')}"]
-    directory = os.path.join(build.directory, "headers")
+    directory = os.path.join(build.directory, "alone")
     os.makedirs(directory, exist_ok=True)
     for folder in {os.path.dirname(name) for name in names}:
         os.makedirs(os.path.join(directory, folder), exist_ok=True)
@@ -94,10 +98,10 @@ def headers(build, options, tally):
     if problem is None and names:
         problem = build.run(["ninja", "-C", directory, f"-j{options.jobs}", "-k0"])
     if problem is None:
-        tally.ok("house: headers compile alone", f"{len(names)} files")
+        tally.ok("house: files compile alone", f"{len(names)} files")
     else:
-        tally.fail("house: headers compile alone", "some do not", problem, f"ninja -C {directory}")
-    return problem is None
+        tally.fail("house: files compile alone", "some do not", problem, f"ninja -C {directory}")
+    return f"{len(names)} files compiled alone" if problem is None else None
 
 
 def generated_headers(build):
@@ -114,7 +118,9 @@ def nearest(name, sources):
     return sources[max(sources, key=shared)]
 
 
-def syntax_only(build, arguments, name):
+def syntax_only(build, arguments, name, is_thorough):
+    """Returns the command that checks one file. Unless it is thorough, it gives no warnings, and
+    takes the usual headers of libraries from a precompiled header."""
     kept = []
     skip = False
     for argument in arguments:
@@ -128,5 +134,8 @@ def syntax_only(build, arguments, name):
     directory = os.path.abspath(build.directory)
     kept = [re.sub(r"^(-I|-isystem)(?!/)(?=.)", rf"\1{directory}/", argument) for argument in kept]
     kept = [argument for argument in kept if argument != "ccache"]
+    if not is_thorough:  # without these options, all targets share one precompiled header
+        kept = [WITH_HEADERS, *(word for word in kept if not re.match("-O|-fPIC|-pthread", word)),
+                "-w", "-c"]
     return shlex.join([*kept, "-fsyntax-only", "-x", "c++", "-include", os.path.abspath(name),
                        "/dev/null"])

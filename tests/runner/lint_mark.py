@@ -1,40 +1,21 @@
-"""Finds the C++ files that clang-tidy and the check of headers have not seen yet.
+"""Finds the C++ files that clang-tidy has not seen yet.
 
-The file MARK names a commit up to which all is clean. It is part of the repository, so a fresh
-clone knows it too."""
+MARK names a commit up to which all is clean. It is part of the repository, so a fresh clone knows
+it too."""
 
+import hashlib
 import os
-import subprocess
 
 from tests.tidy import cpp
 
-MARK = "tests/runner/linted_commit"
+from .marks import Mark, UnusableMark, git, is_in_history, read
+
+CONFIG = ".clang-tidy"
+MARK = Mark("tests/runner/linted_commit",
+            lambda name: name.endswith((".cc", ".h")) or name == CONFIG)
 # Files from before this commit were never demanded to be clean.
 FIRST_MARK = "1ae2dedb"
-SAMPLE_FILES = 4
-CPP = ("*.cc", "*.h")
-
-
-class UnknownMark(Exception):
-    pass
-
-
-def git(*arguments):
-    done = subprocess.run(["git", *arguments], text=True, errors="replace", stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE)
-    return done.stdout if done.returncode == 0 else None
-
-
-def read(name):
-    with open(name, encoding="utf-8", errors="replace") as file:
-        return file.read()
-
-
-def differing(commit):
-    """Returns the C++ files that were added, changed or removed since the commit."""
-    names = git("diff", "-z", "--name-only", "--no-renames", commit, "--", *CPP) + \
-        git("ls-files", "-z", "--others", "--exclude-standard", "--", *CPP)
-    return {name for name in names.split("\0") if name}
+SAMPLE_FILES = 16
 
 
 def code_of(text):
@@ -44,15 +25,20 @@ def code_of(text):
     return code, text.count("NOLINT")
 
 
-def changed_files():
-    """Returns the C++ files whose code no file had at the mark."""
-    mark = read(MARK).strip()
-    if git("merge-base", "--is-ancestor", mark, "HEAD") is None:
-        raise UnknownMark(f"{MARK} names the commit {mark}, which is not in this history. In a "
-                          "shallow clone, run `git fetch --unshallow`. After a rebase, take that "
-                          "file from the branch that you rebased on.")
-    names = differing(mark)
-    old = {code_of(text) for name in names if (text := git("show", f"{mark}:{name}")) is not None}
+def settings_of(config):
+    return [line.strip() for line in config.splitlines() if line.strip()[:1] not in ("", "#")]
+
+
+def changed_files(commit, first_mark=FIRST_MARK):
+    """Returns the C++ files whose code no file had at the mark's commit. If clang-tidy had other
+    settings then, returns all files that have to be clean."""
+    if settings_of(git("show", f"{commit}:{CONFIG}") or "") != settings_of(read(CONFIG)):
+        if not is_in_history(first_mark):
+            raise UnusableMark(f"{CONFIG} has changed, so the whole history is needed. In a "
+                               "shallow clone, run `git fetch --unshallow`.")
+        commit = first_mark
+    names = MARK.differing(commit) - {CONFIG}
+    old = {code_of(text) for name in names if (text := git("show", f"{commit}:{name}")) is not None}
     return {name for name in names if os.path.exists(name) and code_of(read(name)) not in old}
 
 
@@ -64,18 +50,6 @@ def headers_of(name, included):
             if quote == '"' and os.path.exists(target):
                 included[name] |= {target} | headers_of(target, included)
     return included[name]
-
-
-def reached_by_changes(headers):
-    """Returns the headers that differ from the mark, or include one that does. Here, includes count
-    as changes. If the mark is unknown, all headers are returned."""
-    mark = read(MARK).strip()
-    if git("merge-base", "--is-ancestor", mark, "HEAD") is None:
-        return headers
-    names, included = differing(mark), {}
-    if not all(os.path.exists(name) for name in names):  # somebody may still include it
-        return headers
-    return [name for name in headers if names & {name, *headers_of(name, included)}]
 
 
 def sources_for(changed, sources):
@@ -91,20 +65,14 @@ def sources_for(changed, sources):
     return sorted(chosen)
 
 
-def sample(first_mark=FIRST_MARK):
-    """Returns a few sources that the mark calls clean, in case it is wrong. Each commit gets the
-    next ones, unless it only moves marks."""
-    added = git("diff", "-z", "--name-only", "-M", "-l0", "--diff-filter=A", first_mark,
-                read(MARK).strip(), "--", "*.cc")
-    names = [name for name in added.split("\0") if os.path.exists(name)]
-    turn = int(git("rev-list", "--count", "HEAD", "--", ".", ":!*_commit"))
-    return sorted({names[(turn * SAMPLE_FILES + at) % len(names)] for at in range(SAMPLE_FILES)})
+def sample(sources, changed, commit):
+    """Returns the sources that the static analyzer checks. It draws only changed ones, so that no
+    change fails for a finding in a file that it has not touched.
 
+    The product comes before its tests, and a folder stays together, so that it fills one bundle.
+    The mark's commit orders the folders. So the sample stays the same while findings are mended."""
+    def rank(name):
+        folder = hashlib.sha256((commit + os.path.dirname(name)).encode()).digest()
+        return name.startswith("tests/"), folder, name
 
-def advance():
-    """Moves the mark to HEAD. Returns False and leaves it if C++ files differ from HEAD."""
-    if differing("HEAD"):
-        return False
-    with open(MARK, "w", encoding="utf-8") as file:
-        file.write(git("rev-parse", "HEAD"))
-    return True
+    return set(sorted(changed.intersection(sources), key=rank)[:SAMPLE_FILES])

@@ -1,12 +1,13 @@
 """Chooses the costly work that the full check does only after its code has changed.
 
-The file MARK names a commit at which all of it has passed. ./check --long ignores the mark."""
+MARK names a commit at which all of it has passed. ./check --long ignores the mark."""
 
 import os
 
-from .lint_mark import git, headers_of, read
+from .lint_mark import headers_of
+from .marks import ForgedMark, Mark, UnusableMark, git
 
-MARK = "tests/runner/tested_commit"
+MARK = Mark("tests/runner/tested_commit", lambda name: not name.endswith("_commit"))
 BUILD_FILES = ("meson.build", "meson_options.txt", "tests/setup")
 # Each test, and how the paths of its code begin.
 TESTS = {
@@ -17,27 +18,28 @@ TESTS = {
                          "tests/process/cluster.py",
                          "tests/process/debian_machine.py", "tests/process/packages_test.py"),
     "process sdk": (*BUILD_FILES, "packaging/", "base/", "ring/", "redis_formats/", "client/",
-                    "docs/guides/sdk.md", "tests/process/sdk_test.py"),
+                    "node/", "docs/guides/sdk.md", "tests/process/sdk_test.py"),
 }
 # These tests need many tools and minutes.
 ONLY_LONG = ("process image", "process chart")
 
 
-def differing(commit):
-    names = git("diff", "-z", "--name-only", "--no-renames", commit) + \
-        git("ls-files", "-z", "--others", "--exclude-standard")
-    return {name for name in names.split("\0") if name}
-
-
 class Changes:
-    """The files that differ from the mark. If the history lacks the mark, everything is due."""
+    """The files that differ from the mark. If the mark cannot be used, everything is due."""
 
     def __init__(self, is_long):
         self.is_long = is_long
-        mark = read(MARK).strip()
-        self.is_all = is_long or git("merge-base", "--is-ancestor", mark, "HEAD") is None
-        self.names = set() if self.is_all else differing(mark)
+        self.is_all = True
+        self.names = set()
         self.included = {}
+        self.refusal = None  # why the mark is a fault of the tree
+        try:
+            if not is_long:
+                self.names, self.is_all = MARK.differing(MARK.commit()), False
+        except ForgedMark as error:
+            self.refusal = str(error)
+        except UnusableMark:
+            pass
 
     def is_due(self, test_name):
         if test_name in ONLY_LONG:
@@ -52,22 +54,9 @@ class Changes:
             for name in git("ls-files", "-z", f"{folder}/*.cc").split("\0") if os.path.exists(name))
 
 
-def are_marks(names):
-    return all(name.endswith("_commit") for name in names)
-
-
-def clean_head():
-    """Returns the current commit, or None if other files than the marks differ from it."""
-    head = git("rev-parse", "HEAD")
-    return head if head and are_marks(differing("HEAD")) else None
-
-
-def advance(tested):
-    """Moves the mark to the commit with which the run began, if the tree is still the same."""
+def advance(tested, names):
+    """Moves the mark to the commit with which the run began, if the tree is still the same.
+    `names` are the tests that ran."""
     changes = Changes(is_long=False)
-    if tested is None or tested != clean_head() or (
-            not changes.is_all and are_marks(changes.names)):
-        return False
-    with open(MARK, "w", encoding="utf-8") as file:
-        file.write(tested)
-    return True
+    ran = ["stage release", *(name for name in (*TESTS, *ONLY_LONG) if name in names)]
+    return (changes.is_all or bool(changes.names)) and MARK.record(tested, ", ".join(ran))

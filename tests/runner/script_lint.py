@@ -4,7 +4,7 @@ import re
 import shutil
 import subprocess
 
-from .lint_mark import git
+from .marks import git
 from .python_lint import report
 
 # The files of this commit are not checked.

@@ -19,6 +19,16 @@ def take_compilations(build_name, path):
         path.unlink()
 
 
+def cpu_minutes():
+    """Returns the CPU minutes of each build. A compilation counts as a part of its ninja."""
+    minutes = {}
+    for cpu_seconds, _, name in rows:
+        build, _, work = name.partition(": ")
+        if not work.startswith("compile "):
+            minutes[build] = minutes.get(build, 0) + cpu_seconds / 60
+    return minutes
+
+
 def save():
     """Writes the file, the most costly work first."""
     with open(FILE, "w", encoding="utf-8") as file:

@@ -6,18 +6,21 @@ import contextlib
 import io
 import os
 import pathlib
+import shutil
 import sys
 import tempfile
 import types
 import unittest
+from unittest import mock
 
-from . import clang_tidy, demo_build, fuzzing, lint_mark, occasional, script_lint, seconds, stages
+from . import (clang_tidy, demo_build, fuzzing, includes, lint, lint_mark, marks, occasional,
+               script_lint, seconds, stages)
 from .build import Build, Test, make_units_relative
 from .counting import count, count_planted
 from .execute import Lanes, command_of
 from .passed import Passed
 from .programs import Interrupted, Programs, run_limited
-from .tally import Tally
+from .tally import Counts, Tally
 
 
 class Counting(unittest.TestCase):
@@ -90,6 +93,20 @@ class Counting(unittest.TestCase):
             tally.print_failures()
         self.assertIn("| FAIL: test_x\n        | AssertionError: 1 != 2\n", printed.getvalue())
 
+    def test_only_ci_fails_on_a_skip_that_is_not_listed(self):
+        spark = "pyspark is not installed; conda-forge has it"
+        for is_strict, name, reason, line in (
+                (False, "release: process disk", "no namespaces", "2 passed, 0 failed, 1 skipped"),
+                (True, "release: process disk", "no namespaces", "2 passed, 1 failed"),
+                (True, "release: process disk", spark, "2 passed, 1 failed"),
+                (True, "release: process live_analysis", "no namespaces", "2 passed, 1 failed"),
+                (True, "release: process live_analysis", spark, "2 passed, 0 failed, 1 skipped")):
+            tally = Tally(is_strict)
+            with contextlib.redirect_stdout(io.StringIO()) as printed:
+                tally.add(name, Counts(passed=2, skips=[reason]))
+            self.assertEqual(tally.line(), line)
+            self.assertIn(reason, printed.getvalue())
+
     def test_the_last_line(self):
         tally = Tally()
         tally.passed = 5
@@ -143,6 +160,22 @@ class Running(unittest.TestCase):
         cpu_seconds, _, name = seconds.rows[-1]
         self.assertEqual(name, "b: process x")
         self.assertGreater(cpu_seconds, 0.15)
+
+    def test_a_compilation_counts_once_in_the_minutes_of_its_build(self):
+        rows = [(60, 1, "b: compile x.o"), (90, 1, "b: ninja in all"), (30, 1, "b: unit x")]
+        with mock.patch.object(seconds, "rows", rows):
+            self.assertEqual(seconds.cpu_minutes(), {"b": 2})
+
+    def test_the_next_stage_begins_beside_the_last_test_which_still_counts(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        scripts = ("timeout 300 sh -c 'until [ -e next ]; do sleep 0.01; done'", "true")
+        lanes = Lanes(2, Tally(), None)
+        with contextlib.redirect_stdout(io.StringIO()):
+            lanes.compute([Test("unit x", ["sh", "-c", script], {}, folder, 1, 0, [], [],
+                                Build("b", "g++", [])) for script in scripts], "small")
+            pathlib.Path(folder, "next").touch()
+            lanes.wait()
+        self.assertEqual(lanes.tally.line(), "2 passed, 0 failed")
 
     def test_a_run_names_what_it_left_out(self):
         said = stages.left_out({"unit s3", "unit gossip", "sim x sees y"}, ["first", "style"])
@@ -241,90 +274,90 @@ class Forecast(unittest.TestCase):
         self.assertIn("about a minute is left", forecast.text(900))
 
 
-class LintMark(unittest.TestCase):
+class InRepository(unittest.TestCase):
     def setUp(self):
         self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
-        lint_mark.git("init")
+        marks.git("init")
         self.commit({"a.h": "int a;\n", "b.h": '#include "a.h"\n', "c.cc": "int c;\n",
-                     "b.cc": '#include "b.h"\nint f(int x);\n', lint_mark.MARK: ""})
-        self.assertTrue(lint_mark.advance())
+                     "b.cc": '#include "b.h"\nint f(int x);\n', lint_mark.MARK.path: "",
+                     lint_mark.CONFIG: "Checks: bugprone-*\n"})
+        self.first = lint_mark.MARK.clean_head()
+        self.assertTrue(self.advance())
+
+    def advance(self):
+        return lint_mark.MARK.record(lint_mark.MARK.clean_head(), "all")
+
+    def changed(self):
+        return lint_mark.changed_files(lint_mark.MARK.commit(), self.first)
 
     def write(self, texts):
         for name, text in texts.items():
             pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
             pathlib.Path(name).write_text(text)
 
-    def commit(self, texts):
+    def commit(self, texts, *options):
         self.write(texts)
-        lint_mark.git("add", "--all")
-        self.assertIsNotNone(lint_mark.git(
+        marks.git("add", "--all")
+        self.assertIsNotNone(marks.git(
             "-c", "user.name=test", "-c", "user.email=test@example.org",
-            "-c", "commit.gpgsign=false", "commit", "--no-verify", "--message=test"))
+            "-c", "commit.gpgsign=false", "commit", "--no-verify", "--message=test", *options))
 
+
+class Marks(InRepository):
     def test_changes_of_all_commits_count_until_the_mark_advances(self):
         self.commit({"c.cc": "long c;\n"})
         self.commit({"tests/d_test.cc": "int d;\n"})
         self.commit({"README.md": "text\n"})
-        self.assertEqual(lint_mark.changed_files(), {"c.cc", "tests/d_test.cc"})
-        self.assertTrue(lint_mark.advance())
-        self.assertEqual(lint_mark.changed_files(), set())
+        self.assertEqual(self.changed(), {"c.cc", "tests/d_test.cc"})
+        self.assertTrue(self.advance())
+        self.assertEqual(self.changed(), set())
 
     def test_a_move_is_no_change(self):
         os.remove("b.cc")
         os.remove("c.cc")
         self.commit({"new/e.cc": '#include "new/b.h"\n// A comment.\nint f(\n    int x);\n',
                      "new/c.cc": "int c = 1;\n"})
-        self.assertEqual(lint_mark.changed_files(), {"new/c.cc"})
+        self.assertEqual(self.changed(), {"new/c.cc"})
 
     def test_uncommitted_code_counts_and_holds_the_mark_back(self):
         self.write({"new.cc": "int n;\n"})
-        self.assertEqual(lint_mark.changed_files(), {"new.cc"})
-        self.assertFalse(lint_mark.advance())
+        self.assertEqual(self.changed(), {"new.cc"})
+        self.assertFalse(self.advance())
 
     def test_a_header_is_checked_through_a_source_that_reaches_it(self):
         self.assertEqual(lint_mark.sources_for({"a.h"}, ["c.cc", "b.cc"]), ["b.cc"])
 
-    def test_a_header_is_compiled_again_if_one_of_its_includes_changes(self):
-        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), [])
-        self.write({"b.h": "\n"})
-        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), ["b.h"])
-        self.write({"a.h": "#include <map>\nint a;\n", "b.h": '#include "a.h"\n'})
-        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), ["a.h", "b.h"])
-
     def test_files_that_no_source_reaches_are_checked_too(self):
         self.assertEqual(lint_mark.sources_for({"a.h", "new.cc"}, []), ["a.h", "new.cc"])
 
-    def test_the_samples_go_round_all_files_that_the_mark_calls_clean(self):
-        first = lint_mark.read(lint_mark.MARK).strip()
-        texts = {f"n{at}.cc": f"int n{at};\n" for at in range(2 * lint_mark.SAMPLE_FILES)}
-        self.commit(texts)
-        lint_mark.advance()
-        one = lint_mark.sample(first)
-        self.commit({})
-        self.assertEqual(lint_mark.sample(first), one)
-        self.commit({"README.md": "text\n"})
-        self.assertEqual(sorted(one + lint_mark.sample(first)), sorted(texts))
+    def test_the_analyzer_draws_a_few_changed_files_and_other_ones_after_each_mark(self):
+        changed = {f"{top}{at}/n.cc" for at in range(40) for top in ("node/", "tests/")}
+        one, other = (lint_mark.sample([*changed, "old.cc"], changed, commit) for commit in "ab")
+        self.assertEqual([name[:5] for name in one], ["node/"] * lint_mark.SAMPLE_FILES)
+        self.assertNotEqual(one, other)
+        self.assertEqual(lint_mark.sample(["b.cc", "old.cc"], {"b.cc", "a.h"}, "a"), {"b.cc"})
 
     def test_an_occasional_test_is_due_from_a_change_until_it_has_passed(self):
         def due():
             changes = occasional.Changes(is_long=False)
             return changes.is_due("process bench"), changes.reach("micro")
 
-        self.commit({occasional.MARK: "1" * 40, "micro/m.cc": '#include "b.h"\n'})
+        self.commit({occasional.MARK.path: self.first, "micro/m.cc": '#include "b.h"\n'})
+        self.assertIn("no hash that fits", occasional.Changes(is_long=False).refusal)
         self.assertEqual(due(), (True, True))
         for is_long in (False, True):
             self.assertEqual(occasional.Changes(is_long).is_due("process chart"), is_long)
-        tested = occasional.clean_head()
-        self.assertTrue(occasional.advance(tested))
+        tested = occasional.MARK.clean_head()
+        self.assertTrue(occasional.advance(tested, ()))
         self.assertEqual(due(), (False, False))
-        self.assertFalse(occasional.advance(tested))
+        self.assertFalse(occasional.advance(tested, ()))
         self.assertTrue(occasional.Changes(is_long=True).is_due("process bench"))
         self.write({"bench/new": "\n"})
         self.assertEqual(due(), (True, False))
-        self.assertFalse(occasional.advance(tested))
+        self.assertFalse(occasional.advance(tested, ()))
         self.commit({"a.h": "long a;\n"})
         self.assertEqual(due(), (True, True))
-        self.assertFalse(occasional.advance(tested))
+        self.assertFalse(occasional.advance(tested, ()))
 
     def test_only_new_scripts_are_linted(self):
         old = {"old": "#!/bin/sh\n", "old.js": "\n"}
@@ -333,9 +366,111 @@ class LintMark(unittest.TestCase):
         self.write(new)
         self.assertEqual(script_lint.new_scripts([*old, *new], "HEAD"), (["new"], ["new.js"]))
 
-    def test_a_mark_outside_the_history_is_refused(self):
-        self.write({lint_mark.MARK: "1" * 40})
-        self.assertRaises(lint_mark.UnknownMark, lint_mark.changed_files)
+    def test_a_mark_that_a_hand_has_changed_is_refused(self):
+        good = marks.read(lint_mark.MARK.path)
+        for change in ({"c.cc": "long c;\n"}, {"c.cc": "int c;\n", lint_mark.CONFIG: "\n"}):
+            self.commit(change)
+            head = lint_mark.MARK.clean_head()
+            for text in (head, good.replace(self.first, head), good.replace("all", "more")):
+                self.write({lint_mark.MARK.path: text})
+                self.assertRaisesRegex(marks.ForgedMark, "Only ./check", self.changed)
+
+    def test_a_commit_during_the_run_holds_the_mark_back(self):
+        self.commit({"c.cc": "long c;\n"})
+        self.assertFalse(lint_mark.MARK.record(self.first, "all"))
+
+    def test_after_a_rebase_the_same_files_or_an_earlier_mark_count(self):
+        self.commit({"README.md": "text\n"})
+        self.commit({"c.cc": "long c;\n"})
+        self.advance()
+        self.commit({"README.md": "other\n"}, "--amend")
+        self.assertEqual(self.changed(), set())
+        self.commit({"d.cc": "int d;\n"}, "--amend")
+        self.assertEqual(self.changed(), {"c.cc", "d.cc"})
+
+    def test_a_shallow_clone_has_to_have_the_checked_files(self):
+        def changed_in_clone():
+            with tempfile.TemporaryDirectory() as clone:
+                marks.git("clone", "--depth=1", "file://" + os.getcwd(), clone)
+                with contextlib.chdir(clone):
+                    return self.changed()
+
+        self.commit({})
+        self.assertEqual(changed_in_clone(), set())
+        self.commit({"c.cc": "long c;\n"})
+        self.assertRaisesRegex(marks.UnusableMark, "--unshallow", changed_in_clone)
+
+    def test_a_tree_without_history_has_files_but_no_mark(self):
+        os.rename(".git", "old")
+        self.assertEqual(lint.files(".cc"), ["b.cc", "c.cc"])
+        self.assertRaisesRegex(marks.UnusableMark, "in a clone", self.changed)
+        self.assertTrue(occasional.Changes(is_long=False).is_due("process bench"))
+        self.assertFalse(self.advance())
+
+    def test_other_settings_of_clang_tidy_make_the_clean_files_due(self):
+        self.commit({"d.cc": "int d;\n"})
+        self.advance()
+        self.write({lint_mark.CONFIG: "# A comment.\nChecks: bugprone-*\n"})
+        self.assertEqual(self.changed(), set())
+        self.write({lint_mark.CONFIG: "Checks: misc-*\n"})
+        self.assertEqual(self.changed(), {"d.cc"})
+        self.assertFalse(self.advance())
+
+    def test_the_mark_moves_only_if_both_checks_pass(self):
+        self.commit({"c.cc": "long c;\n"})
+        for alone, tidy, left in ((None, "y", {"c.cc"}), ("x", None, {"c.cc"}), ("x", "y", set())):
+            with mock.patch.object(lint, "files_alone", return_value=alone), \
+                    mock.patch.object(clang_tidy, "check", return_value=tidy), \
+                    contextlib.redirect_stdout(io.StringIO()):
+                stages.check_cpp(None, types.SimpleNamespace(long=False), Tally())
+            self.assertEqual(self.changed(), left)
+        self.assertIn("ran: x; y\n", marks.read(lint_mark.MARK.path))
+
+
+class Includes(InRepository):
+    def at_risk(self, before, after):
+        """Returns the unchanged files that are compiled alone after this change of b.h and a.h."""
+        users = {"type.cc": "Item item;", "call.cc": "int x = weigh(1);", "none.cc": "// Item",
+                 "list.cc": "std::list<int> l;"}
+        self.commit({name: f'#include "b.h"\n{code}\n' for name, code in users.items()} | before,
+                    "--allow-empty")
+        self.write(after)
+        names = includes.at_risk(lint.files(".cc", ".h"), lint_mark.MARK.differing("HEAD"), "HEAD")
+        self.assertLessEqual(set(after), set(names))
+        return {name.removesuffix(".cc") for name in names if name in users}
+
+    def test_an_unchanged_file_is_compiled_if_it_loses_what_it_may_use(self):
+        item, weigh = "struct Item {\n};\n", "[[nodiscard]] std::size_t weigh(int a);\n"
+        before = {"a.h": "#include <list>\n" + item + weigh * 2, "b.h": '#include "a.h"\n'}
+        for after, expected in (
+                ({"a.h": before["a.h"] + "int more();\n"}, set()),
+                ({"b.h": "\n"}, {"type", "call", "list"}),
+                ({"a.h": "#include <list>\n" + weigh * 2, "far.h": item}, {"type"}),
+                ({"a.h": "#include <list>\n" + weigh * 2, "b.h": before["b.h"] + item}, set()),
+                ({"a.h": "#include <list>\n" + item + weigh}, {"call"}),
+                ({"a.h": before["a.h"].replace(item, "struct Item;\n")},
+                 {"type", "call", "list", "none"})):
+            self.assertEqual(self.at_risk(before, after), expected, after)
+
+    def test_a_file_is_compiled_if_its_header_is_gone(self):
+        os.remove("a.h")
+        self.assertEqual(includes.at_risk(["b.cc", "c.cc"], {"a.h"}, "HEAD"), ["b.cc"])
+
+    def test_a_header_with_its_own_source_and_a_source_have_to_compile_alone(self):
+        build = Build("b", "clang++-19", [])
+        self.write({build.directory + "/compile_commands.json":
+                    f'[{{"directory": "{os.getcwd()}", "file": "b.cc", '
+                    f'"command": "c++ -I{os.getcwd()} -c b.cc"}}]'})
+        self.enterContext(mock.patch.object(build, "compile", return_value=None))
+        self.enterContext(mock.patch.object(build, "introspect", return_value=[]))
+        for header, source, passes in (('#include "a.h"\nint b = a;\n', '#include "b.h"\n', True),
+                                       ("int b = a;\n", '#include "a.h"\n#include "b.h"\n', False),
+                                       ("int b;\n", '#include "b.h"\nint e = a;\n', False)):
+            self.write({"b.h": header, "b.cc": source})
+            shutil.rmtree(build.directory + "/alone", ignore_errors=True)
+            with contextlib.redirect_stdout(io.StringIO()):
+                ran = lint.files_alone(build, types.SimpleNamespace(jobs=1), Tally(), "HEAD")
+            self.assertEqual(ran is not None, passes, (header, source))
 
 
 class Bundles(unittest.TestCase):

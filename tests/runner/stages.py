@@ -4,7 +4,8 @@ import os
 import textwrap
 import time
 
-from . import clang_tidy, fuzzing, lint, occasional, passed, python_lint, script_lint, seconds
+from . import (clang_tidy, fuzzing, lint, lint_mark, marks, occasional, passed, python_lint,
+               script_lint, seconds)
 from .build import Build, DemoBuild
 from .counting import count, describe
 from .execute import Lanes
@@ -58,13 +59,19 @@ class Run:
         self.chosen = set()
 
     def all_stages(self):
-        began, head = time.monotonic(), occasional.clean_head()
+        began, head = time.monotonic(), occasional.MARK.clean_head()
+        minutes = {}
         stages = chosen_stages(self.options)
         for name in stages:
             say(f"stage {name}, after {time.monotonic() - began:.0f} s: {STAGES[name].__doc__}")
+            stage_began = time.monotonic()
             STAGES[name](self)
-        self.lanes.wait()
+            if name == stages[-1]:
+                self.lanes.wait()
+            minutes[name] = (time.monotonic() - stage_began) / 60
         say(f"\nThe check took {time.monotonic() - began:.0f} s; {seconds.FILE} has the details.")
+        say(in_minutes("Minutes of the stages", minutes))
+        say(in_minutes("CPU minutes of the builds and their tests", seconds.cpu_minutes()))
         if self.records.found:
             say(f"{len(self.records.found)} deterministic tests did not run again, because the "
                 "same programs have passed them on this machine. --again runs them.")
@@ -74,9 +81,10 @@ class Run:
             return
         skipped = [name for name in occasional.TESTS if f"release: {name}" in self.tally.unproven]
         if skipped:
-            say(f"{occasional.MARK} stays, because of skips in: {', '.join(skipped)}.")
-        elif occasional.advance(head):
-            say(f"{occasional.MARK} now names this commit. Commit it, to spare the next run work.")
+            say(f"{occasional.MARK.path} stays, because of skips in: {', '.join(skipped)}.")
+        elif occasional.advance(head, self.chosen):
+            say(f"{occasional.MARK.path} now names this commit. Commit it, to spare the next run "
+                "work.")
 
     def choose(self, build, is_chosen, required):
         """Configures the build, and returns its chosen tests. There has to be a test for each name
@@ -109,6 +117,10 @@ class Run:
             self.tally.fail(f"{build.name}: build", "it failed", problem,
                             f"ninja -C {build.directory}")
         return problem is None
+
+
+def in_minutes(title, minutes):
+    return f"{title}: " + ", ".join(f"{name} {taken:.1f}" for name, taken in minutes.items())
 
 
 def left_out(names, stages):
@@ -154,6 +166,8 @@ def release(run):
     """g++, optimized: process tests, simulations, explorers, planted bugs, the main unit tests"""
     build = release_build(run.options)
     changes = occasional.Changes(run.options.long)
+    if changes.refusal:
+        run.tally.fail("release: mark", "it is refused", changes.refusal)
 
     def is_chosen(test):
         if test.kind == "process":
@@ -231,16 +245,30 @@ def check_style(tally):
 
 
 def house(run):
-    """style, shellcheck, eslint, headers alone, clang-tidy"""
-    check_style(run.tally)
-    script_lint.check(lint.files(""), run.tally)
+    """style, shellcheck, eslint, files alone, clang-tidy"""
+    style(run)
+    run.lanes.beside(lambda: script_lint.check(lint.files(""), run.tally))
     # Only the compile commands of this build are used. Nothing is built with them.
     build = Build("house", "clang++-19", ["-Dbuildtype=debugoptimized", "-Dfuzz=true"],
                   together=False)
     if run.has_built(build, build.configure(run.options.jobs)):
         lint.everything_is_compiled(build, run.tally)
-        clang_tidy.check(build, run.options, run.tally,
-                         may_advance=lint.headers(build, run.options, run.tally))
+        check_cpp(build, run.options, run.tally)
+
+
+def check_cpp(build, options, tally):
+    """Checks the C++ files that have changed since the mark, and moves the mark if all is well."""
+    mark, head = lint_mark.MARK, lint_mark.MARK.clean_head()
+    try:
+        commit = None if options.long else mark.commit()
+        changed = lint_mark.changed_files(commit) if commit else set(lint.files(".cc", ".h"))
+    except marks.UnusableMark as error:
+        tally.fail("house: mark", "it cannot tell what changed", str(error))
+        return
+    ran = [lint.files_alone(build, options, tally, commit),
+           clang_tidy.check(build, options, tally, changed, commit)]
+    if all(ran) and (options.long or mark.differing(commit)) and mark.record(head, "; ".join(ran)):
+        say(f"  {mark.path} now names this commit. Commit it, to spare the next run the work.")
 
 
 def arm64(run):

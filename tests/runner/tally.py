@@ -4,6 +4,8 @@ import dataclasses
 import re
 import threading
 
+from . import skips
+
 # The lines in which unittest names a failed case and its exception.
 CAUSE = re.compile(r"^(?:FAIL: |ERROR: |[\w.]*Error: ).{,200}", re.M)
 
@@ -16,7 +18,8 @@ class Counts:
 
 
 class Tally:
-    def __init__(self):
+    def __init__(self, strict_skips=False):
+        self.strict_skips = strict_skips
         self.lock = threading.Lock()
         self.passed = 0
         self.failed = 0
@@ -36,6 +39,13 @@ class Tally:
             self.add_locked(name, counts, note, output, again)
 
     def add_locked(self, name, counts, note, output, again):
+        refused = [reason for reason in counts.skips
+                   if self.strict_skips and not skips.is_allowed(name, reason)]
+        if refused:
+            counts = Counts(counts.passed, counts.failed + len(refused),
+                            [reason for reason in counts.skips if reason not in refused])
+            note += f"; {len(refused)} skipped without a row in tests/runner/skips.py"
+            output += "".join(f"\nFAIL: skipped: {reason}" for reason in sorted(set(refused)))
         self.passed += counts.passed
         self.failed += counts.failed
         self.skipped += len(counts.skips)

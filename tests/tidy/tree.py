@@ -4,6 +4,7 @@ import dataclasses
 import functools
 import os
 import subprocess
+import tempfile
 
 from . import cpp
 
@@ -65,14 +66,21 @@ def above(path):
         yield path
 
 
+def paths_of_repository():
+    """Returns the existing files that git tracks or could add, also in a tree without history."""
+    listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    done = subprocess.run(["git", *listing], capture_output=True)
+    if done.returncode != 0:
+        with tempfile.TemporaryDirectory() as empty:
+            subprocess.run(["git", "init", "--bare", empty], check=True, capture_output=True)
+            done = subprocess.run(["git", "--git-dir", empty, "--work-tree", ".", *listing],
+                                  check=True, stdout=subprocess.PIPE)
+    return sorted(filter(os.path.isfile, set(done.stdout.decode().split("\0"))))
+
+
 def of_repository():
-    """Reads the existing files that git tracks or could add."""
-    listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-                            check=True, stdout=subprocess.PIPE).stdout
     files, others = [], []
-    for path in sorted({name for name in listed.decode().split("\0") if name}):
-        if not os.path.isfile(path):
-            continue
+    for path in paths_of_repository():
         size = os.path.getsize(path)
         text = read_text(path)
         if text is None:

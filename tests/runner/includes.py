@@ -1,0 +1,87 @@
+"""Finds the C++ files that a change may have left without an include.
+
+The unity build and clang-tidy's bundles hide a missing include, so these files are compiled alone.
+An unchanged file can only break if its headers stop declaring something that it uses."""
+
+import collections
+import dataclasses
+import functools
+import os
+import pathlib
+import re
+from collections.abc import Callable
+
+from tests.tidy import cpp
+
+from .marks import git, read
+
+PRECOMPILED = {target for _, _, target in
+               cpp.includes(pathlib.Path(__file__).with_name("usual_headers").read_text())}
+# Namespaces are not indented, so their declarations begin in the first column.
+TYPE = re.compile(r"^(?:class|struct|union|enum(?: class)?) (?:\[\[.*?\]\] )?(\w+)(;?)", re.M)
+OTHER = re.compile(r"^(?!class |struct |union |enum )(?:#define (\w+)|"
+                   r"(?:\[\[.*?\]\] )?(?=\w)[^=;\n]*?\b(operator|\w+(?= =|[({;])))", re.M)
+WORD = re.compile(r"\w+")
+# Code uses these without naming them.
+UNNAMED = re.compile(r"operator|formatter|hash|<.*\.h(?:pp)?>")
+
+
+@dataclasses.dataclass(frozen=True)
+class Header:
+    includes: list[str]  # of our headers
+    names: list[str]  # what it declares; `X;` for a declaration of X that is no definition
+
+
+@functools.cache
+def parse(text: str) -> Header:
+    includes, code = cpp.includes(text), cpp.without_comments(text)
+    names = ["".join(groups) for groups in TYPE.findall(code) + OTHER.findall(code)]
+    return Header([target for _, quote, target in includes if quote == '"'],
+                  names + [f"<{target}>" for _, quote, target in includes
+                           if quote == "<" and target not in PRECOMPILED])
+
+
+class Tree:
+    """One version of the sources. `text_of` returns "" for a file that does not exist."""
+
+    def __init__(self, text_of: Callable[[str], str]) -> None:
+        self.file = functools.cache(lambda name: parse(text_of(name)))
+
+    def headers_of(self, name: str) -> set[str]:
+        found, open_names = set(), [name]
+        while open_names:
+            new = set(self.file(open_names.pop()).includes) - found
+            found |= new
+            open_names += new
+        return found
+
+    def declared(self, headers: set[str]) -> collections.Counter[str]:
+        """Counts the declarations of each name, so that a lost overload shows."""
+        return collections.Counter(name for header in headers for name in self.file(header).names)
+
+
+def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
+    """Returns those of the files that differ from the commit, or may use a declaration that their
+    headers had at the commit and have lost."""
+    new = Tree(lambda name: read(name) if os.path.exists(name) else "")
+    old = Tree(lambda name: git("show", f"{commit}:{name}") or "" if name in differing else
+               read(name) if os.path.exists(name) else "")
+
+    def has_lost(name: str) -> bool:
+        before = old.headers_of(name)
+        if not before & differing:
+            return False
+        now = new.headers_of(name)
+        if any(not os.path.exists(header) for header in now & differing):
+            return True
+        kept = new.declared(now)
+        words = set(WORD.findall(cpp.without_comments(read(name))))
+        for lost in old.declared(before) - kept:
+            if lost[-1] in ";>" and (kept[lost] or kept[lost[:-1]]):
+                continue  # one declaration or include is enough
+            # The members of a type that is now only declared can be used without its name.
+            if lost.strip("<>;") in words or UNNAMED.fullmatch(lost) or kept[lost + ";"]:
+                return True
+        return False
+
+    return [name for name in names if name in differing or has_lost(name)]
