@@ -34,9 +34,9 @@ shared_library('slow_disk', 'micro/slow_disk.cc', dependencies: dependency('dl')
 # Each of these programs measures one part alone. None of them is a test.
 executable('coordinator_bench', 'micro/coordinator_bench.cc',
   implicit_include_directories: false,
-  dependencies: [base, ring, storage, coordinator, replica])
+  dependencies: [base, ring, redis_formats, storage, coordinator, replica])
 executable('store_bench', 'micro/store_bench.cc',
-  implicit_include_directories: false, dependencies: [bench, storage, env])
+  implicit_include_directories: false, dependencies: [bench, redis_formats, storage, env])
 executable('repair_bench', 'micro/repair_bench.cc',
   implicit_include_directories: false,
   dependencies: [base, wire, ring, storage_fakes, replica, transfer])

@@ -41,10 +41,12 @@
 #include "node/rest/rest_port.h"
 #include "node/s3/native_writes.h"
 #include "node/s3/s3_port.h"
+#include "redis_formats/record_roles.h"
 
 namespace {
 
 using coterie::Config;
+using coterie::redis::record_roles;
 
 /// The SIGBUS handler, which prints an explanation before the process dies. A failed read of a
 /// mapped file raises SIGBUS. The table catches nearly all of them (storage/lmdb/guard.h).
@@ -263,7 +265,7 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   const auto first =
       coterie::first_start::make_service(config, users, file_store_order_for(node), **log);
   ports.push_back(first.port);
-  auto opened_node = coterie::Node::open(std::move(config), std::move(ports), **log);
+  auto opened_node = coterie::Node::open(std::move(config), record_roles, std::move(ports), **log);
   if (!opened_node) {
     (*log)->error("node", opened_node.error().message);
     return 1;

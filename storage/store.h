@@ -303,6 +303,12 @@ class Store {
   /// Returns the keys and bytes of each bucket (storage/counts/shard_counts.h). Each append updates
   /// them. Returns null if this store does not count.
   [[nodiscard]] virtual ShardCounts* counts() { return nullptr; }
+  /// Returns the Write::old_weight for a record whose checksum was verified. Call this before the
+  /// store is used again.
+  [[nodiscard]] virtual std::optional<Weight> weight_of(BytesView /*key*/,
+                                                        const Stored& /*stored*/) const {
+    return std::nullopt;
+  }
   /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
   /// called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;

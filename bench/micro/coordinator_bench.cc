@@ -15,6 +15,7 @@
 #include "node/replica/mint.h"
 #include "node/replica/minted_keys.h"
 #include "node/replica/read.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 
 namespace {
@@ -123,7 +124,7 @@ int main() {
   const Placement placement{
       .partition = partition, .configuration = ConfigurationNumber{1}, .owners = owners};
   const Bucket bucket{.id = BucketId{1}, .name = "bench"};
-  Coordinator coordinator(owners[0].node, local, outbox);
+  Coordinator coordinator(owners[0].node, redis::record_roles, local, outbox);
   std::vector<Bytes> keys;
   for (std::size_t i = 0; i < 100'000; ++i) {
     keys.push_back(

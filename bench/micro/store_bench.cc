@@ -18,6 +18,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "bench/machine/machine_load.h"
+#include "redis_formats/record_roles.h"
 #include "storage/engine/log_store.h"
 #include "storage/lmdb/lmdb_files.h"
 #include "storage/records/key.h"
@@ -151,7 +152,8 @@ class Bench {
  private:
   Result<void> open() {
     const auto begin = loop_.clock().now();
-    auto opened = LogStore::open({.files = files_,
+    auto opened = LogStore::open({.roles = redis::record_roles,
+                                  .files = files_,
                                   .table = table_,
                                   .commit = commit_,
                                   .checkpoint = checkpoint_,

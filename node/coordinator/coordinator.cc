@@ -24,8 +24,9 @@ Applies::Start start_of(const Coordinator::Request& request, BytesView key,
 
 }  // namespace
 
-Coordinator::Coordinator(NodeId self, LocalReplica& local, Outbox& outbox, const Options& options)
-    : parts_{.self = self, .local = local, .outbox = outbox, .options = options},
+Coordinator::Coordinator(NodeId self, const RecordRoles& roles, LocalReplica& local, Outbox& outbox,
+                         const Options& options)
+    : parts_{.self = self, .roles = roles, .local = local, .outbox = outbox, .options = options},
       puts_(parts_),
       gets_(parts_),
       merging_puts_(parts_, puts_, gets_),

@@ -38,7 +38,8 @@ namespace coterie::coordinator {
 class Coordinator {
  public:
   /// All arguments that are passed by reference must outlive the coordinator.
-  Coordinator(NodeId self, LocalReplica& local, Outbox& outbox, const Options& options = {});
+  Coordinator(NodeId self, const RecordRoles& roles, LocalReplica& local, Outbox& outbox,
+              const Options& options = {});
 
   /// A validated client request: its key is well formed and belongs to the partition.
   struct Request {

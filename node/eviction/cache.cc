@@ -9,6 +9,7 @@
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
 
@@ -142,7 +143,7 @@ std::optional<std::uint64_t> Cache::key_bytes_in(BytesView stored_key) const {
   if (!store.is_at_hand(Space::records, stored_key)) return usual;
   const auto stored = store.read(Space::records, stored_key);
   if (!stored || !stored->value) return std::nullopt;
-  const Weight weight = weigh(stored_key, *stored->value);
+  const Weight weight = weigh(redis::record_roles, stored_key, *stored->value);
   if (weight.flushes < bucket_.flushes) return std::nullopt;
   if (candidates_in(weight.counts, bucket_) > 0) {
     return weight.counts.bytes / std::max<std::uint64_t>(keys_in(weight.counts, bucket_), 1);

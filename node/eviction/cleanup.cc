@@ -8,6 +8,7 @@
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "ring/sites.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
@@ -140,7 +141,7 @@ bool Cleanup::enter(PartitionId partition) {
     const Instant calm = std::min<Instant>(watched.last_flush + limits::cleanup_after_flush,
                                            watched.first_flush + limits::cleanup_after_flush_most);
     const bool has_leftovers =
-        remover_ != nullptr && sum.leftovers.records + sum.leftovers.redis_keys != 0;
+        remover_ != nullptr && sum.leftovers.records + sum.leftovers.heads != 0;
     const bool is_due = has_expired(sum.living) || (has_leftovers && calm <= shard_.clock().now());
     watched.is_visited = watched.is_cache ? is_due : awaits_purge(sum.living);
     if (watched.is_visited && !watched.is_cache) {
@@ -163,7 +164,7 @@ bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) 
   // The root of a register knows the first expiry in its pages.
   if (is_register(record) && !name.sort_key.empty()) return true;
   Watched& watched = found->second;
-  const Weight weight = weigh(key, record);
+  const Weight weight = weigh(redis::record_roles, key, record);
   watched.first_expiry_ms = earlier_expiry(watched.first_expiry_ms, weight.first_expiry_ms);
   const bool is_flushed = watched.is_cache && weight.flushes < watched.flushes;
   if (!is_flushed && !has_expired(weight)) return true;
@@ -178,7 +179,7 @@ bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) 
     if (shrinks) to_shrink_.emplace_back(key);
     return pending() < due_most_;
   }
-  const bool frees_all = !is_flushed && weight.counts.redis_keys <= 1;
+  const bool frees_all = !is_flushed && weight.counts.heads <= 1;
   due_.push_back({.bucket = name.bucket,
                   .stored_key = Bytes(key),
                   .bytes = frees_all ? weight.counts.bytes : 0,

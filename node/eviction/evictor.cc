@@ -9,6 +9,7 @@
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
 
@@ -102,7 +103,8 @@ void Evictor::note_get(const Bucket& bucket, BytesView stored_key) {
   if (found == caches_.end() || !found->second->knows(stored_key)) {
     const auto stored = shard_.store().read_outline(stored_key);
     if (!stored || !stored->value) return;
-    if (candidates_in(weigh(stored_key, *stored->value).counts, bucket) == 0) return;
+    if (candidates_in(weigh(redis::record_roles, stored_key, *stored->value).counts, bucket) == 0)
+      return;
   }
   note({.stored_key = stored_key, .expires = true});
 }

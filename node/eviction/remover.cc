@@ -10,6 +10,7 @@
 #include "node/eviction/function.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "storage/counts/weight.h"
 #include "storage/records/versions.h"
 
@@ -107,7 +108,7 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
   if (!has_expired && removal->sort_keys.empty() && bucket.resolver == Resolver::siblings) {
     return delete_siblings(removal, expired_siblings(*versions, shard_.clock().passed()));
   }
-  if (weigh(key, record).is_empty() || !(has_expired || is_victim)) {
+  if (weigh(redis::record_roles, key, record).is_empty() || !(has_expired || is_victim)) {
     return finish(*removal, all_with(Fate::absent, *removal));
   }
   if (bucket.is_merging() && removal->sort_keys.empty()) return read_and_delete(removal, bucket);

@@ -7,6 +7,7 @@
 #include "node/eviction/stored_keys.h"
 #include "node/registers/draft.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
 
@@ -56,7 +57,7 @@ bool Search::visit(PartitionId /*partition*/, BytesView key, BytesView record) {
   if (name.bucket != bucket_.id || (bucket_.is_linearizable() && !name.sort_key.empty())) {
     return true;
   }
-  const Weight weight = weigh(key, record);
+  const Weight weight = weigh(redis::record_roles, key, record);
   if (weight.flushes < bucket_.flushes) return true;
   if (candidates_in(weight.counts, bucket_) == 0 && weight.estimates == 0) return true;
   if (!bucket_.is_linearizable()) {
@@ -92,7 +93,9 @@ std::size_t Search::read_large_register(std::size_t records) {
     return stored(page_key(key, page.number));
   };
   // At the time 0 nothing has expired, so the draft changes nothing.
-  registers::Draft draft(*std::move(root), {.now = WallTime(), .key = key, .source = source});
+  registers::Draft draft(
+      *std::move(root),
+      {.roles = redis::record_roles, .now = WallTime(), .key = key, .source = source});
   for (std::size_t at = draft.position(large_from_); at < draft.size(); ++at) {
     const RegisterEntry entry = draft.at(at);
     if (draft.is_stuck() || !may_be_key(bucket_, name_in(key).partition_key, entry.sort_key)) break;
@@ -107,7 +110,7 @@ std::size_t Search::read_large_register(std::size_t records) {
 }
 
 void Search::meet(BytesView stored_key, const RegisterEntry& entry) {
-  if (candidates_in(counts_of(entry, stored_key), bucket_) != 0 &&
+  if (candidates_in(counts_of(redis::record_roles, entry, stored_key), bucket_) != 0 &&
       may_be_key(bucket_, name_in(stored_key).partition_key, entry.sort_key)) {
     meet(Bytes(stored_key).append(entry.sort_key));
   }

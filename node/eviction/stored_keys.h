@@ -47,13 +47,13 @@ struct KeyName {
 }
 
 [[nodiscard]] inline std::uint64_t keys_in(const RecordCounts& counts, const Bucket& bucket) {
-  return has_redis_heads(bucket) ? counts.redis_keys : counts.records;
+  return has_redis_heads(bucket) ? counts.heads : counts.records;
 }
 
 /// Returns the number of keys that the bucket's policy may evict.
 [[nodiscard]] inline std::uint64_t candidates_in(const RecordCounts& counts, const Bucket& bucket) {
   if (bucket.eviction != Eviction::expiring) return keys_in(counts, bucket);
-  return has_redis_heads(bucket) ? counts.expiring_redis_keys : counts.expiring_records;
+  return has_redis_heads(bucket) ? counts.expiring_heads : counts.expiring_records;
 }
 
 }  // namespace coterie::eviction

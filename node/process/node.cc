@@ -52,7 +52,8 @@ Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& confi
   return files;
 }
 
-Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, Purpose purpose) {
+Result<std::unique_ptr<Node>> Node::open(Config config, const RecordRoles& roles, Ports ports,
+                                         Log& log, Purpose purpose) {
   std::error_code unknown;
   const auto where = std::filesystem::absolute(config.node.data_directory, unknown);
   log.info("node", "the data directory is " + where.lexically_normal().string());
@@ -102,8 +103,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
                                        .gossip = {},
                                        .has_data = has_data,
                                        .host_name = is_node_name(host) ? host : ""},
-                                      std::move(ports), log, *std::move(files), *std::move(lock),
-                                      *std::move(drives), *std::move(tls), *cut));
+                                      roles, std::move(ports), log, *std::move(files),
+                                      *std::move(lock), *std::move(drives), *std::move(tls), *cut));
   node->shards_.set_memory(memory);
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
@@ -117,9 +118,9 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   return node;
 }
 
-Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-           DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls,
-           const std::shared_ptr<const NetworkCut>& cut)
+Node::Node(Control::Options options, const RecordRoles& roles, Ports ports, Log& log,
+           std::unique_ptr<PosixFileSystem> files, DirectoryLock lock, Drives drives,
+           std::shared_ptr<Tls> tls, const std::shared_ptr<const NetworkCut>& cut)
     : log_(log),
       files_(std::move(files)),
       lock_(std::move(lock)),
@@ -127,7 +128,7 @@ Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<Posi
       tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(drives_, std::move(ports), tls_at("peer", tls_), cut, log),
+      shards_(drives_, roles, std::move(ports), tls_at("peer", tls_), cut, log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       listeners_({.loop = loop_,
                   .worker = worker_,

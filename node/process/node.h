@@ -82,7 +82,8 @@ class Node {
   /// A node that only asks learns who the members are, but never becomes one.
   enum class Purpose : std::uint8_t { serve, ask };
   /// Locks the data directory and opens the doors. An error says what is wrong and what to do.
-  [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, Ports ports, Log& log,
+  [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, const RecordRoles& roles,
+                                                          Ports ports, Log& log,
                                                           Purpose purpose = Purpose::serve);
   ~Node();
   Node(const Node&) = delete;
@@ -166,9 +167,9 @@ class Node {
   [[nodiscard]] const std::shared_ptr<Tls>& tls() const { return tls_; }
 
  private:
-  Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-       DirectoryLock lock, Drives drives, std::shared_ptr<Tls> tls,
-       const std::shared_ptr<const NetworkCut>& cut);
+  Node(Control::Options options, const RecordRoles& roles, Ports ports, Log& log,
+       std::unique_ptr<PosixFileSystem> files, DirectoryLock lock, Drives drives,
+       std::shared_ptr<Tls> tls, const std::shared_ptr<const NetworkCut>& cut);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
   void collect_status(Duration patience, std::function<void(NodeStatus)> done);

@@ -20,6 +20,7 @@
 #include "node/control/recovery/recovery.h"
 #include "node/process/node.h"
 #include "node/process/recover_as.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie {
 namespace recovering {
@@ -89,7 +90,8 @@ std::vector<NamedNode> wait_for_members(Node& node) {
 Result<std::vector<NamedNode>> run_empty_node(Config config) {
   std::signal(SIGPIPE, SIG_IGN);
   NoLog quiet;
-  const auto node = Node::open(std::move(config), {}, quiet, Node::Purpose::ask);
+  const auto node =
+      Node::open(std::move(config), redis::record_roles, {}, quiet, Node::Purpose::ask);
   if (!node) return std::unexpected(node.error());
   std::vector<NamedNode> members;
   std::thread asker([&] {

@@ -100,8 +100,10 @@ struct ShardThread::Running {
   UvLoop::HookId flush;
 };
 
-ShardThread::ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened)
-    : options_(std::move(options)),
+ShardThread::ShardThread(const RecordRoles& roles, Options options, Mesh& mesh, Log& log,
+                         ShardLoops::OnOpened opened)
+    : roles_(roles),
+      options_(std::move(options)),
       mesh_(mesh),
       log_(log),
       thread_([this, opened = std::move(opened)] { run(opened); }) {}
@@ -174,7 +176,8 @@ Result<void> ShardThread::Running::open_store(FileSystem& on_files, Table& on_ta
   options.store.at_rest = give_back_idle_memory;
   add_memory_brake(shard, loop.clock(), thread.log_);
   auto opened = ShardLifecycle::open(
-      {.clock = loop.clock(),
+      {.roles = thread.roles_,
+       .clock = loop.clock(),
        .timers = loop.timers(),
        .turns = loop.turns(),
        .files = on_files,

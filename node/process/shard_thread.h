@@ -34,7 +34,8 @@ class ShardThread {
     std::size_t connections = limits::connections_a_shard;
   };
 
-  ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);
+  ShardThread(const RecordRoles& roles, Options options, Mesh& mesh, Log& log,
+              ShardLoops::OnOpened opened);
   ~ShardThread();
   ShardThread(const ShardThread&) = delete;
   ShardThread& operator=(const ShardThread&) = delete;
@@ -64,6 +65,7 @@ class ShardThread {
   [[nodiscard]] Result<std::unique_ptr<Running>> open();
   [[nodiscard]] Transport& connect(Shard& shard);
 
+  const RecordRoles& roles_;
   Options options_;
   Mesh& mesh_;
   Log& log_;

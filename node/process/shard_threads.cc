@@ -17,6 +17,7 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
   options.store.open_value_files =
       value_files_kept_open(descriptor_use().most, options.shard.shards);
   threads_.push_back(std::make_unique<ShardThread>(
+      roles_,
       ShardThread::Options{
           .shard = std::move(options),
           .place = drives_.place(ShardIndex{static_cast<std::uint16_t>(threads_.size())}),

@@ -15,10 +15,11 @@ namespace coterie {
 /// The threads of a node's shards.
 class ShardThreads final : public ShardLoops {
  public:
-  /// `drives` must outlive this object.
-  ShardThreads(const Drives& drives, Ports ports, std::shared_ptr<Tls> tls,
-               std::shared_ptr<const NetworkCut> cut, Log& log)
+  /// `drives` and `roles` must outlive this object.
+  ShardThreads(const Drives& drives, const RecordRoles& roles, Ports ports,
+               std::shared_ptr<Tls> tls, std::shared_ptr<const NetworkCut> cut, Log& log)
       : drives_(drives),
+        roles_(roles),
         ports_(std::move(ports)),
         tls_(std::move(tls)),
         cut_(std::move(cut)),
@@ -49,6 +50,7 @@ class ShardThreads final : public ShardLoops {
   void join();
 
   const Drives& drives_;
+  const RecordRoles& roles_;
   Ports ports_;
   PrepareShard prepare_;
   std::span<const registers::Function> functions_;

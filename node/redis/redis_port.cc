@@ -13,6 +13,7 @@
 #include "node/redis/server/server.h"
 #include "node/service/large_changes.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::redis {
 namespace {
@@ -54,6 +55,7 @@ std::shared_ptr<service::LargeChanges> make_large_changes(const Port::Parts& par
   static constexpr registers::Function function{
       .name = function_name, .run = run_large, .only_reads = only_reads};
   service::LargeChanges::Parts large{
+      .roles = record_roles,
       .clock = parts.shard.clock(),
       .timers = parts.timers,
       .requests = requests,

@@ -45,7 +45,8 @@ Draft::Draft(Register base, const Options& options)
       is_large_(options.is_large),
       flush_(options.flush),
       register_(std::move(base)),
-      pages_(register_, {.key = options.key,
+      pages_(register_, {.roles = options.roles,
+                         .key = options.key,
                          .floor = options.floor,
                          .stored_through = options.stored_through,
                          .source = options.source,
@@ -258,7 +259,7 @@ bool Draft::is_flushing() const {
 
 void Draft::apply_flush(std::size_t most_bytes) {
   if (!is_flushing() || is_stuck()) return;
-  const Swept swept = remove_redis_keys(tree_, pages_, most_bytes);
+  const Swept swept = remove_keys(tree_, pages_, most_bytes);
   tree_.forget_position();
   if (is_stuck()) return undo();
   swept == Swept::nothing ? undo() : note_write();

@@ -14,6 +14,7 @@
 #include "node/registers/page_tree.h"
 #include "node/registers/record_uses.h"
 #include "ring/flush/state.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 namespace coterie::registers {
@@ -25,6 +26,7 @@ class OtherDrafts;
 class Draft {
  public:
   struct Options {
+    const RecordRoles& roles;
     WallTime now;
     /// Writes to a new register get revisions above this number (replica::register_floor()).
     std::uint64_t floor = 0;
@@ -189,7 +191,7 @@ class Draft {
   /// Returns true if the register has yet to lose flushed keys, so that no function may read it. A
   /// locked register keeps them for now, because the lock's writes come first.
   [[nodiscard]] bool is_flushing() const;
-  /// If is_flushing(), removes Redis keys as one change of about `most_bytes` at most. If that
+  /// If is_flushing(), removes those keys as one change of about `most_bytes` at most. If that
   /// suffices, flush_stamp() rises.
   void apply_flush(std::size_t most_bytes = limits::register_round_bytes);
   [[nodiscard]] std::uint64_t floor() const { return floor_; }
@@ -199,6 +201,7 @@ class Draft {
   /// Erases some unused pages, unless a large change may still link them.
   void erase_dropped();
   [[nodiscard]] Outcomes& outcomes() { return outcomes_; }
+  [[nodiscard]] const RecordRoles& roles() const { return pages_.roles(); }
   [[nodiscard]] Pages& pages() { return pages_; }
   /// Returns the register's new contents, marked as accepted under `ballot`. The draft must not be
   /// used afterwards.

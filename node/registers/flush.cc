@@ -11,8 +11,6 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
-#include "redis_formats/element_keys.h"
-#include "redis_formats/records.h"
 
 namespace coterie::registers {
 namespace {
@@ -28,24 +26,11 @@ constexpr std::uint64_t few_heads = 100;
 /// span_of_collections() skips this many ids one by one at each end, then uses a binary search.
 constexpr std::size_t most_plain_ids = 8;
 
-bool is_redis_head(const RegisterEntry& entry) {
-  return redis::head_in(entry.sort_key, entry.value).has_value();
+using Range = SortKeyRange;
+
+bool is_head(const RecordRoles& roles, const RegisterEntry& entry) {
+  return roles.role_of(entry.sort_key, entry.value) == RecordRole::head;
 }
-
-/// The sort keys from `from` up to but not including `to`. Without `to`, the range has no end.
-struct Range {
-  BytesView from = {};
-  std::optional<BytesView> to = {};
-
-  [[nodiscard]] bool has(BytesView key) const { return key >= from && (!to || key < *to); }
-  [[nodiscard]] bool meets(const Range& other) const { return has(other.from) || other.has(from); }
-  [[nodiscard]] bool covers(const Range& other) const {
-    return other.from >= from && other.to && other.to <= to;
-  }
-};
-
-constexpr Range heads{redis::heads_from, redis::heads_to};
-constexpr Range elements{redis::elements_from, redis::elements_to};
 
 bool is_partly_counted(const PageLink& link) {
   return link.counts.records < link.records;
@@ -66,8 +51,8 @@ bool is_small_register(const Page& root) {
 std::uint64_t head_leaf_bytes(Pages& pages, const Page& page) {
   std::uint64_t bytes = 0;
   for (const PageLink& link : page.links) {
-    if (link.counts.redis_keys == 0) continue;
-    if (page.height == 1 || link.counts.redis_keys == link.records) {
+    if (link.counts.heads == 0) continue;
+    if (page.height == 1 || link.counts.heads == link.records) {
       bytes += link.counts.bytes;
     } else if (const Page* child =
                    pages.read(link.page, static_cast<std::uint8_t>(page.height - 1))) {
@@ -82,7 +67,7 @@ bool can_read_heads(Pages& pages) {
   const Page& root = pages.root();
   if (is_small_register(root)) return true;
   std::uint64_t count = 0;
-  for (const PageLink& link : root.links) count += link.counts.redis_keys;
+  for (const PageLink& link : root.links) count += link.counts.heads;
   if (count > few_heads || std::ranges::any_of(root.links, is_partly_counted)) return false;
   const std::uint64_t bytes = head_leaf_bytes(pages, root);
   return !pages.forgive_lost_page() && bytes <= limits::register_round_bytes;
@@ -97,33 +82,33 @@ struct IdRecords {
 
 /// Finds the records with the same id as record `index`. Finds none if that looks like an element.
 template <class Tree>
-IdRecords id_records_at(Tree& tree, std::size_t index) {
+IdRecords id_records_at(const RecordRoles& roles, Tree& tree, std::size_t index) {
   const BytesView sort_key = tree.at(index).sort_key;
   // The sort key is empty if its page is missing.
-  if (!elements.has(sort_key) || redis::has_element_form(sort_key)) return {};
-  const std::uint64_t id = redis::id_at(sort_key);
-  const std::size_t first = tree.position(redis::element_prefix(id));
-  const std::size_t end = tree.position(redis::element_prefix(id + 1));
+  if (!roles.elements.has(sort_key) || roles.has_element_form(sort_key)) return {};
+  const std::uint64_t id = roles.id_at(sort_key);
+  const std::size_t first = tree.position(roles.element_prefix(id));
+  const std::size_t end = tree.position(roles.element_prefix(id + 1));
   return {.first = first,
           .end = end,
-          .are_plain = first < end && !redis::has_element_form(tree.at(first).sort_key) &&
-                       !redis::has_element_form(tree.at(end - 1).sort_key)};
+          .are_plain = first < end && !roles.has_element_form(tree.at(first).sort_key) &&
+                       !roles.has_element_form(tree.at(end - 1).sort_key)};
 }
 
 /// Returns the range of sort keys from the first collection to the last, or nullopt if it finds
 /// none. Plain records before and after them are left out. `Tree` is PageTree or Draft.
 template <class Tree>
-std::optional<std::pair<Bytes, Bytes>> span_of_collections(Tree& tree) {
-  std::size_t first = tree.position(elements.from);
-  std::size_t end = tree.position(*elements.to);
+std::optional<std::pair<Bytes, Bytes>> span_of_collections(const RecordRoles& roles, Tree& tree) {
+  std::size_t first = tree.position(roles.elements.from);
+  std::size_t end = tree.position(*roles.elements.to);
   for (std::size_t i = 0; i < most_plain_ids && first < end; ++i) {
-    const IdRecords low = id_records_at(tree, first);
-    const IdRecords high = id_records_at(tree, end - 1);
+    const IdRecords low = id_records_at(roles, tree, first);
+    const IdRecords high = id_records_at(roles, tree, end - 1);
     if (!low.are_plain && !high.are_plain) break;
     if (low.are_plain) first = low.end;
     if (high.are_plain) end = high.first;
   }
-  const auto is_plain = [&tree](std::size_t at) { return id_records_at(tree, at).are_plain; };
+  const auto is_plain = [&](std::size_t at) { return id_records_at(roles, tree, at).are_plain; };
   const auto bisect = [&](const auto& is_before) {
     const auto indexes = std::views::iota(first, end);
     return first + static_cast<std::size_t>(std::ranges::partition_point(indexes, is_before) -
@@ -132,9 +117,9 @@ std::optional<std::pair<Bytes, Bytes>> span_of_collections(Tree& tree) {
   if (first < end && is_plain(first)) first = bisect(is_plain);
   if (first < end && is_plain(end - 1)) end = bisect(std::not_fn(is_plain));
   if (first >= end) return std::nullopt;
-  const std::uint64_t lowest = redis::id_at(tree.at(first).sort_key);
-  const std::uint64_t highest = redis::id_at(tree.at(end - 1).sort_key);
-  return std::pair(redis::element_prefix(lowest), redis::element_prefix(highest + 1));
+  const std::uint64_t lowest = roles.id_at(tree.at(first).sort_key);
+  const std::uint64_t highest = roles.id_at(tree.at(end - 1).sort_key);
+  return std::pair(roles.element_prefix(lowest), roles.element_prefix(highest + 1));
 }
 
 /// The ranges of sort keys that a flush removes as elements. They do not overlap.
@@ -143,24 +128,23 @@ class ElementRanges {
   /// Returns a single range from the first collection to the last. Use this if the register has too
   /// many heads to read.
   template <class Tree>
-  static ElementRanges without_heads(Tree& tree) {
+  static ElementRanges without_heads(const RecordRoles& roles, Tree& tree) {
     ElementRanges out;
-    if (auto span = span_of_collections(tree); span && span->first < span->second) {
+    if (auto span = span_of_collections(roles, tree); span && span->first < span->second) {
       out.ends_.insert(*std::move(span));
     }
     return out;
   }
-  static ElementRanges all() {
+  static ElementRanges all(const RecordRoles& roles) {
     ElementRanges out;
-    out.ends_.emplace(elements.from, *elements.to);
+    out.ends_.emplace(roles.elements.from, *roles.elements.to);
     return out;
   }
 
   /// If `entry` is the head of a key with elements, adds the range of these elements.
-  void add_owned(const RegisterEntry& entry) {
-    const auto head = redis::head_in(entry.sort_key, entry.value);
-    if (!head || head->text) return;
-    ends_.emplace(redis::element_prefix(head->object), redis::element_prefix(head->object + 1));
+  void add_owned(const RecordRoles& roles, const RegisterEntry& entry) {
+    const auto id = roles.owned_id(entry.sort_key, entry.value);
+    if (id) ends_.emplace(roles.element_prefix(*id), roles.element_prefix(*id + 1));
   }
   [[nodiscard]] bool has(BytesView key) const { return last_from(key).has(key); }
   [[nodiscard]] bool covers(const Range& other) const {
@@ -205,15 +189,15 @@ class HeadSearch {
 
   FoundKeys run() && {
     visit(pages_.root(), {});
-    note(*heads.to, false);
+    note(*roles_.heads.to, false);
     return std::move(found_);
   }
 
  private:
   void visit(const Page& page, const Range& range) {
     for (const RegisterEntry& entry : page.entries) {
-      note(entry.sort_key, is_redis_head(entry));
-      if (reads_heads_) found_.ranges.add_owned(entry);
+      note(entry.sort_key, is_head(roles_, entry));
+      if (reads_heads_) found_.ranges.add_owned(roles_, entry);
     }
     for (std::size_t i = 0; i < page.links.size() && !pages_.error(); ++i) {
       const PageLink link = page.links[i];
@@ -221,8 +205,8 @@ class HeadSearch {
                         i + 1 == page.links.size() ? range.to : page.links[i + 1].from};
       // Old pages have no counts, and may be too many to read. Judge them by their key range.
       const bool has_only_heads =
-          is_partly_counted(link) ? heads.covers(below) : link.counts.redis_keys == link.records;
-      if (!below.meets(heads) || (!is_partly_counted(link) && link.counts.redis_keys == 0)) {
+          is_partly_counted(link) ? roles_.heads.covers(below) : link.counts.heads == link.records;
+      if (!below.meets(roles_.heads) || (!is_partly_counted(link) && link.counts.heads == 0)) {
         note(below.from, false);
       } else if (has_only_heads && !reads_heads_) {
         note(below.from, true);
@@ -237,25 +221,26 @@ class HeadSearch {
   void note(BytesView key, bool are_heads) {
     if (are_heads == std::exchange(is_in_heads_, are_heads)) return;
     if (are_heads) {
-      found_.heads.emplace_back(std::max(key, heads.from), Bytes());
+      found_.heads.emplace_back(std::max(key, roles_.heads.from), Bytes());
     } else {
-      found_.heads.back().second = std::min(key, *heads.to);
+      found_.heads.back().second = std::min(key, *roles_.heads.to);
     }
   }
 
   Pages& pages_;
+  const RecordRoles& roles_ = pages_.roles();
   bool reads_heads_;
   bool is_in_heads_ = false;
   FoundKeys found_;
 };
 
-FoundKeys find_redis_keys(Draft& draft) {
+FoundKeys find_keys(Draft& draft) {
   Pages& pages = draft.pages();
   pages.count_changes();
   if (is_small_register(pages.root())) draft.want(0, draft.size(), 0);
   const bool reads_heads = can_read_heads(pages);
   FoundKeys out = HeadSearch(pages, reads_heads).run();
-  if (!reads_heads) out.ranges = ElementRanges::without_heads(draft);
+  if (!reads_heads) out.ranges = ElementRanges::without_heads(draft.roles(), draft);
   out.records = out.ranges.count_in(draft);
   for (const auto& [from, to] : out.heads) out.records += draft.position(to) - draft.position(from);
   return out;
@@ -273,12 +258,12 @@ class Sweep {
     reads_heads_ = can_read_heads(pages_);
     const Page& root = pages_.root();
     for (const PageLink& link : root.links) {
-      has_heads_ = has_heads_ || link.counts.redis_keys != 0;
-      may_have_elements_ = may_have_elements_ || elements.has(link.from);
+      has_heads_ = has_heads_ || link.counts.heads != 0;
+      may_have_elements_ = may_have_elements_ || roles_.elements.has(link.from);
     }
     if (!reads_heads_ && (has_heads_ || std::ranges::any_of(root.links, is_partly_counted))) {
-      ranges_ = ElementRanges::without_heads(tree_);
-      if (pages_.forgive_lost_page()) ranges_ = ElementRanges::all();
+      ranges_ = ElementRanges::without_heads(roles_, tree_);
+      if (pages_.forgive_lost_page()) ranges_ = ElementRanges::all(roles_);
     }
     sweep(Target::heads);
     if (has_heads_ && has_spared_lost_page_) sweep(Target::heads);
@@ -327,14 +312,14 @@ class Sweep {
   }
 
   Outcome sweep_link(const PageLink& link, std::uint8_t height, const Range& range) {
-    if (target_ == Target::heads ? !range.meets(heads) : !ranges_.meets(range))
+    if (target_ == Target::heads ? !range.meets(roles_.heads) : !ranges_.meets(range))
       return Outcome::kept;
     if (target_ == Target::elements && ranges_.covers(range)) return Outcome::dropped;
     if (target_ == Target::heads) {
-      if (link.counts.redis_keys == 0 && link.counts.records == link.records) return Outcome::kept;
+      if (link.counts.heads == 0 && link.counts.records == link.records) return Outcome::kept;
       is_cut_ = is_cut_ || spent_bytes_ >= most_bytes_;
       if (is_cut_) return Outcome::kept;
-      if (link.counts.redis_keys == link.records && !reads_heads_) return Outcome::dropped;
+      if (link.counts.heads == link.records && !reads_heads_) return Outcome::dropped;
     }
     if (const Page* child = pages_.read(link.page, height)) {
       return sweep_page(link.page.number, *child, range) ? Outcome::changed : Outcome::kept;
@@ -345,8 +330,8 @@ class Sweep {
     }
     // The heads on a lost page cannot be read, so any record in the range may be an element.
     if (target_ == Target::heads && std::exchange(reads_heads_, false))
-      ranges_ = ElementRanges::all();
-    // Users flush to get rid of such damage. Without a sign of Redis keys, it is not theirs.
+      ranges_ = ElementRanges::all(roles_);
+    // Users flush to get rid of such damage. Without a sign of keys, it is not theirs.
     if (has_heads_ || may_have_elements_) return Outcome::dropped;
     has_spared_lost_page_ = true;
     return Outcome::kept;
@@ -354,10 +339,10 @@ class Sweep {
 
   bool sweep_leaf(std::uint64_t number, const Page& leaf) {
     const auto is_target = [this](const RegisterEntry& entry) {
-      return target_ == Target::heads ? is_redis_head(entry) : ranges_.has(entry.sort_key);
+      return target_ == Target::heads ? is_head(roles_, entry) : ranges_.has(entry.sort_key);
     };
     if (target_ == Target::heads && reads_heads_) {
-      for (const RegisterEntry& entry : leaf.entries) ranges_.add_owned(entry);
+      for (const RegisterEntry& entry : leaf.entries) ranges_.add_owned(roles_, entry);
     }
     const bool has_target = std::ranges::any_of(leaf.entries, is_target);
     if (!has_target && (target_ == Target::elements || number == 0)) return false;
@@ -370,6 +355,7 @@ class Sweep {
 
   PageTree& tree_;
   Pages& pages_;
+  const RecordRoles& roles_ = pages_.roles();
   std::size_t most_bytes_;
   std::size_t spent_bytes_;
   bool reads_heads_ = false;  // if true, each removed head adds its elements to ranges_
@@ -405,41 +391,38 @@ void catch_up_with_flushes(Draft& draft, std::span<Queued> calls) {
   draft.apply_flush();
 }
 
-Swept remove_redis_keys(PageTree& tree, Pages& pages, std::size_t most_bytes) {
+Swept remove_keys(PageTree& tree, Pages& pages, std::size_t most_bytes) {
   return Sweep(tree, pages, most_bytes).run();
 }
 
-void remove_redis_keys(Draft& draft) {
-  const FoundKeys found = find_redis_keys(draft);
+void remove_keys(Draft& draft) {
+  const FoundKeys found = find_keys(draft);
   if (draft.pages().forgive_lost_page() || found.records == draft.size()) return draft.clear();
   found.ranges.remove_from(draft);
   for (const auto& [from, to] : found.heads) draft.remove_range(from, to);
 }
 
-bool is_redis_record(BytesView sort_key, BytesView value) {
-  return redis::has_element_form(sort_key) || redis::head_in(sort_key, value).has_value();
-}
-
-bool lies_in_redis_key(Draft& draft, BytesView sort_key) {
+bool lies_among_elements(Draft& draft, BytesView sort_key) {
+  const RecordRoles& roles = draft.roles();
   // Imports write elements with ordinary puts, so these must be allowed.
-  if (!elements.has(sort_key) || redis::has_element_form(sort_key)) return false;
+  if (!roles.elements.has(sort_key) || roles.has_element_form(sort_key)) return false;
   const Page& root = draft.pages().root();
-  const auto leads_to_heads = [](const PageLink& link) { return link.counts.redis_keys != 0; };
-  if (std::ranges::none_of(root.entries, is_redis_head) &&
+  const auto leads_to_heads = [](const PageLink& link) { return link.counts.heads != 0; };
+  if (std::ranges::none_of(root.entries, std::bind_front(is_head, std::cref(roles))) &&
       std::ranges::none_of(root.links, leads_to_heads)) {
     return false;
   }
   // A record after the last collection is unsafe, too: the next collection would come after it.
-  const auto span = span_of_collections(draft);
+  const auto span = span_of_collections(roles, draft);
   return span && sort_key >= span->first;
 }
 
-void hide_flushed_keys(Register& contents, std::uint64_t flushes) {
+void hide_flushed_keys(const RecordRoles& roles, Register& contents, std::uint64_t flushes) {
   if (contents.flushes >= flushes) return;
   ElementRanges ranges;
-  for (const RegisterEntry& entry : contents.entries) ranges.add_owned(entry);
-  std::erase_if(contents.entries, [&ranges](const RegisterEntry& entry) {
-    return is_redis_head(entry) || ranges.has(entry.sort_key);
+  for (const RegisterEntry& entry : contents.entries) ranges.add_owned(roles, entry);
+  std::erase_if(contents.entries, [&](const RegisterEntry& entry) {
+    return is_head(roles, entry) || ranges.has(entry.sort_key);
   });
 }
 

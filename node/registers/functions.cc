@@ -84,11 +84,8 @@ Result<void> act(Draft& draft, const wire::Step& step) {
   const auto entry = record_of(draft, step);
   const bool may_create = step.action == wire::Action::put || step.action == wire::Action::add ||
                           step.action == wire::Action::append;
-  if (may_create && !entry && lies_in_redis_key(draft, step.sort_key)) {
-    return fail(ErrorCode::invalid_argument,
-                "Redis keys with this hash tag keep their elements under such sort keys, and "
-                "FLUSHDB could erase this record; use another first byte than \"o\", or another "
-                "partition key");
+  if (may_create && !entry && lies_among_elements(draft, step.sort_key)) {
+    return fail(ErrorCode::invalid_argument, std::string(draft.roles().misplaced_record));
   }
   const std::uint64_t expires_ms =
       entry ? entry->expires_ms : expiry(draft, draft.default_time_to_live_ms());

@@ -6,6 +6,6 @@ registers_lib = static_library('coterie_registers',
   'transactions/graft.cc', 'transactions/large_change.cc', 'transactions/large_rpcs.cc',
   'transactions/other_drafts.cc', 'transactions/settlements.cc',
   include_directories: root, implicit_include_directories: false,
-  dependencies: [base, wire, ring, redis_formats, storage])
+  dependencies: [base, wire, ring, storage])
 registers = declare_dependency(link_with: registers_lib, include_directories: root,
   dependencies: [base, wire, ring, storage])

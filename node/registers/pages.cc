@@ -53,7 +53,7 @@ Pages::Pages(Register& from, Options options)
 /// Updates the counts in the links to changed pages, and returns the counts of the whole subtree.
 RecordCounts Pages::count_records(Page& page) {
   RecordCounts sum;
-  for (const RegisterEntry& entry : page.entries) sum += counts_of(entry, options_.key);
+  for (const RegisterEntry& entry : page.entries) sum += counts_of(roles(), entry, options_.key);
   for (PageLink& link : page.links) {
     const auto child = slots_.find(link.page.number);
     if (child != slots_.end() && child->second.is_changed) {
@@ -75,8 +75,8 @@ RecordCounts Pages::count_changes() {
 void Pages::move_into(Register& to) {
   const RecordCounts counts = count_changes();
   to.is_counted = root_.page.is_counted;
-  to.redis_keys.reset();
-  if (to.is_counted && counts.records == records_in(root_.page)) to.redis_keys = counts.redis_keys;
+  to.heads.reset();
+  if (to.is_counted && counts.records == records_in(root_.page)) to.heads = counts.heads;
   std::erase_if(held_, [this](const HeldPage& held) {
     const auto found = slots_.find(held.page.number);
     return found != slots_.end() && found->second.is_changed;

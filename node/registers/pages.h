@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 namespace coterie::registers {
@@ -33,6 +34,7 @@ using Page = Register;
 class Pages {
  public:
   struct Options {
+    const RecordRoles& roles;
     BytesView key;            ///< the register's stored key
     std::uint64_t floor = 0;  ///< new pages get numbers and versions above this
     /// Pages up to this version are already stored as separate records on a majority of the owners,
@@ -84,6 +86,7 @@ class Pages {
   void graft(Register root, std::uint64_t staged_after);
   /// Returns the highest number that a page has got.
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
+  [[nodiscard]] const RecordRoles& roles() const { return options_.roles; }
   [[nodiscard]] BytesView key() const { return options_.key; }
   /// The version that all changed pages get.
   [[nodiscard]] std::uint64_t version() const { return version_; }

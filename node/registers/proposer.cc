@@ -129,7 +129,8 @@ Orders Proposer::decide(Basis basis) {
 Orders Proposer::decide(Basis basis, Register base) {
   basis_ = basis;
   const auto& no_room = situation_.no_room ? situation_.no_room : situation_.bucket_full;
-  Draft draft(std::move(base), {.now = situation_.now,
+  Draft draft(std::move(base), {.roles = *roles_,
+                                .now = situation_.now,
                                 .floor = situation_.floor,
                                 .default_time_to_live_ms = calls_.default_time_to_live_ms(),
                                 .page_bytes = situation_.page_bytes,

@@ -82,7 +82,8 @@ struct Orders {
 /// Later contents no longer embed them.
 class Proposer {
  public:
-  explicit Proposer(Bytes key, Calls calls = {}) : key_(std::move(key)), calls_(std::move(calls)) {}
+  Proposer(const RecordRoles& roles, Bytes key, Calls calls = {})
+      : roles_(&roles), key_(std::move(key)), calls_(std::move(calls)) {}
 
   void add(Call call) { calls_.add(std::move(call)); }
   /// Forgets a call whose deadline has passed. Returns true if the call may have been executed, or
@@ -172,6 +173,7 @@ class Proposer {
   void await(Phase phase);
   [[nodiscard]] bool take_answer(std::size_t place);
 
+  const RecordRoles* roles_;
   Bytes key_;
   Calls calls_;
   Phase phase_ = Phase::idle;

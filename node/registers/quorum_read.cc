@@ -79,8 +79,8 @@ bool QuorumRead::take_record(std::size_t subject, const Vote& vote) {
   return true;
 }
 
-void QuorumRead::run(std::span<const Queued> calls, const StoredRecord& stored_page,
-                     const Deliver& deliver) {
+void QuorumRead::run(const RecordRoles& roles, std::span<const Queued> calls,
+                     const StoredRecord& stored_page, const Deliver& deliver) {
   ReadSet read_set;
   for (std::size_t i = 1; i < subjects_.size(); ++i) {
     ReadEntry& entry = *tallies_[i].entry;
@@ -92,7 +92,8 @@ void QuorumRead::run(std::span<const Queued> calls, const StoredRecord& stored_p
   const auto source = [&](const PageName& name) -> Result<Bytes> {
     return stored_page(page_key(home.key, name.number));
   };
-  Draft draft(contents_in(home), {.now = now_,
+  Draft draft(contents_in(home), {.roles = roles,
+                                  .now = now_,
                                   .floor = tallies_.front().floor,
                                   .key = home.key,
                                   .source = source,
@@ -114,9 +115,10 @@ void QuorumRead::run(std::span<const Queued> calls, const StoredRecord& stored_p
   }
 }
 
-Needs registers_named_by(const Queued& each, BytesView home, WallTime now) {
+Needs registers_named_by(const RecordRoles& roles, const Queued& each, BytesView home,
+                         WallTime now) {
   const ReadSet none;
-  Draft empty(Register{}, {.now = now});
+  Draft empty(Register{}, {.roles = roles, .now = now});
   OtherDrafts others(empty, home, none);
   (void)run_function(empty, others, each);
   return others.needs();

@@ -66,7 +66,8 @@ class QuorumRead {
   /// Gets the answer to a call, or nullopt if only a coordinator can serve it.
   using Deliver = std::function<void(RequestNumber, const std::optional<Answer>&)>;
   /// Runs calls that only read. Requires State::confirmed, and may be called only once.
-  void run(std::span<const Queued> calls, const StoredRecord& stored_page, const Deliver& deliver);
+  void run(const RecordRoles& roles, std::span<const Queued> calls, const StoredRecord& stored_page,
+           const Deliver& deliver);
 
  private:
   struct Tally {
@@ -89,6 +90,7 @@ class QuorumRead {
 };
 
 /// Returns the other registers that a call on `home` names.
-[[nodiscard]] Needs registers_named_by(const Queued& each, BytesView home, WallTime now);
+[[nodiscard]] Needs registers_named_by(const RecordRoles& roles, const Queued& each, BytesView home,
+                                       WallTime now);
 
 }  // namespace coterie::registers

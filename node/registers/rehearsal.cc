@@ -6,8 +6,8 @@
 
 namespace coterie::registers {
 
-void rehearse(BytesView key, BytesView partition_key, Call call, WallTime now,
-              const StoredRecord& stored) {
+void rehearse(const RecordRoles& roles, BytesView key, BytesView partition_key, Call call,
+              WallTime now, const StoredRecord& stored) {
   const Bytes record = stored(key);
   if (record.empty()) return;
   auto root = decode_register(key, record);
@@ -15,7 +15,8 @@ void rehearse(BytesView key, BytesView partition_key, Call call, WallTime now,
   const auto source = [&](const PageName& name) -> Result<Bytes> {
     return stored(page_key(key, name.number));
   };
-  Draft draft(*std::move(root), {.now = now, .key = key, .source = source, .probes = true});
+  Draft draft(*std::move(root),
+              {.roles = roles, .now = now, .key = key, .source = source, .probes = true});
   Calls calls(Bytes(partition_key), 0);
   calls.add(std::move(call));
   calls.begin_round();

@@ -65,7 +65,7 @@ void LargeChanges::begin_next() {
   options.only_reads = first.call.only_reads;
   options.first_holder = random_.next();
   options.priority = now_ms - std::min(now_ms, limits::large_change_seniority_ms);
-  change_ = std::make_unique<registers::LargeChange>(std::move(options));
+  change_ = std::make_unique<registers::LargeChange>(parts_.roles, std::move(options));
   renewal_.set(parts_.clock.now() + limits::large_change_renewal);
   follow();
 }

@@ -19,6 +19,7 @@ namespace coterie::service {
 class LargeChanges final : public LocalClient::Fallback {
  public:
   struct Parts {
+    const RecordRoles& roles;
     const Clock& clock;
     Timers& timers;
     LocalClient& requests;

@@ -10,8 +10,8 @@
 #include "base/wire/merging.h"
 #include "base/wire/messages.h"
 #include "base/wire/messages_registers.h"
-#include "node/registers/flush.h"
 #include "node/registers/functions.h"
+#include "redis_formats/element_keys.h"
 #include "ring/bucket.h"
 
 namespace coterie::service {
@@ -65,7 +65,7 @@ namespace coterie::service {
     // An import writes the records of Redis keys one at a time. They have limits of their own.
     const bool may_be_import = function.form == registers::Function::Form::batch &&
                                all->batch.steps.size() == 1 &&
-                               registers::is_redis_record(step.sort_key, step.value);
+                               redis::is_redis_record(step.sort_key, step.value);
     if (may_be_import && bucket->has_redis_settings()) continue;
     auto refusal = value_too_large(step.value.size(), value_bytes);
     if (may_be_import && bucket->is_linearizable()) {

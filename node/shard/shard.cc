@@ -28,7 +28,8 @@ void warn_of_doubt(std::size_t in_doubt, ShardIndex shard, Log& log) {
 Shard::Shard(const Environment& environment, Options options, Random random,
              std::shared_ptr<const RingView> view)
     : clock_(environment.clock),
-      env_{.clock = clock_,
+      env_{.roles = environment.roles,
+           .clock = clock_,
            .timers = environment.timers,
            .turns = environment.turns,
            .store = environment.store,
@@ -59,7 +60,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
                .service = service_,
                .file_rules = options_.file_rules}),
       port_(port_parts()),
-      coordinator_(options_.node, replicas_, port_, coordinator_options()),
+      coordinator_(options_.node, env_.roles, replicas_, port_, coordinator_options()),
       quorum_reads_(quorum_reads_parts()),
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
@@ -170,7 +171,8 @@ quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
     return env_.mesh.run_on(
         to, [run = std::move(task)](Shard& there) { run(there.quorum_reads_.questions()); });
   };
-  return {.questions = {.self = options_.node,
+  return {.roles = env_.roles,
+          .questions = {.self = options_.node,
                         .run = options_.run,
                         .shard = options_.shard,
                         .store = env_.store,
@@ -251,7 +253,7 @@ snapshots::Requests::Parts Shard::snapshots_parts() {
           .held = replicas_.held(),
           .gate = gate_,
           .connections = connections_,
-          .reads = {clock_, env_.store, parked_, calls_, [this] { settle(); }}};
+          .reads = {env_.roles, clock_, env_.store, parked_, calls_, [this] { settle(); }}};
 }
 
 void Shard::attach(Transport& transport) {

@@ -54,6 +54,7 @@ namespace coterie {
 class Shard final : public TransportHandler {
  public:
   struct Environment {
+    const RecordRoles& roles;
     const Clock& clock;
     Timers& timers;
     const Turns& turns;

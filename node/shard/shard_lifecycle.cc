@@ -36,7 +36,8 @@ Result<void> ShardLifecycle::open_store() {
   store.new_log_id = random_.next() | 1;
   store.has_lost_all = options_.has_lost_all;
   store.refusal_prefix = "node " + short_name(options_.shard.node) + ": ";
-  auto opened = LogStore::open({.files = parts_.files,
+  auto opened = LogStore::open({.roles = parts_.roles,
+                                .files = parts_.files,
                                 .table = parts_.table,
                                 .commit = parts_.commit,
                                 .checkpoint = parts_.checkpoint,
@@ -57,7 +58,8 @@ Result<void> ShardLifecycle::open_store() {
 
 void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
   if (is_closing_) return;
-  shard_ = std::make_unique<Shard>(Shard::Environment{.clock = parts_.clock,
+  shard_ = std::make_unique<Shard>(Shard::Environment{.roles = parts_.roles,
+                                                      .clock = parts_.clock,
                                                       .timers = parts_.timers,
                                                       .turns = parts_.turns,
                                                       .store = *store_,

@@ -27,6 +27,7 @@ class ShardLifecycle {
  public:
   /// The dependencies of a ShardLifecycle, which must all outlive it.
   struct Parts {
+    const RecordRoles& roles;
     const Clock& clock;
     Timers& timers;
     const Turns& turns;

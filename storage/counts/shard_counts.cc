@@ -49,8 +49,8 @@ bool remove_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& w
   Weight& sum = row->sum;
   take(sum.counts.records, weight.counts.records);
   take(sum.counts.expiring_records, weight.counts.expiring_records);
-  take(sum.counts.redis_keys, weight.counts.redis_keys);
-  take(sum.counts.expiring_redis_keys, weight.counts.expiring_redis_keys);
+  take(sum.counts.heads, weight.counts.heads);
+  take(sum.counts.expiring_heads, weight.counts.expiring_heads);
   take(sum.counts.bytes, weight.counts.bytes);
   take(sum.locks, weight.locks);
   take(sum.estimates, weight.estimates);
@@ -202,8 +202,8 @@ std::optional<Bytes> ShardCounts::encode(PartitionId partition, const TreeCell& 
     const Weight& sum = row.sum;
     writer.u32(row.bucket.value);
     for (const std::uint64_t number :
-         {sum.counts.records, sum.counts.expiring_records, sum.counts.redis_keys,
-          sum.counts.expiring_redis_keys, sum.counts.bytes, sum.locks, sum.estimates}) {
+         {sum.counts.records, sum.counts.expiring_records, sum.counts.heads,
+          sum.counts.expiring_heads, sum.counts.bytes, sum.locks, sum.estimates}) {
       writer.varint(number);
     }
     writer.u64(sum.hash);
@@ -227,8 +227,8 @@ void ShardCounts::restore(PartitionId partition, const TreeCell& root,
     add_weight(read, bucket,
                {.counts = {.records = reader.varint(),
                            .expiring_records = reader.varint(),
-                           .redis_keys = reader.varint(),
-                           .expiring_redis_keys = reader.varint(),
+                           .heads = reader.varint(),
+                           .expiring_heads = reader.varint(),
                            .bytes = reader.varint()},
                 .locks = reader.varint(),
                 .estimates = reader.varint(),

@@ -4,9 +4,6 @@
 #include <functional>
 
 #include "base/codec.h"
-#include "base/hash.h"
-#include "redis_formats/partition_key.h"
-#include "redis_formats/records.h"
 #include "storage/merging/draft.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -15,18 +12,23 @@
 namespace coterie {
 namespace {
 
-/// Agrees with redis::head_in(), but needs no memory.
-bool is_redis_head(const RegisterEntry& entry) {
-  const BytesView key = entry.sort_key;
-  return key.size() >= redis::head_prefix_bytes && key[0] == redis::key_mark &&
-         !entry.value.empty() &&
-         ByteReader(key.substr(1)).u64_sorted() == hash64(key.substr(redis::head_prefix_bytes));
-}
-
-bool is_redis_element(const RegisterEntry& entry) {
-  const BytesView key = entry.sort_key;
-  return key.size() >= 2 && key[0] == redis::element_mark &&
-         static_cast<std::uint8_t>(key[1]) <= sizeof(std::uint64_t);
+RecordCounts counts_as(RecordRole role, const RecordRoles& roles, const RegisterEntry& entry,
+                       BytesView key) {
+  RecordCounts out{.records = 1,
+                   .expiring_records = entry.expires_ms != 0 ? 1U : 0U,
+                   .bytes = entry.sort_key.size() + entry.value.size()};
+  if (role == RecordRole::head) {
+    out.heads = 1;
+    out.expiring_heads = out.expiring_records;
+    out.bytes += key_weight_bytes - roles.hidden_head_bytes;
+  } else if (role == RecordRole::element) {
+    out.bytes += element_weight_bytes;
+  } else {
+    ByteReader reader(key);
+    (void)reader.raw(key_overhead_bytes - sizeof(std::uint16_t));
+    out.bytes += key_weight_bytes + reader.u16_sorted();
+  }
+  return out;
 }
 
 bool has_living_value(const Record& record) {
@@ -50,84 +52,71 @@ Weight weigh_versions(const KeyParts& key, BytesView encoded) {
   }
   out.counts.records = 1;
   out.counts.expiring_records = out.first_expiry_ms != 0 ? 1 : 0;
-  out.counts.redis_keys = key.sort_key.empty() ? 1 : 0;
-  out.counts.expiring_redis_keys = out.counts.redis_keys * out.counts.expiring_records;
+  out.counts.heads = key.sort_key.empty() ? 1 : 0;
+  out.counts.expiring_heads = out.counts.heads * out.counts.expiring_records;
   return out;
 }
 
 /// Adds the leaves of a register that has never stored a page, and whose links have no counts.
-void add_held_leaves(const Register& root, BytesView key, RecordCounts& counts) {
+void add_held_leaves(const RecordRoles& roles, const Register& root, BytesView key,
+                     RecordCounts& counts) {
   const auto is_held = [&root](const PageLink& link) {
     return std::ranges::find(root.held, link.page, &HeldPage::page) != root.held.end();
   };
   if (root.is_counted || root.height != 1 || !std::ranges::all_of(root.links, is_held)) return;
   for (const HeldPage& held : root.held) {
-    (void)skim_register(held.record,
-                        [&](const RegisterEntry& entry) { counts += counts_of(entry, key); });
+    (void)skim_register(
+        held.record, [&](const RegisterEntry& entry) { counts += counts_of(roles, entry, key); });
   }
 }
 
-Weight weigh_register(BytesView key, const KeyParts& parts, BytesView encoded) {
+Weight weigh_register(const RecordRoles& roles, BytesView key, const KeyParts& parts,
+                      BytesView encoded) {
   Weight out;
   bool has_elements = false;
   const auto add = [&](const RegisterEntry& entry) {
-    out.counts += counts_of(entry, key);
+    const RecordRole role = roles.role_of(entry.sort_key, entry.value);
+    out.counts += counts_as(role, roles, entry, key);
     out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, entry.expires_ms);
-    has_elements = has_elements || is_redis_element(entry);
+    has_elements = has_elements || role == RecordRole::element;
   };
   const auto value = skim_register(encoded, std::cref(add));
   if (!value || (is_page(*value) && value->is_counted)) return {};
   if (is_page(*value)) {
     out.counts.records = 0;  // the root knows this number
-    if (has_elements || out.counts.redis_keys != 0) out.flushes = 0;
+    if (has_elements || out.counts.heads != 0) out.flushes = 0;
     // The root may hold a newer version of this page, or have dropped it.
-    out.estimates = out.counts.redis_keys != 0 ? 1 : 0;
+    out.estimates = out.counts.heads != 0 ? 1 : 0;
     return out;
   }
   for (const PageLink& link : value->links) out.counts += link.counts;
   if (value->height > 0) {
     out.first_expiry_ms = first_expiry_ms(*value);
     out.estimates = out.counts.records != records_in(*value) ? 1 : 0;
-    add_held_leaves(*value, key, out.counts);
+    add_held_leaves(roles, *value, key, out.counts);
     out.counts.records = records_in(*value);
   }
   out.locks = value->marks.lock ? 1 : 0;
-  if (parts.partition_key == redis::catalog_partition_key) {
-    out.counts.redis_keys = out.counts.expiring_redis_keys = out.estimates = 0;
+  if (parts.partition_key == roles.exempt_partition_key) {
+    out.counts.heads = out.counts.expiring_heads = out.estimates = 0;
   }
-  if (out.counts.redis_keys == 0 && out.estimates == 0) return out;
+  if (out.counts.heads == 0 && out.estimates == 0) return out;
   out.flushes = value->flushes;
-  // Commands do not find these keys if the bucket has the layout `tags`.
-  if (parts.partition_key == redis::atomic_partition_key) out.estimates = 1;
+  if (parts.partition_key == roles.estimated_partition_key) out.estimates = 1;
   return out;
 }
 
 }  // namespace
 
-RecordCounts counts_of(const RegisterEntry& entry, BytesView key) {
-  RecordCounts out{.records = 1,
-                   .expiring_records = entry.expires_ms != 0 ? 1U : 0U,
-                   .bytes = entry.sort_key.size() + entry.value.size()};
-  if (is_redis_head(entry)) {
-    out.redis_keys = 1;
-    out.expiring_redis_keys = out.expiring_records;
-    // Users see neither the hash before the name nor the type before the value.
-    out.bytes += key_weight_bytes - redis::head_prefix_bytes - 1;
-  } else if (is_redis_element(entry)) {
-    out.bytes += element_weight_bytes;
-  } else {
-    ByteReader reader(key);
-    (void)reader.raw(key_overhead_bytes - sizeof(std::uint16_t));
-    out.bytes += key_weight_bytes + reader.u16_sorted();
-  }
-  return out;
+RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry, BytesView key) {
+  return counts_as(roles.role_of(entry.sort_key, entry.value), roles, entry, key);
 }
 
-Weight weigh(BytesView key, BytesView record) {
+Weight weigh(const RecordRoles& roles, BytesView key, BytesView record) {
   const auto parts = decode_key(key);
   if (!parts) return {};
-  Weight out =
-      is_register(record) ? weigh_register(key, *parts, record) : weigh_versions(*parts, record);
+  Weight out = is_register(record) ? weigh_register(roles, key, *parts, record)
+                                   : weigh_versions(*parts, record);
   if (out.is_empty()) return {};
   out.hash = leaf_hash(key, digest_of_encoded(record));
   return out;

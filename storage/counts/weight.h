@@ -5,13 +5,14 @@
 
 #include "base/bytes.h"
 #include "storage/records/record_counts.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 namespace coterie {
 
 /// A key counts this many bytes besides its name and its value.
 inline constexpr std::uint64_t key_weight_bytes = 64;
-/// A record of a Redis collection counts this many bytes besides its sort key and its value.
+/// An element of a key counts this many bytes besides its sort key and its value.
 inline constexpr std::uint64_t element_weight_bytes = 8;
 
 /// Returns what an encoded record, register or page adds to the counts of its bucket. Tombstones
@@ -19,10 +20,11 @@ inline constexpr std::uint64_t element_weight_bytes = 8;
 ///
 /// The root of a large register has the weight of all its pages. Only a page without
 /// Register::is_counted has a weight of its own.
-[[nodiscard]] Weight weigh(BytesView key, BytesView record);
+[[nodiscard]] Weight weigh(const RecordRoles& roles, BytesView key, BytesView record);
 
 /// Returns the counts of one record of the register that is stored under `key`.
-[[nodiscard]] RecordCounts counts_of(const RegisterEntry& entry, BytesView key);
+[[nodiscard]] RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry,
+                                     BytesView key);
 
 /// Returns the earlier of two expiry times, of which 0 means never.
 [[nodiscard]] constexpr std::uint64_t earlier_expiry(std::uint64_t one, std::uint64_t other) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/counts/weight.h"
 #include "storage/key_check.h"
 
 namespace coterie {
@@ -33,7 +34,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
            .values = value_upkeep_.files(),
            .logged_values = [this] { return committer_->large_values(); }},
           [this]() { on_progress(); }),
-      data_(parts.table, checkpointer_, parts.checkpoint, values_, options.partitions),
+      data_(parts.roles, parts.table, checkpointer_, parts.checkpoint, values_, options.partitions),
       schedule_(data_, checkpointer_, parts.timers,
                 {.overlay_bytes = options_.overlay_bytes,
                  .overlay_records = options_.overlay_records,
@@ -324,6 +325,11 @@ StoreStatus LogStore::status() const {
           .waits_for_refill = value_upkeep_.failed_reads() > 0,
           .runs = sizes.runs,
           .table_trouble = merger_.trouble()};
+}
+
+std::optional<Weight> LogStore::weight_of(BytesView key, const Stored& stored) const {
+  if (!stored.value || stored.is_outline) return std::nullopt;
+  return weigh(parts_.roles, key, *stored.value);
 }
 
 Backlog LogStore::backlog() const {

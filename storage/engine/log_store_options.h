@@ -12,6 +12,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/limits.h"
+#include "storage/records/record_roles.h"
 #include "storage/table/prefetch_pool.h"
 #include "storage/table/table.h"
 #include "storage/values/data_keys.h"
@@ -21,6 +22,7 @@ namespace coterie {
 /// The dependencies of a LogStore, which must all outlive it. Destroy the two workers before
 /// `files` and `table`, because a worker's destructor waits for pending tasks that still use both.
 struct LogStoreParts {
+  const RecordRoles& roles;
   FileSystem& files;
   Table& table;
   Worker& commit;

@@ -44,7 +44,7 @@ void Recounter::read_page() {
   bool is_at_end = true;
   const auto visit = [&](BytesView key, BytesView record) {
     // A damaged record weighs nothing. Its repair has the partition counted again.
-    counts.recount(key, open_record(key, record) ? weigh(key, record) : Weight());
+    counts.recount(key, open_record(key, record) ? weigh(parts_.roles, key, record) : Weight());
     bytes += record.size();
     is_at_end = ++records < limits::scan_page_records && bytes < limits::scan_page_bytes;
     return is_at_end;

@@ -7,9 +7,10 @@
 
 namespace coterie {
 
-ShardData::ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
-                     ShardValues& values, std::uint32_t partitions)
-    : table_(table),
+ShardData::ShardData(const RecordRoles& roles, const Table& table, const Checkpointer& checkpointer,
+                     Worker& worker, ShardValues& values, std::uint32_t partitions)
+    : roles_(roles),
+      table_(table),
       checkpointer_(checkpointer),
       values_(values),
       memory_(worker),
@@ -110,7 +111,7 @@ std::optional<Weight> ShardData::weigh_stored(BytesView key, BytesView stored,
     loaded = load(Detail::whole);
   }
   if (!loaded || !open_record(key, loaded->value)) return std::nullopt;
-  Weight weight = weigh(key, loaded->value);
+  Weight weight = weigh(roles_, key, loaded->value);
   if (!weight.is_empty()) weight.counts.bytes += loaded->value_bytes.value_or(0);
   return weight;
 }
@@ -134,8 +135,8 @@ void ShardData::count(const Write& write, bool is_packed) {
   const std::optional<Weight> before = weight_before(write);
   std::optional<Weight> after = Weight();
   if (write.value) {
-    after =
-        is_packed ? weigh_stored(write.key, *write.value, true) : weigh(write.key, *write.value);
+    after = is_packed ? weigh_stored(write.key, *write.value, true)
+                      : weigh(roles_, write.key, *write.value);
   }
   if (before && after) return counts_.change(write.key, *before, *after);
   counts_.distrust(counts_.partition_of(write.key));

@@ -10,6 +10,7 @@
 #include "storage/engine/shard_values.h"
 #include "storage/overlay/overlay.h"
 #include "storage/overlay/overlay_memory.h"
+#include "storage/records/record_roles.h"
 #include "storage/store.h"
 #include "storage/table/table.h"
 
@@ -22,8 +23,8 @@ class ShardData {
  public:
   /// `checkpointer` holds the previous overlay until a checkpoint has moved it to the table.
   /// `worker` is the checkpoint thread.
-  ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
-            ShardValues& values, std::uint32_t partitions);
+  ShardData(const RecordRoles& roles, const Table& table, const Checkpointer& checkpointer,
+            Worker& worker, ShardValues& values, std::uint32_t partitions);
 
   /// These functions read one key or scan a range of keys, as Store::read() and Store::scan() do.
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key,
@@ -91,6 +92,7 @@ class ShardData {
   [[nodiscard]] std::optional<Weight> weight_before(const Write& write) const;
   [[nodiscard]] TreeCell root_of(PartitionId partition) const;
 
+  const RecordRoles& roles_;
   const Table& table_;
   const Checkpointer& checkpointer_;
   ShardValues& values_;

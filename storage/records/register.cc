@@ -152,8 +152,8 @@ bool has_marks(const Register& value) {
   return value.marks.bar != 0 || value.marks.are_pending();
 }
 
-bool has_redis_numbers(const Register& value) {
-  return value.flushes != 0 || value.redis_keys || value.is_counted;
+bool has_flushes_or_counts(const Register& value) {
+  return value.flushes != 0 || value.heads || value.is_counted;
 }
 
 void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
@@ -205,8 +205,8 @@ void write_link_counts(ByteWriter& writer, const Register& value) {
   for (const PageLink& link : value.links) {
     writer.varint(link.counts.records);
     writer.varint(link.counts.expiring_records);
-    writer.varint(link.counts.redis_keys);
-    writer.varint(link.counts.expiring_redis_keys);
+    writer.varint(link.counts.heads);
+    writer.varint(link.counts.expiring_heads);
     writer.varint(link.counts.bytes);
   }
 }
@@ -216,8 +216,8 @@ bool read_link_counts(ByteReader& reader, Register& value) {
   for (PageLink& link : value.links) {
     link.counts = {.records = reader.varint(),
                    .expiring_records = reader.varint(),
-                   .redis_keys = reader.varint(),
-                   .expiring_redis_keys = reader.varint(),
+                   .heads = reader.varint(),
+                   .expiring_heads = reader.varint(),
                    .bytes = reader.varint()};
   }
   return value.is_counted;
@@ -238,10 +238,10 @@ void skip_clients(ByteReader& reader) {
 
 /// A register ends as early as it can, so that releases without the later parts can read it.
 void write_optional_parts(ByteWriter& writer, const Register& value) {
-  if (has_marks(value) || has_redis_numbers(value)) write_marks(writer, value.marks);
-  if (!has_redis_numbers(value)) return;
+  if (has_marks(value) || has_flushes_or_counts(value)) write_marks(writer, value.marks);
+  if (!has_flushes_or_counts(value)) return;
   writer.varint(value.flushes);
-  writer.varint(value.redis_keys ? *value.redis_keys + 1 : 0);
+  writer.varint(value.heads ? *value.heads + 1 : 0);
   if (value.is_counted) write_link_counts(writer, value);
 }
 
@@ -250,9 +250,9 @@ bool read_optional_parts(ByteReader& reader, Register& value) {
   if (!read_marks(reader, value.marks)) return false;
   if (reader.left() == 0) return has_marks(value);
   value.flushes = reader.varint();
-  if (const std::uint64_t keys = reader.varint(); keys != 0) value.redis_keys = keys - 1;
+  if (const std::uint64_t keys = reader.varint(); keys != 0) value.heads = keys - 1;
   if (reader.left() != 0) return read_link_counts(reader, value);
-  return has_redis_numbers(value);
+  return has_flushes_or_counts(value);
 }
 
 }  // namespace

@@ -176,8 +176,8 @@ struct Register {
   std::vector<DroppedPage> dropped;
   TransactionMarks marks;
   std::uint64_t flushes = 0;  ///< Bucket::flushes at the register's last change
-  /// The number of Redis keys, if `height` is not 0 and they have been counted.
-  std::optional<std::uint64_t> redis_keys = {};
+  /// The number of heads, if `height` is not 0 and they have been counted.
+  std::optional<std::uint64_t> heads = {};
   /// True if `links` have their counts. In a page, it also says that the link above counts it.
   bool is_counted = false;
 

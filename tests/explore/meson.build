@@ -49,7 +49,7 @@ plants += [['unit explore stages', 'removed counts as fenced', explore_stages, '
 # Changes and reads of linearizable partition keys.
 explore_registers_lib = static_library('coterie_explore_registers', 'registers/world.cc',
   include_directories: root, implicit_include_directories: false,
-  dependencies: [base, wire, storage, ring, replica, registers])
+  dependencies: [base, wire, storage, ring, redis_formats, replica, registers])
 explore_registers = executable('explore_registers', 'registers_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_registers_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
@@ -77,7 +77,7 @@ endforeach
 explore_transactions_lib = static_library('coterie_explore_transactions',
   'transactions/world.cc', '../sim/oracles/serializability.cc',
   include_directories: root, implicit_include_directories: false,
-  dependencies: [base, wire, storage, ring, replica, registers])
+  dependencies: [base, wire, storage, ring, redis_formats, replica, registers])
 explore_transactions = executable('explore_transactions', 'quorum_reads_test.cc', 'transactions_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers])

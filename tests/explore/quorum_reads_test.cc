@@ -10,6 +10,7 @@
 
 #include "base/codec.h"
 #include "node/registers/quorum_read.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/record.h"
 #include "tests/explore/explorer.h"
 #include "tests/scale.h"
@@ -106,9 +107,10 @@ class World {
         }};
     const registers::Queued call{.call = {.function = &revisions, .only_reads = true}};
     unsigned seen = 0;
-    QuorumRead(quorum_read_).run({&call, 1}, {}, [&seen](auto, const auto& answer) {
-      seen = static_cast<unsigned char>(answer.value().result->front());
-    });
+    QuorumRead(quorum_read_)
+        .run(redis::record_roles, {&call, 1}, {}, [&seen](auto, const auto& answer) {
+          seen = static_cast<unsigned char>(answer.value().result->front());
+        });
     return (moments_ >> seen & 1) != 0 ? "" : "the quorum read shows a state that never was";
   }
 

@@ -39,7 +39,7 @@ fuzz_targets = [
   ['redis_dump', [redis_dump]],
   ['redis_rdb', [redis_dump]],
   ['redis_values', [redis_commands, lua, values_counted]],
-  ['register', [registers]],
+  ['register', [registers, redis_formats]],
   ['rest', [rest_formats]],
   ['s3', [s3]],
   ['stored_value', [storage]],

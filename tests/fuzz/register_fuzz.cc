@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "node/registers/calls.h"
+#include "redis_formats/record_roles.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
 #include "storage/records/record.h"
@@ -23,14 +24,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   check(skim_register(sealed, [](const RegisterEntry&) {}) || !decode_register("key", sealed),
         "each register can be skimmed");
-  (void)weigh(Bytes(13, '\0') + "\1k", sealed);
+  (void)weigh(redis::record_roles, Bytes(13, '\0') + "\1k", sealed);
   ShardCounts(1).restore(PartitionId{0}, {.hash = 1, .records = 1}, input);
   if (auto entry = registers::decode_read_entry(input)) (void)registers::read_pages(input, *entry);
 
   const auto run = [input](const registers::Function& function, bool is_locked) {
     Register base;
     if (is_locked) base.marks.lock = {.home = "home", .revision = 1};
-    registers::Draft draft(base, {.page_bytes = 50, .key = "key"});
+    registers::Draft draft(base, {.roles = redis::record_roles, .page_bytes = 50, .key = "key"});
     registers::Calls calls("key", 1);
     calls.add({.function = &function,
                .arguments = Bytes(input),

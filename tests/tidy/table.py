@@ -39,7 +39,7 @@ ARROWS = {
     "ring/plan": (*BASE, "ring", "ring/flush", "ring/transition"),
     "ring/transition": (*BASE, "ring"),
 
-    "redis_formats": (*BASE, "ring"),
+    "redis_formats": (*BASE, "ring", "storage/records"),
     "redis_formats/dump": (*BASE, "redis_formats"),
 
     "gossip": BASE,
@@ -48,7 +48,7 @@ ARROWS = {
     "storage": (*SEAMS, "storage/records"),
     "storage/records": BASE,
     "storage/merging": (*BASE, "storage/records"),
-    "storage/counts": (*BASE, "storage/records", "storage/merging", "redis_formats"),
+    "storage/counts": (*BASE, "storage/records", "storage/merging"),
     "storage/log": (*SEAMS, *STORE),
     "storage/table": (*SEAMS, *STORE),
     "storage/runs": (*SEAMS, *STORE, "storage/table"),
@@ -61,7 +61,8 @@ ARROWS = {
 
     # Only main.cc, which puts the program together.
     "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
-             "node/registers", "node/rest", "node/s3", "node/first_start", "node/eviction"),
+             "node/registers", "node/rest", "node/s3", "node/first_start", "node/eviction",
+             "redis_formats"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": (*ADMIN, "node/s3/formats", "node/service"),
     "node/admin/api": (*ADMIN, "storage/merging"),
@@ -80,7 +81,7 @@ ARROWS = {
     "node/coordinator": (*RING, "storage/records", "node/coordinator/*"),
     "node/coordinator/common": (*RING, "storage/records", "storage/merging", "node/registers/*"),
     "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
-                                      "node/registers", "node/replica", "redis_formats"),
+                                      "node/registers", "node/replica"),
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
                                "node/registers"),
     "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
@@ -108,8 +109,7 @@ ARROWS = {
     "node/redis/merging": (*RING, "node/redis/commands", "node/redis/formats", "node/registers"),
     "node/redis/server": REDIS,
     "node/redis/tracking": (*REDIS, "node/feed"),
-    "node/registers": (*RING, "redis_formats", "storage/records", "storage/counts",
-                       "node/registers/transactions"),
+    "node/registers": (*RING, "storage/records", "storage/counts", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records", "storage/merging"),
     "node/rest": (*REST, "base/env/posix", "node/coordinator/common", "node/shard"),
@@ -187,9 +187,11 @@ ARROWS = {
 
 # (folder, other folder) -> the only headers of the other folder that the folder may include.
 ONLY_HEADERS = {
-    **{(folder, "storage/records"): ("record.h", "register.h")
+    **{(folder, "storage/records"): ("record.h", "record_roles.h", "register.h")
        for folder in ("node/registers", "node/registers/transactions", "node/redis/commands",
                       "node/redis/formats")},
+    # The SDK links redis_formats, but not storage. This header needs no library.
+    ("redis_formats", "storage/records"): ("record_roles.h",),
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/shard/copies", "node/coordinator/reads"): ("backup_page.h",),
     **{(folder, "node/http"): ("message.h", "text.h")

@@ -22,6 +22,7 @@
 #include "node/coordinator/common/waits.h"
 #include "node/registers/functions.h"
 #include "ring/transition/place_quorum.h"
+#include "storage/records/record_roles.h"
 
 namespace coterie::coordinator {
 
@@ -32,7 +33,7 @@ struct Options {
   std::size_t held_bytes = limits::in_flight_bytes_a_shard;
   std::size_t borrowed_bytes = limits::transaction_bytes_a_shard;
   RunId run;  ///< the id of this run, which is part of each ballot
-  /// The register functions of client protocols, such as Redis. They must outlive the coordinator.
+  /// The register functions of client protocols. They must outlive the coordinator.
   std::span<const registers::Function> functions = {};
   /// Reads the clock. Unlike the `now` of an event, it advances during that event. May be empty.
   std::function<Instant()> running_now = {};
@@ -81,6 +82,7 @@ struct TagParts;
 /// The state that puts, gets and scans share.
 struct Parts {
   NodeId self;
+  const RecordRoles& roles;
   LocalReplica& local;
   Outbox& outbox;
   Options options;

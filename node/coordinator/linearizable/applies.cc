@@ -57,7 +57,7 @@ void Applies::rehearse(const Start& start, const registers::StoredRecord& stored
   const auto function = function_of(start, parts_.options);
   if (!function) return;
   const bool only_reads = (*function)->only_reads(start.apply.arguments);
-  registers::rehearse(start.key, start.apply.key.partition_key,
+  registers::rehearse(parts_.roles, start.key, start.apply.key.partition_key,
                       call_of(start, **function, only_reads, now), now.wall, stored);
 }
 

@@ -16,7 +16,7 @@ Driver::Driver(Parts& parts, Shared& shared, Round::Subject subject)
     : parts_(parts),
       shared_(shared),
       subject_(std::move(subject)),
-      proposer_(subject_.key,
+      proposer_(parts.roles, subject_.key,
                 {Bytes(decode_key(subject_.key).value_or(KeyParts{}).partition_key),
                  hash64(subject_.key, parts.options.run.value + shared.next_request)}) {}
 

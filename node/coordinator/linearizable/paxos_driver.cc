@@ -6,7 +6,6 @@
 #include "base/limits.h"
 #include "base/transaction_limits.h"
 #include "node/coordinator/linearizable/apply_calls.h"
-#include "redis_formats/partition_key.h"
 #include "storage/records/key.h"
 
 namespace coterie::coordinator {
@@ -47,9 +46,9 @@ void PaxosDriver::begin(const Now& now) {
   situation.lead = lead_after(rounds_lost_);
   situation.no_room = round_.full().no_room();
   if (parts_.options.bucket_refusal) {
-    // The catalog serves all Redis databases, so one that is full must not block it.
+    // A front end's own register may serve other buckets, so a full bucket must not block it.
     const KeyParts key = decode_key(subject_.key).value_or(KeyParts{});
-    if (key.partition_key != redis::catalog_partition_key) {
+    if (key.partition_key != parts_.roles.exempt_partition_key) {
       situation.bucket_full = parts_.options.bucket_refusal(key.bucket);
     }
   }

@@ -34,8 +34,8 @@ ItemValue siblings_item(BytesView key, std::span<const BytesView> records, Resol
 }
 
 /// `owners` says how many copies must agree.
-ItemValue register_item(BytesView key, std::span<const BytesView> records, std::size_t owners,
-                        std::uint64_t flushes) {
+ItemValue register_item(const RecordRoles& roles, BytesView key, std::span<const BytesView> records,
+                        std::size_t owners, std::uint64_t flushes) {
   auto newest = newest_register(key, records);
   if (!newest) return std::unexpected(newest.error());
   Register* contents = &newest->contents;
@@ -43,7 +43,7 @@ ItemValue register_item(BytesView key, std::span<const BytesView> records, std::
   // So does a large one that has yet to lose its flushed keys.
   if (newest->copies < owners || contents->marks.are_pending()) return Bytes();
   if (contents->height > 0 && contents->flushes < flushes) return Bytes();
-  registers::hide_flushed_keys(*contents, flushes);
+  registers::hide_flushed_keys(roles, *contents, flushes);
   if (records_in(*contents) == 0) return std::nullopt;
   if (contents->height > 0) {
     return wire::encode(wire::RegisterHead{.revision = contents->revision,
@@ -55,8 +55,9 @@ ItemValue register_item(BytesView key, std::span<const BytesView> records, std::
   return value;
 }
 
-ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const BytesView> records,
-                  std::size_t owners, WallTime now, const FlushesOf& flushes_of) {
+ItemValue item_of(const RecordRoles& roles, const wire::BackupScan& scan, BytesView key,
+                  std::span<const BytesView> records, std::size_t owners, WallTime now,
+                  const FlushesOf& flushes_of) {
   const auto parts = decode_key(key);
   if (!parts) return std::unexpected(parts.error());
   const auto bucket =
@@ -68,7 +69,7 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
   // Skip the B-tree pages of large registers, which are not backup items. Unlike the register
   // itself, they are stored under a non-empty sort key.
   if (!parts->sort_key.empty()) return std::nullopt;
-  return register_item(key, records, owners, flushes_of ? flushes_of(parts->bucket) : 0);
+  return register_item(roles, key, records, owners, flushes_of ? flushes_of(parts->bucket) : 0);
 }
 
 /// Finds the lowest key in the scan pages that the owners returned, moves that key's records to
@@ -109,8 +110,9 @@ Result<NewestRegister> newest_register(BytesView key, std::span<const BytesView>
   return out;
 }
 
-Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages, WallTime now,
-                          Copies copies, const FlushesOf& flushes_of) {
+Result<Bytes> backup_page(const RecordRoles& roles, const wire::BackupScan& scan,
+                          std::vector<OwnerPage> pages, WallTime now, Copies copies,
+                          const FlushesOf& flushes_of) {
   std::map<std::uint64_t, std::size_t> known;
   for (std::size_t i = 0; i < scan.known.size(); ++i) known.emplace(scan.known[i], i);
   const auto has_unsent_keys = [](const OwnerPage& page) {
@@ -125,8 +127,8 @@ Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> p
     const BytesView key = take_lowest(pages, records);
     if (key.empty()) break;
     bytes_read += key.size() + records.front().size();
-    const ItemValue value =
-        item_of(scan, key, records, copies == Copies::live ? pages.size() : 1, now, flushes_of);
+    const ItemValue value = item_of(roles, scan, key, records,
+                                    copies == Copies::live ? pages.size() : 1, now, flushes_of);
     if (!value) return std::unexpected(value.error());
     const auto same = *value ? known.find(wire::item_hash(key, **value)) : known.end();
     if (same != known.end()) {

@@ -7,6 +7,7 @@
 
 #include "base/wire/backup.h"
 #include "node/coordinator/common/local_replica.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 namespace coterie::coordinator {
@@ -40,8 +41,9 @@ using FlushesOf = std::function<std::uint64_t(BucketId)>;
 
 /// Merges the pages of a read quorum into an encoded wire::BackupPage. Errors: corrupt,
 /// unsupported_version, too_large (the owners' records of one key cannot be merged).
-[[nodiscard]] Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages,
-                                        WallTime now, Copies copies = Copies::live,
+[[nodiscard]] Result<Bytes> backup_page(const RecordRoles& roles, const wire::BackupScan& scan,
+                                        std::vector<OwnerPage> pages, WallTime now,
+                                        Copies copies = Copies::live,
                                         const FlushesOf& flushes_of = {});
 
 }  // namespace coterie::coordinator

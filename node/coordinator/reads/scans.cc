@@ -446,8 +446,9 @@ void Scans::answer_backup(std::uint64_t id, Operation& operation, const Now& now
   const auto flushes_of = [this](BucketId bucket) {
     return parts_.outbox.flush_state(bucket).flushes;
   };
-  const auto page = scan ? backup_page(*scan, std::move(pages), now.wall, Copies::live, flushes_of)
-                         : std::unexpected(scan.error());
+  const auto page =
+      scan ? backup_page(parts_.roles, *scan, std::move(pages), now.wall, Copies::live, flushes_of)
+           : std::unexpected(scan.error());
   if (!page) return fail(id, operation, page.error().code, page.error().message);
   parts_.outbox.reply(operation.client, wire::ScanReply{.backup = *page});
   release(id, operation);
@@ -606,7 +607,7 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
     shown = *std::move(theirs);
   }
   if (!has_records) return true;
-  registers::hide_flushed_keys(*shown, operation.flush.flushes);
+  registers::hide_flushed_keys(parts_.roles, *shown, operation.flush.flushes);
   const auto now_ms = static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
   const auto fits = [&](const RegisterEntry& entry) {
     return parts.partition_key.size() + entry.sort_key.size() <= limits::key_bytes &&

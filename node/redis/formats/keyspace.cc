@@ -236,7 +236,7 @@ bool Keyspace::remove(BytesView key) {
 }
 
 void Keyspace::clear() {
-  registers::remove_redis_keys(draft_);
+  registers::remove_keys(draft_);
 }
 
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {

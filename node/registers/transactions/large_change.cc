@@ -19,8 +19,8 @@ Error beyond_limit(const std::string& what) {
 
 }  // namespace
 
-LargeChange::LargeChange(Options options)
-    : options_(std::move(options)), takes_locks_(!options_.only_reads) {
+LargeChange::LargeChange(const RecordRoles& roles, Options options)
+    : roles_(&roles), options_(std::move(options)), takes_locks_(!options_.only_reads) {
   begin_attempt();
 }
 
@@ -173,8 +173,8 @@ void LargeChange::fetch_pages() {
 
 LargeChange::Run LargeChange::run(WallTime now) const {
   const ReadEntry& entry = read_set_.at(options_.home);
-  const auto home =
-      draft_of(entry, {.now = now, .page_bytes = options_.page_bytes, .is_large = true});
+  const auto home = draft_of(
+      entry, {.roles = *roles_, .now = now, .page_bytes = options_.page_bytes, .is_large = true});
   home->set_large_changes(true);
   home->set_shown_ms(
       static_cast<std::uint64_t>(first_run_.value_or(now).time_since_epoch().count()));

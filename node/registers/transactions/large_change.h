@@ -38,7 +38,7 @@ class LargeChange {
     std::map<Bytes, Graft> grafts;            ///< for the others
   };
 
-  explicit LargeChange(Options options);
+  LargeChange(const RecordRoles& roles, Options options);
 
   /// Returns the calls to make. Each must get one on_rpc(), unless there is a result by then.
   [[nodiscard]] Rpcs take_rpcs();
@@ -75,6 +75,7 @@ class LargeChange {
   void unlock();
   void end(Result<Bytes> result);
 
+  const RecordRoles* roles_;
   Options options_;
   Phase phase_ = Phase::gathering;
   unsigned attempts_ = 0;

@@ -73,7 +73,8 @@ Draft& OtherDrafts::open(BytesView partition_key) {
 }
 
 std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
-  const Draft::Options options{.now = home_.now(),
+  const Draft::Options options{.roles = home_.roles(),
+                               .now = home_.now(),
                                .default_time_to_live_ms = home_.default_time_to_live_ms(),
                                .page_bytes = home_.page_bytes(),
                                .no_room = home_.no_room(),

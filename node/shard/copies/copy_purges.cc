@@ -135,7 +135,7 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
                 .old_leaf_hash = done->old_leaf_hash,
                 .new_leaf_hash = done->new_leaf_hash,
                 .frees_room = true,
-                .old_weight = weight_of(entry.key, {.value = *stored})};
+                .old_weight = store_.weight_of(entry.key, {.value = *stored})};
     if (!is_erased) write.value = std::move(done->record);
     if (auto appended = held_.writer().write(std::span(&write, 1)); !appended) {
       return std::unexpected(appended.error());
@@ -165,7 +165,7 @@ Result<void> CopyPurges::drop_expired_values(BytesView key, WallTime now) {
               .old_leaf_hash = leaf,
               .new_leaf_hash = leaf,
               .frees_room = true,
-              .old_weight = weight_of(key, {.value = *stored})};
+              .old_weight = store_.weight_of(key, {.value = *stored})};
   const auto appended = held_.writer().write(std::span(&write, 1));
   if (!appended) return std::unexpected(appended.error());
   return {};

@@ -42,11 +42,12 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     if (is_planted("early noop")) position = LogPosition{};
   } else {
     give_back(std::exchange(minted_, std::move(minted->record)));
-    const auto appended = held_.writer().replace({.key = put.key,
-                                                  .record = minted_,
-                                                  .old_leaf_hash = minted->old_leaf_hash,
-                                                  .new_leaf_hash = minted->new_leaf_hash,
-                                                  .old_weight = weight_of(put.key, *stored)});
+    const auto appended =
+        held_.writer().replace({.key = put.key,
+                                .record = minted_,
+                                .old_leaf_hash = minted->old_leaf_hash,
+                                .new_leaf_hash = minted->new_leaf_hash,
+                                .old_weight = store_.weight_of(put.key, *stored)});
     if (!appended) {
       held_.redraw(copy);
       return std::unexpected(appended.error());
@@ -128,7 +129,7 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
   }
-  const auto old_weight = weight_of(key, *stored);
+  const auto old_weight = store_.weight_of(key, *stored);
   if (merged->replaced_damaged && is_register(record)) {
     if (auto noted = held_.note_mute_register(copy); !noted) return std::unexpected(noted.error());
   }

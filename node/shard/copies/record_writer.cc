@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/limits.h"
-#include "storage/counts/weight.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
 
@@ -24,11 +23,6 @@ bool holds_no_data(BytesView key, BytesView record) {
 }
 
 }  // namespace
-
-std::optional<Weight> weight_of(BytesView key, const Store::Stored& stored) {
-  if (!stored.value || stored.is_outline) return std::nullopt;
-  return weigh(key, *stored.value);
-}
 
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   Write* write = writes_.data();

@@ -13,10 +13,6 @@
 
 namespace coterie {
 
-/// Returns the Write::old_weight for a record whose checksum was verified. Call this before the
-/// store is used again.
-[[nodiscard]] std::optional<Weight> weight_of(BytesView key, const Store::Stored& stored);
-
 /// Writes the records of a shard's copies to the store. Puts, merges, repairs,
 /// streams, votes, purges and erasures all end in write(). Used by one thread.
 class RecordWriter {

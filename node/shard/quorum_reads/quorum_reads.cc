@@ -100,7 +100,8 @@ bool QuorumReads::begin(std::uint64_t id, Group& group) {
   }
   const WallTime now = parts_.clock.wall_now();
   registers::Needs others;
-  if (read.has_others) others = registers_named_by(group.calls.front(), home.partition_key, now);
+  if (read.has_others)
+    others = registers_named_by(parts_.roles, group.calls.front(), home.partition_key, now);
   if (others.size() >= limits::quorum_read_registers) return false;
   std::vector<Subject> subjects;
   subjects.reserve(1 + others.size());
@@ -268,14 +269,15 @@ void QuorumReads::answer(std::uint64_t id) {
   const auto stored_page = [this](BytesView key) {
     return parts_.questions.replicas.stored_page(key);
   };
-  group.quorum_read.run(group.calls, stored_page, [&](auto request, const auto& answer) {
-    const ClientHandle client{request};
-    if (!answer) return parts_.service.fail(client, dismissal());
-    if (!answer->result) return parts_.service.fail(client, answer->result.error());
-    parts_.service.answer(client,
-                          wire::ApplyReply{.revision = answer->revision, .result = *answer->result},
-                          &group.waits);
-  });
+  group.quorum_read.run(
+      parts_.roles, group.calls, stored_page, [&](auto request, const auto& answer) {
+        const ClientHandle client{request};
+        if (!answer) return parts_.service.fail(client, dismissal());
+        if (!answer->result) return parts_.service.fail(client, answer->result.error());
+        parts_.service.answer(
+            client, wire::ApplyReply{.revision = answer->revision, .result = *answer->result},
+            &group.waits);
+      });
   release(id);
 }
 

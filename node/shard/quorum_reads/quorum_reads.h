@@ -21,6 +21,7 @@ namespace coterie::quorum_reads {
 class QuorumReads {
  public:
   struct Parts {
+    const RecordRoles& roles;
     Questions::Parts questions;
     std::uint16_t shards = 1;
     ClampedClock& clock;

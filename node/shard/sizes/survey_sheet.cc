@@ -35,8 +35,8 @@ void write_rows(ByteWriter& writer, PartitionId partition, std::span<const Asked
     const RecordCounts& sum = living.counts;
     writer.varint(bucket->index + 1);
     writer.u64(living.hash);
-    writer.varint(bucket->counts_redis_keys ? sum.redis_keys : sum.records);
-    writer.varint(bucket->counts_redis_keys ? sum.expiring_redis_keys : sum.expiring_records);
+    writer.varint(bucket->counts_redis_keys ? sum.heads : sum.records);
+    writer.varint(bucket->counts_redis_keys ? sum.expiring_heads : sum.expiring_records);
     writer.varint(sum.bytes);
     writer.u8(std::to_underlying(doubt_of(living, now_ms)));
   }

@@ -133,7 +133,7 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
     if (request_.part == wire::SnapshotPart::page) return answer_scan();
     std::erase_if(all, [this](NodeId node) { return kept_->is_away(node); });
     const bool wants_more =
-        wants_further_copies({*kept_->moment().epoch, request_, records(Of::quorum)});
+        wants_further_copies({parts_.roles, *kept_->moment().epoch, request_, records(Of::quorum)});
     if (!wants_more || !ask_for_range(all)) answer_register();
   }
 
@@ -191,7 +191,7 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
     const auto flushes_of = [this](BucketId id) {
       return kept_->moment().epoch->bucket(id)->flushes;
     };
-    const auto page = coordinator::backup_page(*wire::decode_backup_scan(arguments_),
+    const auto page = coordinator::backup_page(parts_.roles, *wire::decode_backup_scan(arguments_),
                                                std::move(pages), kept_->moment().time,
                                                coordinator::Copies::of_a_snapshot, flushes_of);
     if (!page) return done_(std::unexpected(page.error()));
@@ -211,8 +211,8 @@ class RunningRead : public std::enable_shared_from_this<RunningRead> {
       if (own && !own->entries.empty()) page.record = std::move(own->entries.front().record);
       return page.record;
     };
-    auto answer = read_register(
-        {*kept_->moment().epoch, request_, records(Of::quorum), records(Of::others), pages});
+    auto answer = read_register({parts_.roles, *kept_->moment().epoch, request_,
+                                 records(Of::quorum), records(Of::others), pages});
     if (!answer) return done_(std::unexpected(answer.error()));
     if (answer->missing.empty()) return done_(std::move(answer->frame));
     const std::set<PageName> missing(answer->missing.begin(), answer->missing.end());

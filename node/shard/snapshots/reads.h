@@ -6,10 +6,12 @@
 #include "node/peers/peer_calls.h"
 #include "node/service/parked_frames.h"
 #include "node/shard/snapshots/kept.h"
+#include "storage/records/record_roles.h"
 
 namespace coterie::snapshots {
 
 struct ReadParts {
+  const RecordRoles& roles;
   const Clock& clock;
   Store& store;
   ParkedFrames& parked;

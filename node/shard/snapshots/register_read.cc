@@ -89,7 +89,8 @@ Result<RegisterAnswer> read_register(const RegisterRead& read) {
   // other contents than those that its version stands for.
   const Bucket* bucket = read.epoch.bucket(key.bucket);
   registers::Draft draft(newest->contents,
-                         {.now = {},
+                         {.roles = read.roles,
+                          .now = {},
                           .key = request.key,
                           .source = read.pages,
                           .flush = {.flushes = bucket == nullptr ? 0 : bucket->flushes}});

@@ -10,6 +10,7 @@
 namespace coterie::snapshots {
 
 struct RegisterRead {
+  const RecordRoles& roles;
   const Epoch& epoch;
   wire::SnapshotRead request;         ///< its key must be valid
   std::span<const BytesView> copies;  ///< the records that a quorum has for the key

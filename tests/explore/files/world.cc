@@ -8,6 +8,7 @@
 #include "node/s3/index/calls.h"
 #include "node/s3/index/function.h"
 #include "node/s3/index/index.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::explore::files {
 namespace {
@@ -104,7 +105,8 @@ class Indexes {
  private:
   template <class Work>
   void change(std::uint32_t& index, const Work& work) {
-    registers::Draft draft({}, {.now = WallTime(std::chrono::hours(1)), .key = "key"});
+    registers::Draft draft(
+        {}, {.roles = redis::record_roles, .now = WallTime(std::chrono::hours(1)), .key = "key"});
     draft.put("-", "", 0);  // gives an empty index the same revision as any other
     for (const auto& [key, value] : contents_[index]) draft.put(key, value, 0);
     draft.remove("-");

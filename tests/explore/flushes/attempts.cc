@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::explore::flushes {
 namespace {
@@ -92,7 +93,8 @@ void Attempts::run_round(std::size_t at, bool seems_lost) {
   calls.begin_round();
   for (auto next = registers::Calls::Next::again; next == registers::Calls::Next::again;) {
     const Bytes base = records_.at(at);
-    registers::Draft draft(decode_register(key, base).value(), {.key = key, .flush = flush});
+    registers::Draft draft(decode_register(key, base).value(),
+                           {.roles = redis::record_roles, .key = key, .flush = flush});
     next = calls.run(draft);
     if (next != registers::Calls::Next::propose) continue;
     calls.on_proposed();

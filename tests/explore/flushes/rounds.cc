@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/replica/register_votes.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/record.h"
 
 namespace coterie::explore::flushes {
@@ -20,9 +21,9 @@ Rounds::Rounds(const Scope& scope)
       copy_(PartitionId{0}, ActorId{1}, configuration, Generation{0}),
       history_(scope.calls) {
   for (std::uint64_t i = 0; i < 3; ++i) {
-    nodes_.push_back(
-        {.proposer = registers::Proposer(Bytes(register_name), {Bytes(register_name), 1}),
-         .names = registers::BallotNames(RunId{i + 1}, 1)});
+    nodes_.push_back({.proposer = registers::Proposer(redis::record_roles, Bytes(register_name),
+                                                      {Bytes(register_name), 1}),
+                      .names = registers::BallotNames(RunId{i + 1}, 1)});
   }
   const Bytes key = list_key();
   const Register first{.accepted = {configuration, 1, nodes_[0].names.of(register_name)},
@@ -140,7 +141,7 @@ void Rounds::follow(std::size_t at, const registers::Orders& orders) {
 
 void Rounds::deliver(const Request& request) {
   Bytes& record = nodes_[request.to].record;
-  registers::Proposer unheard{Bytes(register_name)};
+  registers::Proposer unheard{redis::record_roles, Bytes(register_name)};
   Node& from = nodes_[request.from];
   const bool is_awaited = request.order == from.order;
   registers::Proposer& proposer = is_awaited ? from.proposer : unheard;

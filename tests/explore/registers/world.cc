@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "base/wire/batch.h"
+#include "redis_formats/record_roles.h"
 #include "ring/transition/step.h"
 #include "storage/records/record.h"
 
@@ -86,8 +87,9 @@ World::World(const Scope& scope) : scope_(&scope), clients_(scope.plans.size()) 
     for (Owner& owner : owners_) owner.record = encode_register(key, leased);
   }
   for (std::size_t i = 0; i < coordinators; ++i) {
-    coordinators_.push_back({.proposer = coterie::registers::Proposer(key),
-                             .names = coterie::registers::BallotNames(run_of(scope, i), 1)});
+    coordinators_.push_back(
+        {.proposer = coterie::registers::Proposer(coterie::redis::record_roles, key),
+         .names = coterie::registers::BallotNames(run_of(scope, i), 1)});
   }
 }
 
@@ -229,7 +231,7 @@ void World::add_failures(std::vector<Action>& out) const {
 void World::restart() {
   Coordinator& self = coordinators_[0];
   self.has_restarted = true;
-  self.proposer = coterie::registers::Proposer(key);
+  self.proposer = coterie::registers::Proposer(coterie::redis::record_roles, key);
   self.names = coterie::registers::BallotNames(RunId{coordinators + 1}, 1);
   if (is_planted("kept name")) {
     self.names = coterie::registers::BallotNames(run_of(*scope_, 0), 1);

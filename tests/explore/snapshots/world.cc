@@ -7,6 +7,7 @@
 #include "client/backup/snapshot_registers.h"
 #include "node/shard/snapshots/quorum.h"
 #include "node/shard/snapshots/register_read.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 #include "tests/unit/ring/epoch_samples.h"
 
@@ -45,7 +46,8 @@ Result<Lists> read_lists(const Copies& copies) {
     const auto records = copies(request.key.back());
     if (!records) return fail(ErrorCode::unavailable, "");
     const std::vector<BytesView> views(records->begin(), records->end());
-    const auto answer = coterie::snapshots::read_register({three_owners(), request, views});
+    const auto answer = coterie::snapshots::read_register(
+        {coterie::redis::record_roles, three_owners(), request, views});
     return answer.value().frame.substr(wire::header_bytes);
   });
   Lists lists;

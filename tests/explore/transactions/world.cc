@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/transaction_limits.h"
 #include "node/replica/register_votes.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::explore::transactions {
 namespace {
@@ -222,6 +223,7 @@ void World::submit(std::size_t plan, bool is_retry) {
   if (wanted.is_large) {
     if (is_retry) return;
     large_[plan].emplace(
+        redis::record_roles,
         registers::LargeChange::Options{.function = &lists_function,
                                         .home = Bytes(1, wanted.home),
                                         .arguments = wanted.uses + " " + sim::list_element(plan),
@@ -288,7 +290,8 @@ void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
   for (bool is_over = false; !is_over;) {
     const Bytes base = is_stale ? stored.before : stored.record;
     registers::Draft draft(decode_register(key, base).value_or(Register{}),
-                           {.now = WallTime(std::chrono::milliseconds(now_ms_)),
+                           {.roles = redis::record_roles,
+                            .now = WallTime(std::chrono::milliseconds(now_ms_)),
                             .floor = replica::register_floor(Generation{generation_}),
                             .key = key});
     const Calls::Next next = calls.run(draft);
@@ -395,7 +398,8 @@ std::string World::violation() const {
   std::map<Bytes, Bytes> lists;
   for (std::size_t key = 0; key < register_count; ++key) {
     const Bytes name = name_of(key);
-    registers::Draft draft(calm.contents(key), {.now = {}, .key = name});
+    registers::Draft draft(calm.contents(key),
+                           {.roles = redis::record_roles, .now = {}, .key = name});
     lists[name] = draft.get("list").value_or(RegisterEntry{}).value;
     if (draft.is_stuck()) return "a page is lost";
   }

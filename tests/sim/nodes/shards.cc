@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "redis_formats/record_roles.h"
 #include "storage/fakes/plain_files.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/worker.h"
@@ -82,7 +83,8 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
   options.run_note = std::string(run_prefix) + std::to_string(shard.value);
   options.boot = options_.boot;
   auto life = ShardLifecycle::open(
-      {.clock = loop.clock,
+      {.roles = redis::record_roles,
+       .clock = loop.clock,
        .timers = loop.timers,
        .turns = loop.turns,
        .files = parts_.disk,

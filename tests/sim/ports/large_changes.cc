@@ -8,6 +8,7 @@
 
 #include "node/service/large_changes.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::sim {
 namespace {
@@ -71,7 +72,8 @@ class LargeServer final : public InnerServer {
         random_(scene.random.fork()),
         requests_(shard.make_local_client("large", random_.next())),
         changes_(
-            {.clock = shard.clock(),
+            {.roles = redis::record_roles,
+             .clock = shard.clock(),
              .timers = timers,
              .requests = *requests_,
              .function = counting_function,

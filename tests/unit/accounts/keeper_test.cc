@@ -4,6 +4,7 @@
 
 #include "base/text/base64.h"
 #include "node/registers/functions.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/accounts/bench.h"
 
 namespace coterie::accounts::test {
@@ -13,7 +14,7 @@ struct StoreInMemory final : UserStore {
   Result<Bytes> apply(const wire::Batch& batch) override {
     if (!has_quorum) return fail(ErrorCode::unavailable, "no quorum");
     registers::Draft draft(stored.empty() ? Register{} : *decode_register("key", stored),
-                           {.now = {}, .key = "key"});
+                           {.roles = redis::record_roles, .now = {}, .key = "key"});
     const Bytes arguments = wire::encode(batch);
     auto reply = registers::find_function("batch")->run(draft, arguments);
     draft.finish();

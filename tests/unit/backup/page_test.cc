@@ -3,6 +3,7 @@
 #include "node/coordinator/reads/backup_page.h"
 #include "node/replica/mint.h"
 #include "node/replica/register_votes.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 
@@ -40,7 +41,7 @@ TEST_CASE("a backup's page has the newest of all owners, and ends with the short
   const std::vector<OwnerPage> pages = {{.entries = stale},
                                         {.entries = fresh, .is_truncated = true}};
   wire::BackupScan scan{.buckets = {{.id = BucketId{1}}}};
-  const Bytes first = *backup_page(scan, pages, {});
+  const Bytes first = *backup_page(redis::record_roles, scan, pages, {});
   const auto page = *wire::decode_backup_page(first);
   CHECK(Bytes(page.next) == key_of("c") + '\0');
   ByteReader steps(page.added);
@@ -51,7 +52,7 @@ TEST_CASE("a backup's page has the newest of all owners, and ends with the short
   CHECK(steps.finished());
 
   scan.known = {7, wire::item_hash(newest.key, newest.value)};
-  const Bytes second = *backup_page(scan, pages, {});
+  const Bytes second = *backup_page(redis::record_roles, scan, pages, {});
   CHECK(Bytes(wire::decode_backup_page(second)->confirmed) == Bytes{0, 1});
   CHECK_FALSE(second.contains("new"));
 }

@@ -8,6 +8,7 @@
 #include "node/replica/mint.h"
 #include "node/replica/read.h"
 #include "node/replica/register_votes.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 
 namespace coterie::test {
@@ -31,8 +32,8 @@ Node::Node(Cluster& cluster, std::size_t index)
 void Node::set_options(const coordinator::Options& options) {
   options_ = options;
   options_.run = RunId{copy.actor().value};
-  coordinator_ =
-      std::make_unique<coordinator::Coordinator>(cluster_.id_of(index_), *this, *this, options_);
+  coordinator_ = std::make_unique<coordinator::Coordinator>(
+      cluster_.id_of(index_), redis::record_roles, *this, *this, options_);
 }
 
 void Node::sync() {

@@ -10,6 +10,7 @@
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/keyspace.h"
 #include "node/redis/formats/request.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::eviction::function_test {
 namespace {
@@ -67,7 +68,7 @@ TEST_CASE("the read before the delete of an expired merging key asks at least a 
 }
 
 TEST_CASE("a record that was written after its choice is not evicted") {
-  Draft draft({}, {});
+  Draft draft({}, {.roles = redis::record_roles});
   for (const BytesView key : {"a", "b", "c"}) draft.put(key, "value", 0);
   draft.finish();
   const Victims chosen{.revision = draft.revision(), .sort_keys = {"a", "b", "none"}};
@@ -79,7 +80,7 @@ TEST_CASE("a record that was written after its choice is not evicted") {
 }
 
 TEST_CASE("a Redis key goes with its elements, and other keys and plain records stay") {
-  Draft draft({}, {});
+  Draft draft({}, {.roles = redis::record_roles});
   run(draft, {"rpush", "list", "1", "2", "3"});
   run(draft, {"set", "text", "1"});
   draft.put("kept", "a plain record", 0);
@@ -97,7 +98,7 @@ TEST_CASE("a Redis key goes with its elements, and other keys and plain records 
 }
 
 TEST_CASE("reads and writes count as uses, but a look at a key does not") {
-  Draft draft({}, {.key = "register"});
+  Draft draft({}, {.roles = redis::record_roles, .key = "register"});
   HeardUses uses;
   const auto heard = [&](const std::vector<BytesView>& words) {
     uses.last.clear();

@@ -9,6 +9,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/error_texts.h"
 #include "node/registers/outcomes.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::registers::calls_test {
 namespace {
@@ -48,7 +49,7 @@ constexpr std::uint64_t newcomer = 5000;
 }  // namespace
 
 TEST_CASE("a client that has ended makes room in a full register") {
-  Draft draft(full_register(), {});
+  Draft draft(full_register(), {.roles = redis::record_roles});
   CHECK(run(draft, addition(newcomer)).result.error().code == ErrorCode::overloaded);
   CHECK(run(draft, goodbye(newcomer)).result);
   CHECK_FALSE(draft.is_changed());
@@ -62,7 +63,7 @@ TEST_CASE("a client that has ended makes room in a full register") {
 
 TEST_CASE("a client is not forgotten if a node has sent its change twice") {
   for (const bool has_first_run : {false, true}) {
-    Draft draft({}, {});
+    Draft draft({}, {.roles = redis::record_roles});
     if (has_first_run) REQUIRE(run(draft, addition(newcomer)).result);
     Call again = addition(newcomer);
     again.was_sent_again = true;
@@ -76,7 +77,7 @@ TEST_CASE("a client is not forgotten if a node has sent its change twice") {
 }
 
 TEST_CASE("a register keeps only a few clients that have ended") {
-  Draft draft({}, {});
+  Draft draft({}, {.roles = redis::record_roles});
   for (std::uint64_t client = 1; client <= 2 * limits::register_ended_clients; ++client) {
     REQUIRE(run(draft, addition(client)).result);
     REQUIRE(run(draft, goodbye(client)).result);
@@ -86,7 +87,7 @@ TEST_CASE("a register keeps only a few clients that have ended") {
 }
 
 TEST_CASE("a full register calls an outcome unknown only if it has proposed the change") {
-  Draft full(full_register(), {});
+  Draft full(full_register(), {.roles = redis::record_roles});
   Call retry = addition(newcomer);
   retry.is_retry = true;
   CHECK(run(full, retry).result.error().code == ErrorCode::overloaded);
@@ -95,7 +96,7 @@ TEST_CASE("a full register calls an outcome unknown only if it has proposed the 
   for (const bool had_room : {false, true}) {
     Calls calls;
     calls.add(addition(newcomer));
-    Draft first(had_room ? Register{} : full_register(), {});
+    Draft first(had_room ? Register{} : full_register(), {.roles = redis::record_roles});
     calls.begin_round();
     (void)calls.run(first);
     calls.on_proposed();
@@ -120,7 +121,7 @@ TEST_CASE("a call that exceeded a limit runs again only if the register has chan
   calls.add({.request = 1, .function = &too_long, .id = {1, 1}, .is_retry = true});
   calls.begin_round();
   const auto run_on = [&calls](Register contents) {
-    Draft draft(std::move(contents), {.key = "key"});
+    Draft draft(std::move(contents), {.roles = redis::record_roles, .key = "key"});
     return calls.run(draft);
   };
 

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "node/registers/calls.h"
 #include "redis_formats/element_keys.h"
+#include "redis_formats/record_roles.h"
 #include "redis_formats/records.h"
 #include "tests/unit/registers/stored.h"
 
@@ -93,6 +94,23 @@ std::vector<Bytes> keys_among_heads(int count) {
 
 }  // namespace
 
+TEST_CASE("the roles of records agree with the formats of Redis") {
+  const RecordRoles& roles = redis::record_roles;
+  const Bytes head = redis::head_key("key");
+  const Bytes set = redis::collection_head(redis::Type::set, 300);
+  CHECK(roles.role_of(head, set) == RecordRole::head);
+  CHECK(roles.heads.has(head));
+  CHECK(roles.owned_id(head, set) == 300U);
+  CHECK(!roles.owned_id(head, "\1text"));
+  CHECK(roles.role_of(head, "") == RecordRole::plain);
+  CHECK(roles.role_of(head + "x", set) == RecordRole::plain);
+  CHECK(!roles.owned_id(head + "x", set));
+  CHECK(roles.role_of(member(1, 300), "") == RecordRole::element);
+  CHECK(roles.elements.has(member(1, 300)));
+  CHECK(roles.id_at(member(1, 300)) == 300);
+  CHECK(roles.role_of("order", "") == RecordRole::plain);
+}
+
 TEST_CASE_FIXTURE(Database,
                   "a flush takes the Redis keys of a register once, and no plain record") {
   page_bytes = limits::register_page_bytes;
@@ -100,7 +118,7 @@ TEST_CASE_FIXTURE(Database,
   write(20, plain);
   flush.flushes = 2;
   Register shown = contents();
-  hide_flushed_keys(shown, 2);
+  hide_flushed_keys(redis::record_roles, shown, 2);
   CHECK(shown.entries.size() == plain.size());
   const std::uint64_t before = contents().revision;
   CHECK(sort_keys() == plain);
@@ -110,7 +128,7 @@ TEST_CASE_FIXTURE(Database,
   write(1, {});
   CHECK(sort_keys().size() == plain.size() + 3);
   shown = contents();
-  hide_flushed_keys(shown, 2);
+  hide_flushed_keys(redis::record_roles, shown, 2);
   CHECK(shown.entries.size() == plain.size() + 3);
 }
 
@@ -140,9 +158,9 @@ TEST_CASE_FIXTURE(Database, "a flush keeps plain records whose sort keys begin l
         }
       });
       Register shown = contents();
-      hide_flushed_keys(shown, 1);
+      hide_flushed_keys(redis::record_roles, shown, 1);
       if (shown.height == 0) CHECK(shown.entries.size() == plain.size());
-      if (is_atomic) round([](Draft& draft) { remove_redis_keys(draft); });
+      if (is_atomic) round([](Draft& draft) { remove_keys(draft); });
       flush.flushes = is_atomic ? 0 : 1;
       CHECK(sort_keys() == plain);
     }
@@ -164,7 +182,7 @@ TEST_CASE_FIXTURE(Database, "a flush of a few large collections takes only their
         for (int i = 0; i < 1500; ++i) draft.put(member(i, object), "", 0);
       }
     });
-    if (is_atomic) round([](Draft& draft) { remove_redis_keys(draft); });
+    if (is_atomic) round([](Draft& draft) { remove_keys(draft); });
     flush.flushes = is_atomic ? 0 : 1;
     CHECK(sort_keys() == plain);
   }
@@ -190,7 +208,7 @@ TEST_CASE_FIXTURE(Database, "a flush of many keys keeps any number of ids of pla
     round([&](Draft& draft) {
       if (!is_atomic) return;
       add_sets(draft, 1500, 1600);  // as in a transaction that writes before its FLUSHDB
-      remove_redis_keys(draft);
+      remove_keys(draft);
     });
     flush.flushes = is_atomic ? 0 : 1;
     CHECK(sort_keys() == plain);
@@ -210,30 +228,30 @@ TEST_CASE("each sort key among the elements lies in the range of one id") {
 TEST_CASE_FIXTURE(Database, "an atomic database can be flushed although a page is lost") {
   write(100, {"order"});
   (void)lose_leaf_of(member(99));
-  round([](Draft& draft) { remove_redis_keys(draft); });
+  round([](Draft& draft) { remove_keys(draft); });
   CHECK(sort_keys().empty());
 }
 
 TEST_CASE_FIXTURE(Database, "a plain record cannot go among the elements of a Redis key") {
   write(0, {order_key(1)});
-  round([](Draft& draft) { CHECK(!lies_in_redis_key(draft, order_key(2))); });
+  round([](Draft& draft) { CHECK(!lies_among_elements(draft, order_key(2))); });
   for (const int keys : {1, 100}) {
     root.clear();
     write(keys, {});
     round([](Draft& draft) {
-      CHECK(lies_in_redis_key(draft, order_key(2)));
-      CHECK(!lies_in_redis_key(draft, member(1000)));
-      CHECK(lies_in_redis_key(draft, "o\1"));
-      CHECK(lies_in_redis_key(draft, "o\2abc"));
-      CHECK(!lies_in_redis_key(draft, "order"));
+      CHECK(lies_among_elements(draft, order_key(2)));
+      CHECK(!lies_among_elements(draft, member(1000)));
+      CHECK(lies_among_elements(draft, "o\1"));
+      CHECK(lies_among_elements(draft, "o\2abc"));
+      CHECK(!lies_among_elements(draft, "order"));
     });
   }
   root.clear();
   round([](Draft& draft) {
     draft.put(redis::head_key("set"), redis::collection_head(redis::Type::set, 5), 0);
-    CHECK(!lies_in_redis_key(draft, "o\2abc"));
+    CHECK(!lies_among_elements(draft, "o\2abc"));
     draft.put(member(1, 5), "", 0);
-    CHECK(!lies_in_redis_key(draft, order_key(2)));
+    CHECK(!lies_among_elements(draft, order_key(2)));
   });
 }
 
@@ -382,7 +400,8 @@ TEST_CASE_FIXTURE(Database, "a flush takes the heads behind a lost page") {
 TEST_CASE_FIXTURE(Database, "a lost page does not make a flush take plain records") {
   is_counted = false;
   fill(100);
-  Draft draft(contents(), {.key = "key",
+  Draft draft(contents(), {.roles = redis::record_roles,
+                           .key = "key",
                            .stored_through = contents().page_counter,
                            .source = [](const PageName&) -> Result<Bytes> {
                              return fail(ErrorCode::corrupt, "no owner has the page");
@@ -418,7 +437,8 @@ TEST_CASE_FIXTURE(Database, "a locked register is flushed when its lock has gone
 TEST_CASE_FIXTURE(Database, "a flush waits for a page that is missing, but not for a lost one") {
   write(100, {});
   const auto flushed = [this](const Result<Bytes>& page) {
-    Draft draft(contents(), {.key = "key",
+    Draft draft(contents(), {.roles = redis::record_roles,
+                             .key = "key",
                              .stored_through = contents().page_counter,
                              .source = [&page](const PageName&) { return page; },
                              .flush = {.flushes = 1}});
@@ -439,7 +459,7 @@ TEST_CASE_FIXTURE(Database, "after a missed flush, only calls from before it get
   const auto answered = [&](const FlushState& state) {
     std::vector<Queued> calls = {{.call = {.id = waiting}, .came_under = 0},
                                  {.call = {.id = repeated}}};
-    Draft draft(contents(), {.key = "key", .flush = state});
+    Draft draft(contents(), {.roles = redis::record_roles, .key = "key", .flush = state});
     catch_up_with_flushes(draft, calls);
     std::string out;
     for (const Queued& each : calls) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/registers/bucket.h"
 
 namespace coterie::registers::large_change_test {
@@ -69,7 +70,7 @@ struct Driver : TestBucket {
   Result<Bytes> drive(LargeChange::Options options, std::size_t failing = 0) {
     options.first_holder = ++holders * 100;
     options.page_bytes = 100;
-    LargeChange change(std::move(options));
+    LargeChange change(redis::record_roles, std::move(options));
     for (std::size_t count = 0;;) {
       const Rpcs due = change.take_rpcs();
       for (const Rpc& rpc : due) {

@@ -5,6 +5,7 @@
 
 #include "base/random.h"
 #include "node/registers/draft.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/registers/stored.h"
 
 namespace coterie::registers::pages_test {
@@ -132,8 +133,9 @@ TEST_CASE("a register whose pages are lost gives errors until it is cleared") {
   Stored stored;
   stored.fill(100);
   const auto lost = [](const PageName&) -> Result<Bytes> { return fail(ErrorCode::corrupt, ""); };
-  Draft draft(stored.contents(),
-              {.stored_through = stored.contents().page_counter, .source = lost});
+  Draft draft(stored.contents(), {.roles = redis::record_roles,
+                                  .stored_through = stored.contents().page_counter,
+                                  .source = lost});
   draft.put("r7", "new", 0);
   CHECK(draft.check_change(0).error().code == ErrorCode::corrupt);
   draft.undo();
@@ -147,7 +149,7 @@ TEST_CASE("a register whose pages are lost gives errors until it is cleared") {
 
 TEST_CASE("a call that changes or writes too much is refused, and can be taken back") {
   const Bytes value(limits::register_bytes - 1, 'x');
-  Draft draft({}, {});
+  Draft draft({}, {.roles = redis::record_roles});
   for (const char* key : {"a", "b"}) draft.put(key, value, 0);
   CHECK(draft.check_change(0));
   draft.put("c", value, 0);

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "node/registers/draft.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::registers {
 
@@ -14,7 +15,8 @@ struct Stored {
   void round(const std::function<void(Draft&)>& work) {
     loaded = 0;
     const Register base = contents();
-    Draft draft(base, {.now = now,
+    Draft draft(base, {.roles = redis::record_roles,
+                       .now = now,
                        .page_bytes = page_bytes,
                        .key = "key",
                        .stored_through = base.page_counter,

@@ -8,6 +8,7 @@
 #include "base/s3_limits.h"
 #include "node/s3/index/function.h"
 #include "node/s3/index/index.h"
+#include "redis_formats/record_roles.h"
 #include "ring/file_restore.h"
 #include "tests/unit/registers/stored.h"
 
@@ -63,7 +64,8 @@ struct PaperBucket {
     const auto source = [this](const PageName& page) -> Result<Bytes> {
       return stored.pages[page.number];
     };
-    Draft draft(base, {.now = stored.now,
+    Draft draft(base, {.roles = redis::record_roles,
+                       .now = stored.now,
                        .key = "key",
                        .stored_through = base.page_counter,
                        .source = source,

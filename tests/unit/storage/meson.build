@@ -16,14 +16,14 @@ unit_storage = executable('unit_storage',
   'runs/run_damage_test.cc', 'runs/run_faults_test.cc', 'runs/run_table_test.cc',
   'table/prefetch_pool_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, storage_fakes, lmdb, env])
+  dependencies: [unit_main, redis_formats, storage_fakes, lmdb, env])
 test('unit storage', unit_storage, timeout: 600, priority: 60)
 
 # This test has threads, for the thread sanitizer.
 test('unit storage threads', executable('unit_storage_threads', 'forgetful_disk.cc',
   'engine/log_store_threads_test.cc', 'rig.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, storage_fakes, lmdb, env]), suite: 'tsan')
+  dependencies: [unit_main, redis_formats, storage_fakes, lmdb, env]), suite: 'tsan')
 
 foreach bug, file : {'no fdatasync': 'log_store_crash', 'unsynced values': 'value_crash', 'reused values': 'value_crash',
                      'dropped markers': 'run_table', 'stale drafts': 'run_table', 'unsynced run names': 'run_faults',

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "redis_formats/record_roles.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 
@@ -130,7 +131,8 @@ Result<void> Rig::try_open() {
     run_table = *std::move(runs);
     table = run_table.get();
   }
-  auto opened = LogStore::open({.files = disk,
+  auto opened = LogStore::open({.roles = redis::record_roles,
+                                .files = disk,
                                 .table = *table,
                                 .commit = commit,
                                 .checkpoint = checkpoint,

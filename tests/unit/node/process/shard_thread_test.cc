@@ -7,6 +7,7 @@
 #include <future>
 #include <vector>
 
+#include "redis_formats/record_roles.h"
 #include "tests/unit/node/shard/shard_world.h"
 #include "tests/unit/storage/temporary_directory.h"
 
@@ -18,7 +19,7 @@ namespace {
 struct Started {
   Started(const std::string& directory, std::uint16_t index, Mesh& mesh, Log& log,
           std::shared_ptr<const RingView> view)
-      : thread(options(directory, index), mesh, log,
+      : thread(redis::record_roles, options(directory, index), mesh, log,
                [this](const Result<OwnLog>& result) { ready.set_value(result.has_value()); }) {
     REQUIRE(ready.get_future().get());
     CHECK(thread.post([view = std::move(view)](ShardLifecycle& shard) { shard.begin(view); }));

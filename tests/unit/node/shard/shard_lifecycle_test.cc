@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "redis_formats/record_roles.h"
 #include "storage/fakes/memory_table.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/file.h"
@@ -42,7 +43,8 @@ struct Run {
     options.shard.node = node_id(1);
     options.partitions = 16;
     options.boot = "boot 1";
-    auto opened = ShardLifecycle::open({.clock = clock,
+    auto opened = ShardLifecycle::open({.roles = redis::record_roles,
+                                        .clock = clock,
                                         .timers = timers,
                                         .turns = turns,
                                         .files = disk.files,

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/wire/codec.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "storage/fakes/memory_store.h"
 #include "storage/records/key.h"
 #include "tests/unit/node/hand_time.h"
@@ -43,7 +44,8 @@ struct ShardWorld {
       : ShardWorld(sample_epoch(nodes), shards) {}
   explicit ShardWorld(std::shared_ptr<const Epoch> ring, std::uint16_t shards = 1)
       : epoch(std::move(ring)),
-        shard(Shard::Environment{.clock = clock,
+        shard(Shard::Environment{.roles = redis::record_roles,
+                                 .clock = clock,
                                  .timers = timers,
                                  .turns = turns,
                                  .store = store,

@@ -3,6 +3,7 @@
 #include "base/wire/backup.h"
 #include "base/wire/snapshot_limits.h"
 #include "node/shard/snapshots/register_read.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/node/shard/shard_world.h"
 
 namespace coterie::shard_snapshots_test {
@@ -104,8 +105,11 @@ TEST_CASE("only chosen contents give a backup the version of their pages") {
   };
   const auto version = [&](const std::vector<BytesView>& copies,
                            const std::vector<BytesView>& more = {}) {
-    const auto answer = snapshots::read_register(
-        {*world.epoch, {1, scope.partition, records, key, arguments}, copies, more});
+    const auto answer = snapshots::read_register({redis::record_roles,
+                                                  *world.epoch,
+                                                  {1, scope.partition, records, key, arguments},
+                                                  copies,
+                                                  more});
     const Bytes body = answer.value().frame.substr(wire::header_bytes);
     return wire::decode_changes_reply(wire::decode<wire::SnapshotReadReply>(body)->result)
         ->head.page_version;

@@ -6,6 +6,7 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/lua/script.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 
 namespace coterie::redis::test {
@@ -14,7 +15,7 @@ namespace {
 struct StoredCatalog {
   Bytes ask(std::vector<BytesView> words, bool only_reads = false) {
     registers::Draft draft(stored.empty() ? Register{} : *decode_register("key", stored),
-                           {.key = "key"});
+                           {.roles = redis::record_roles, .key = "key"});
     const Request request{.only_reads = only_reads, .commands = {std::move(words)}};
     const auto result = run_catalog(draft, encode(request));
     if (!result) return result.error().message;
@@ -125,7 +126,7 @@ TEST_CASE("the event setting needs a class and a kind of channel") {
 }
 
 TEST_CASE("events beyond their limit are dropped, and the command takes effect") {
-  registers::Draft draft({}, {.key = "key"});
+  registers::Draft draft({}, {.roles = redis::record_roles, .key = "key"});
   const Bytes key(limits::redis_event_bytes / 3, 'k');
   const Request request{
       .is_transaction = true,

@@ -11,6 +11,7 @@
 #include "node/redis/formats/keyspace.h"
 #include "redis_formats/dump/dumped.h"
 #include "redis_formats/dump/packed_lists.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 
 using namespace coterie;
@@ -93,7 +94,7 @@ TEST_CASE("a blocking command waits only if its keys are absent") {
 }
 
 TEST_CASE("a list keeps its order and short element keys wherever elements are inserted") {
-  registers::Draft draft({}, {.now = {}});
+  registers::Draft draft({}, {.roles = redis::record_roles, .now = {}});
   Keyspace data(draft);
   List list(data.open("k", Type::list));
   std::vector<Bytes> expected = {"first", "last"};
@@ -285,7 +286,7 @@ TEST_CASE("RESTORE reads the ziplists of Redis 6") {
 }
 
 TEST_CASE("a stream is stored as the page on formats says") {
-  registers::Draft draft({}, {.now = WallTime(7ms), .key = "key"});
+  registers::Draft draft({}, {.roles = redis::record_roles, .now = WallTime(7ms), .key = "key"});
   const Request request{.commands = {{"xadd", "s", "1-2", "f", "v"},
                                      {"xgroup", "create", "s", "g", "0"},
                                      {"xreadgroup", "group", "g", "c", "streams", "s", ">"}}};
@@ -351,7 +352,7 @@ TEST_CASE("RESTORE refuses a small dump that unpacks to too much") {
 TEST_CASE("a new collection gets a higher id than any record has") {
   for (const BytesView plain : {"a", "o", "order", "o\2a", "o\2abc", "z"}) {
     CAPTURE(plain);
-    registers::Draft draft(Register{}, {.key = "key"});
+    registers::Draft draft(Register{}, {.roles = redis::record_roles, .key = "key"});
     draft.put(element_prefix(3) + member_key("tea"), "", 0);
     draft.put(plain, "plain", 0);
     CHECK(next_object(draft) > 3);

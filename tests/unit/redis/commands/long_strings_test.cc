@@ -13,6 +13,7 @@
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/request.h"
+#include "redis_formats/record_roles.h"
 #include "redis_formats/string_records.h"
 #include "tests/unit/registers/stored.h"
 
@@ -388,7 +389,8 @@ TEST_CASE("long strings: every command ends, whichever page is missing") {
       REQUIRE(present < 20);
       int left = present;
       const Register root = redis.stored.contents();
-      registers::Draft draft(root, {.key = "key",
+      registers::Draft draft(root, {.roles = redis::record_roles,
+                                    .key = "key",
                                     .stored_through = root.page_counter,
                                     .source = [&](const PageName& page) -> Result<Bytes> {
                                       return left-- > 0 ? redis.stored.pages.at(page.number)

@@ -8,6 +8,7 @@
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/request.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/registers/bucket.h"
 
 namespace coterie::redis::paged_test {
@@ -114,7 +115,8 @@ Bytes transact(registers::TestBucket& bucket, const std::vector<Bytes>& lines, b
 class Filled {
  public:
   Filled(int elements, std::size_t page_bytes) : page_bytes_(page_bytes) {
-    registers::Draft draft({}, {.page_bytes = page_bytes, .key = "key"});
+    registers::Draft draft({},
+                           {.roles = redis::record_roles, .page_bytes = page_bytes, .key = "key"});
     for (const Bytes& line : filling(elements)) answer_to(draft, line);
     draft.finish();
     Register contents = draft.close({.counter = 1});
@@ -128,8 +130,9 @@ class Filled {
     const auto source = [&](const PageName& page) -> Result<Bytes> {
       return page_count-- > 0 ? pages.at(page.number) : Bytes();
     };
-    registers::Draft draft(*decode_register("key", root_),
-                           {.page_bytes = page_bytes_, .key = "key", .source = source});
+    registers::Draft draft(
+        *decode_register("key", root_),
+        {.roles = redis::record_roles, .page_bytes = page_bytes_, .key = "key", .source = source});
     const Bytes answer = answer_to(draft, line);
     if (!draft.is_stuck()) CHECK_FALSE(answer.starts_with('-'));
     return !draft.is_stuck();
@@ -142,9 +145,11 @@ class Filled {
       return fetched.contains(page.number) ? pages.at(page.number) : Bytes();
     };
     for (int runs = 1;; ++runs) {
-      registers::Draft draft(
-          *decode_register("key", root_),
-          {.page_bytes = page_bytes_, .key = "key", .source = source, .probes = true});
+      registers::Draft draft(*decode_register("key", root_), {.roles = redis::record_roles,
+                                                              .page_bytes = page_bytes_,
+                                                              .key = "key",
+                                                              .source = source,
+                                                              .probes = true});
       answer_to(draft, line);
       if (draft.pages().missing().empty()) return runs;
       for (const PageName& page : draft.pages().missing()) fetched.insert(page.number);

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "node/redis/commands/command.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 
 using namespace coterie;
@@ -52,7 +53,7 @@ TEST_CASE("every command has a name of its own, a help text and a number of word
 }
 
 TEST_CASE("a collection appears with its first element and disappears with its last") {
-  registers::Draft draft({}, {.now = {}});
+  registers::Draft draft({}, {.roles = redis::record_roles, .now = {}});
   Keyspace data(draft);
   data.put_string("s", "text", 0);
   Elements first = data.open("first", Type::hash);

@@ -4,6 +4,7 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/lua/pattern_steps.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
 
 namespace coterie::redis::test {
@@ -154,7 +155,7 @@ TEST_CASE("a script gets the members of a set in order, even with BY nosort") {
 TEST_CASE("a script whose commands take long ends early") {
   static Duration used;
   const auto outcome = [](const char* script) {
-    registers::Draft draft({}, {.key = "key"});
+    registers::Draft draft({}, {.roles = redis::record_roles, .key = "key"});
     const auto slow_clock = [] { return used += std::chrono::milliseconds(10); };
     return run(draft, encode(Request{.commands = {{"eval", script, "1", "k"}}}), slow_clock);
   };

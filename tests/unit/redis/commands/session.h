@@ -10,6 +10,7 @@
 #include "node/redis/formats/request.h"
 #include "node/redis/lua/interpreter.h"
 #include "node/registers/draft.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::redis::test {
 
@@ -32,7 +33,8 @@ class Session {
   }
   Bytes run(const Request& request) {
     auto contents = stored_.empty() ? Register{} : *decode_register("key", stored_);
-    registers::Draft draft(std::move(contents), {.now = now_, .key = "key"});
+    registers::Draft draft(std::move(contents),
+                           {.roles = redis::record_roles, .now = now_, .key = "key"});
     draft.set_large_changes(has_large_changes);
     const Bytes arguments = encode(request);
     const auto result = redis::run(draft, arguments, nullptr, interpreter_.get());

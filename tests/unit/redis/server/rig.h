@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/server/server.h"
+#include "redis_formats/record_roles.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"
 
@@ -31,7 +32,7 @@ class HandRequests final : public service::LocalClient {
           waiting.begin() + static_cast<std::ptrdiff_t>(is_reversed ? waiting.size() - 1 - i : i);
       Bytes& stored = stored_[{at->first.bucket, at->first.partition_key}];
       registers::Draft draft(stored.empty() ? Register{} : *decode_register("key", stored),
-                             {.now = {}, .key = "key"});
+                             {.roles = redis::record_roles, .now = {}, .key = "key"});
       if (draft.revision() < at->first.until_revision) continue;
       auto [call, then] = std::move(*at);
       waiting.erase(at);

@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "redis_formats/record_roles.h"
 #include "redis_formats/records.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/counts/weight.h"
@@ -67,7 +68,7 @@ struct Counted : Rig {
     const auto old = store->get(Space::records, out.key).value();
     out.old_leaf_hash = stored_leaf_hash(out.key, old);
     out.new_leaf_hash = stored_leaf_hash(out.key, out.value);
-    if (old && random.below(2) == 0) out.old_weight = weigh(out.key, *old);
+    if (old && random.below(2) == 0) out.old_weight = weigh(redis::record_roles, out.key, *old);
     REQUIRE(store->append({&out, 1}));
   }
   void reopen() {
@@ -83,7 +84,7 @@ struct Counted : Rig {
   void check_counts() {
     ShardCounts fresh(rig_partitions);
     for (const auto& [key, record] : everything(*store, Space::records)) {
-      fresh.change(key, {}, weigh(key, record));
+      fresh.change(key, {}, weigh(redis::record_roles, key, record));
     }
     const ShardCounts& kept = *store->counts();
     REQUIRE_FALSE(kept.wants_recount());
@@ -107,22 +108,22 @@ struct Counted : Rig {
 
 TEST_CASE("a key weighs its name, its value and a fixed overhead") {
   const Bytes key = key_of(123);
-  CHECK(weigh(key, record_bytes(key, 1, "value")).counts ==
-        RecordCounts{.records = 1, .redis_keys = 1, .bytes = 3 + 5 + 64});
+  CHECK(weigh(redis::record_roles, key, record_bytes(key, 1, "value")).counts ==
+        RecordCounts{.records = 1, .heads = 1, .bytes = 3 + 5 + 64});
   Record tombstone;
   tombstone.context.add({.actor = ActorId{1}, .sequence = 1});
-  CHECK(weigh(key, encode_record(key, tombstone)) == Weight());
+  CHECK(weigh(redis::record_roles, key, encode_record(key, tombstone)) == Weight());
 
   const Bytes head = head_of("123");
   Register contents{.accepted = ballot_of(1),
                     .entries = {{.sort_key = head, .expires_ms = 7, .value = "\1value"}},
                     .clients = {{.id = 1, .outcomes = {{.number = 1, .reply = "an answer"}}}},
                     .flushes = 2};
-  const Weight weight = weigh(key, encode_register(key, contents));
+  const Weight weight = weigh(redis::record_roles, key, encode_register(key, contents));
   CHECK(weight.counts == RecordCounts{1, 1, 1, 1, 3 + 5 + 64});
   CHECK(std::tuple(weight.first_expiry_ms, weight.flushes) == std::tuple(7U, 2U));
   contents.entries.clear();
-  CHECK(weigh(key, encode_register(key, contents)) == Weight());
+  CHECK(weigh(redis::record_roles, key, encode_register(key, contents)) == Weight());
 }
 
 TEST_CASE("the counts equal a recount after random writes, checkpoints and power losses") {

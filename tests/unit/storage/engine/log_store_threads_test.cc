@@ -6,6 +6,7 @@
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_worker.h"
 #include "base/random.h"
+#include "redis_formats/record_roles.h"
 #include "storage/engine/log_store.h"
 #include "storage/lmdb/lmdb_files.h"
 #include "storage/runs/run_table.h"
@@ -38,7 +39,8 @@ class Run {
     auto options = Rig::small_options();
     options.overlay_records = 200;
     options.segment_bytes = 1 << 16;
-    auto opened = LogStore::open({.files = *files_,
+    auto opened = LogStore::open({.roles = redis::record_roles,
+                                  .files = *files_,
                                   .table = *table_,
                                   .commit = *commit_,
                                   .checkpoint = *checkpoint_,
