@@ -24,7 +24,7 @@ const Bucket* bucket_called(std::span<const Bucket> buckets, const std::string& 
 std::optional<std::uint32_t> number_in(const FileSettings& file, const Bucket& bucket) {
   const auto found = std::ranges::find(file.databases, bucket.name);
   const bool fits =
-      bucket.suits_redis() && (bucket.is_linearizable() || !has_name(file.atomic, bucket.name));
+      bucket.can_be_database() && (bucket.is_linearizable() || !has_name(file.atomic, bucket.name));
   if (found == file.databases.end() || !fits) return std::nullopt;
   return static_cast<std::uint32_t>(found - file.databases.begin());
 }
@@ -58,29 +58,29 @@ class Chooser {
       : bucket_(bucket), buckets_(buckets), files_(files), findings_(findings) {}
 
   std::optional<Choice> choose() {
-    if (bucket_.is_staging() || bucket_.is_settled_for_redis()) return std::nullopt;
+    if (bucket_.is_staging() || bucket_.is_settled_database()) return std::nullopt;
     const std::set<std::uint32_t> numbers = wanted_numbers();
     if (numbers.empty()) return std::nullopt;
-    out_ = {.bucket = bucket_.id, .number = *numbers.begin(), .layout = bucket_.redis_layout};
-    if (!bucket_.redis_database) check_number(numbers.size());
-    const bool lacks_layout = bucket_.is_linearizable() && out_.layout == RedisLayout::none;
+    out_ = {.bucket = bucket_.id, .number = *numbers.begin(), .layout = bucket_.key_layout};
+    if (!bucket_.database_number) check_number(numbers.size());
+    const bool lacks_layout = bucket_.is_linearizable() && out_.layout == KeyLayout::none;
     if (out_.state == Choice::State::made && lacks_layout) choose_layout();
     return out_;
   }
 
  private:
   [[nodiscard]] std::set<std::uint32_t> wanted_numbers() const {
-    if (bucket_.redis_database) return {*bucket_.redis_database};
+    if (bucket_.database_number) return {*bucket_.database_number};
     std::set<std::uint32_t> out;
     for (const NodeFile& file : files_) {
       const auto number = number_in(file.settings, bucket_);
-      if (number && redis_database(buckets_, *number) == nullptr) out.insert(*number);
+      if (number && bucket_of_database(buckets_, *number) == nullptr) out.insert(*number);
     }
     return out;
   }
 
   /// Returns a finding. If it is missing, the choice ends as `needs_probe`, whatever follows.
-  bool holds(const Bucket& bucket, RedisLayout layout) {
+  bool holds(const Bucket& bucket, KeyLayout layout) {
     const Probe probe{.bucket = bucket.id, .layout = layout};
     if (const auto found = findings_.find(probe); found != findings_.end()) return found->second;
     if (out_.state == Choice::State::made) {
@@ -90,8 +90,8 @@ class Chooser {
     return false;
   }
   bool holds_keys(const Bucket& bucket) {
-    if (!bucket.is_linearizable()) return holds(bucket, RedisLayout::none);
-    return holds(bucket, RedisLayout::atomic) || holds(bucket, RedisLayout::tags);
+    if (!bucket.is_linearizable()) return holds(bucket, KeyLayout::none);
+    return holds(bucket, KeyLayout::atomic) || holds(bucket, KeyLayout::tags);
   }
   void refuse() {
     if (out_.state == Choice::State::made) out_.state = Choice::State::refused;
@@ -107,7 +107,7 @@ class Chooser {
       const Bucket* rival = bucket_called(buckets_, name);
       // A bucket that does not exist counts too, because it may be about to be made anew.
       const bool counts = rival == nullptr ? file.settings.states_databases
-                                           : !rival->redis_database && rival->suits_redis();
+                                           : !rival->database_number && rival->can_be_database();
       if (name == bucket_.name || !counts) continue;
       is_disputed = true;
       if (rival != nullptr) rivals.push_back(rival);
@@ -123,11 +123,11 @@ class Chooser {
   }
 
   void choose_layout() {
-    std::set<RedisLayout> wishes;
+    std::set<KeyLayout> wishes;
     for (const NodeFile& file : files_) {
       if (!has_name(file.settings.databases, bucket_.name)) continue;
       const bool is_atomic = has_name(file.settings.atomic, bucket_.name);
-      wishes.insert(is_atomic ? RedisLayout::atomic : RedisLayout::tags);
+      wishes.insert(is_atomic ? KeyLayout::atomic : KeyLayout::tags);
     }
     const std::string command =
         "run `cluster-admin bucket set " + bucket_.name + " --redis-layout tags` or `atomic`";
@@ -138,14 +138,14 @@ class Chooser {
     }
     // Atomic keys are found with one read, but the search for other keys may read all partitions.
     // So it comes last, and only if its result matters.
-    const bool has_atomic = holds(bucket_, RedisLayout::atomic);
-    const RedisLayout wish = wishes.size() == 1 ? *wishes.begin() : RedisLayout::none;
-    out_.layout = has_atomic ? RedisLayout::atomic : RedisLayout::tags;
+    const bool has_atomic = holds(bucket_, KeyLayout::atomic);
+    const KeyLayout wish = wishes.size() == 1 ? *wishes.begin() : KeyLayout::none;
+    out_.layout = has_atomic ? KeyLayout::atomic : KeyLayout::tags;
     if (out_.layout == wish || (wishes.empty() && !has_atomic)) return;
-    if (has_atomic != holds(bucket_, RedisLayout::tags)) return;
+    if (has_atomic != holds(bucket_, KeyLayout::tags)) return;
     // The bucket holds keys in both layouts, or in none.
     out_.layout = wish;
-    if (wish != RedisLayout::none) return;
+    if (wish != KeyLayout::none) return;
     refuse();
     if (out_.state == Choice::State::refused && wishes.empty()) {
       out_.dispute = "the bucket " + bucket_.name + " holds keys in both layouts; " + command;
@@ -162,11 +162,11 @@ class Chooser {
 /// Says how the epoch contradicts redis.databases. Returns an empty text if it does not.
 std::string against_numbers(std::span<const Bucket> buckets, const FileSettings& file) {
   for (std::uint32_t number = 0; number < file.databases.size(); ++number) {
-    const Bucket* held = redis_database(buckets, number);
+    const Bucket* held = bucket_of_database(buckets, number);
     if (held == nullptr) held = bucket_called(buckets, file.databases[number]);
-    if (held == nullptr || !held->redis_database) continue;
-    if (held->name == file.databases[number] && *held->redis_database == number) continue;
-    return "database " + std::to_string(*held->redis_database) + " is the bucket " + held->name;
+    if (held == nullptr || !held->database_number) continue;
+    if (held->name == file.databases[number] && *held->database_number == number) continue;
+    return "database " + std::to_string(*held->database_number) + " is the bucket " + held->name;
   }
   return {};
 }
@@ -178,8 +178,8 @@ std::string against_layouts(std::span<const Bucket> buckets, const FileSettings&
     if (held == nullptr) continue;
     const bool is_atomic = has_name(file.atomic, name);
     if (is_atomic && !held->is_linearizable()) return "the bucket " + name + " is eventual";
-    if (held->redis_layout == (is_atomic ? RedisLayout::tags : RedisLayout::atomic)) {
-      return "the bucket " + name + " has the layout " + std::string(name_of(held->redis_layout));
+    if (held->key_layout == (is_atomic ? KeyLayout::tags : KeyLayout::atomic)) {
+      return "the bucket " + name + " has the layout " + std::string(name_of(held->key_layout));
     }
   }
   return {};
@@ -201,7 +201,7 @@ std::vector<Choice> choose_databases(std::span<const Bucket> buckets,
 std::vector<Choice> choose_for_empty(std::span<const Bucket> buckets,
                                      std::span<const NodeFile> files) {
   Findings empty;
-  for (const auto layout : {RedisLayout::none, RedisLayout::tags, RedisLayout::atomic}) {
+  for (const auto layout : {KeyLayout::none, KeyLayout::tags, KeyLayout::atomic}) {
     for (const Bucket& bucket : buckets) empty[{.bucket = bucket.id, .layout = layout}] = false;
   }
   return choose_databases(buckets, files, empty);
@@ -212,12 +212,12 @@ bool adopt_choices(EpochContents& next, std::span<const Choice> choices) {
   for (const Choice& choice : choices) {
     const auto bucket = std::ranges::find(next.buckets, choice.bucket, &Bucket::id);
     if (choice.state != Choice::State::made || bucket == next.buckets.end()) continue;
-    if (bucket->is_settled_for_redis()) continue;
-    if (!bucket->redis_database) {
-      if (redis_database(next.buckets, choice.number) != nullptr) continue;
-      bucket->redis_database = choice.number;
+    if (bucket->is_settled_database()) continue;
+    if (!bucket->database_number) {
+      if (bucket_of_database(next.buckets, choice.number) != nullptr) continue;
+      bucket->database_number = choice.number;
     }
-    if (bucket->redis_layout == RedisLayout::none) bucket->redis_layout = choice.layout;
+    if (bucket->key_layout == KeyLayout::none) bucket->key_layout = choice.layout;
     has_changed = true;
   }
   return has_changed;

@@ -35,7 +35,7 @@ struct NodeFile {
 /// The question whether a bucket holds Redis keys in a layout. An eventual bucket has no layout.
 struct Probe {
   BucketId bucket;
-  RedisLayout layout = RedisLayout::none;
+  KeyLayout layout = KeyLayout::none;
 
   auto operator<=>(const Probe&) const = default;
 };
@@ -47,7 +47,7 @@ struct Choice {
   BucketId bucket;
   State state = State::made;
   std::uint32_t number = 0;
-  RedisLayout layout = RedisLayout::none;
+  KeyLayout layout = KeyLayout::none;
   Probe probe = {};  ///< the question that must be answered next
   /// Says how the files differ, and what to do. Empty if they agree. A refused choice always has
   /// this text.

@@ -24,17 +24,17 @@ inline constexpr std::string_view cursor_bucket_name = "coterie.feeds";
 /// The name of a staging bucket begins with this text.
 inline constexpr std::string_view staging_prefix = "restoring ";
 
-/// Says which register of a linearizable bucket holds a Redis key. The numeric values are part of
-/// the epoch's encoding.
-enum class RedisLayout : std::uint8_t {
+/// Says which register of a linearizable bucket holds a key of a database. The numeric values are
+/// part of the epoch's encoding.
+enum class KeyLayout : std::uint8_t {
   none = 0,    ///< the bucket is eventual, or no layout has been chosen yet
   tags = 1,    ///< keys with the same hash tag share a register
   atomic = 2,  ///< all keys share one register
 };
 
-[[nodiscard]] constexpr std::string_view name_of(RedisLayout layout) {
-  if (layout == RedisLayout::none) return "none";
-  return layout == RedisLayout::tags ? "tags" : "atomic";
+[[nodiscard]] constexpr std::string_view name_of(KeyLayout layout) {
+  if (layout == KeyLayout::none) return "none";
+  return layout == KeyLayout::tags ? "tags" : "atomic";
 }
 
 /// Says what a bucket does at its size limit. The numeric values are part of the epoch's encoding.
@@ -94,10 +94,10 @@ struct Bucket {
   /// going backwards when the bucket replaces a deleted one or is restored from a backup.
   std::uint64_t revision_base = 0;
   /// The layout never changes once it is chosen, because stored keys would no longer be found.
-  RedisLayout redis_layout = RedisLayout::none;
-  /// The Redis database number of this bucket, as in `SELECT 3`. No two buckets have the same
-  /// number, unless one of them is a staging bucket.
-  std::optional<std::uint32_t> redis_database = {};
+  KeyLayout key_layout = KeyLayout::none;
+  /// Some clients choose a bucket by this number instead of its name, and call it a *database*. No
+  /// two buckets have the same number, unless one of them is a staging bucket.
+  std::optional<std::uint32_t> database_number = {};
   /// How nodes compress the records that they store or send from now on. Compressed data names its
   /// own method, so this can change at any time.
   Compression compression = Compression::none;
@@ -109,8 +109,8 @@ struct Bucket {
   /// The limit for the size of one copy of all records. 0 means that there is none.
   std::uint64_t max_bytes = 0;
   Eviction eviction = Eviction::none;
-  /// How often FLUSHDB has emptied the bucket. The Redis keys of a register with a lower number no
-  /// longer exist.
+  /// How often a flush has emptied the bucket. The heads and elements of a register with a lower
+  /// number no longer exist.
   std::uint64_t flushes = 0;
   /// Grows by one when a flush is prepared, and again when it is committed or given up.
   std::uint64_t flush_step = 0;
@@ -139,19 +139,19 @@ struct Bucket {
   [[nodiscard]] bool holds_files() const {
     if (name != (is_linearizable() ? file_index_name : file_blocks_name)) return false;
     return (is_linearizable() || resolver == Resolver::lww) && !sloppy && !has_site_quorums() &&
-           durability == Durability::commit && default_ttl.count() == 0 && !has_redis_settings();
+           durability == Durability::commit && default_ttl.count() == 0 && !has_database_settings();
   }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }
   [[nodiscard]] std::uint32_t lowest_w() const { return least_w == 0 ? w : least_w; }
-  [[nodiscard]] bool suits_redis() const {
+  [[nodiscard]] bool can_be_database() const {
     return !is_system() && !holds_files() && (is_linearizable() || resolver != Resolver::siblings);
   }
-  [[nodiscard]] bool has_redis_settings() const {
-    return redis_database || redis_layout != RedisLayout::none;
+  [[nodiscard]] bool has_database_settings() const {
+    return database_number || key_layout != KeyLayout::none;
   }
-  /// Returns true if the epoch says all that is needed to serve this bucket to Redis clients.
-  [[nodiscard]] bool is_settled_for_redis() const {
-    return redis_database && (!is_linearizable() || redis_layout != RedisLayout::none);
+  /// Returns true if the epoch says all that is needed to serve this bucket as a database.
+  [[nodiscard]] bool is_settled_database() const {
+    return database_number && (!is_linearizable() || key_layout != KeyLayout::none);
   }
 
   bool operator==(const Bucket&) const = default;

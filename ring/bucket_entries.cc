@@ -121,26 +121,26 @@ Result<void> set_site_quorums(const EpochContents& next, const BucketSettings& s
 }
 
 Result<void> check_database_is_free(const EpochContents& next, const Bucket& bucket) {
-  if (!bucket.redis_database || bucket.is_staging()) return {};
-  const Bucket* other = redis_database(next.buckets, *bucket.redis_database);
+  if (!bucket.database_number || bucket.is_staging()) return {};
+  const Bucket* other = bucket_of_database(next.buckets, *bucket.database_number);
   if (other == nullptr || other->name == bucket.name) return {};
-  return fail(ErrorCode::refused, "Redis database " + std::to_string(*bucket.redis_database) +
+  return fail(ErrorCode::refused, "Redis database " + std::to_string(*bucket.database_number) +
                                       " is the bucket " + other->name +
                                       "; choose another number, or first give that bucket one");
 }
 
-Result<void> set_redis_settings(const EpochContents& next, const BucketSettings& settings,
-                                Bucket& bucket) {
-  const RedisLayout layout = settings.redis_layout.value_or(bucket.redis_layout);
-  if (bucket.redis_layout != RedisLayout::none && layout != bucket.redis_layout) {
+Result<void> set_database_settings(const EpochContents& next, const BucketSettings& settings,
+                                   Bucket& bucket) {
+  const KeyLayout layout = settings.key_layout.value_or(bucket.key_layout);
+  if (bucket.key_layout != KeyLayout::none && layout != bucket.key_layout) {
     return fail(ErrorCode::refused,
                 "bucket " + bucket.name + " has the layout " +
-                    std::string(name_of(bucket.redis_layout)) +
+                    std::string(name_of(bucket.key_layout)) +
                     ", and its keys would not be found in another one; create a new bucket");
   }
-  bucket.redis_layout = layout;
-  if (settings.redis_database || settings.leaves_redis) {
-    bucket.redis_database = settings.redis_database;
+  bucket.key_layout = layout;
+  if (settings.database_number || settings.drops_database_number) {
+    bucket.database_number = settings.database_number;
   }
   return check_database_is_free(next, bucket);
 }
@@ -224,7 +224,7 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
       settings.eviction.value_or(changed.max_bytes == 0 ? Eviction::none : changed.eviction);
   if (auto fine = check_size_limit(changed); !fine) return fine;
   if (auto fine = set_site_quorums(next, settings, changed); !fine) return fine;
-  if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
+  if (auto fine = set_database_settings(next, settings, changed); !fine) return fine;
   if (found->holds_files() && !changed.holds_files()) {
     return fail(
         ErrorCode::refused,
@@ -272,7 +272,7 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
   std::vector<std::optional<std::uint32_t>> own_databases;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto replaced = find_bucket(next, names[i]);
-    const auto database = replaced == next.buckets.end() ? std::nullopt : replaced->redis_database;
+    const auto database = replaced == next.buckets.end() ? std::nullopt : replaced->database_number;
     const Feed feed = replaced == next.buckets.end() ? Feed{} : replaced->feed;
     // Delete the bucket that the restored bucket replaces. Ignore the error, because there may be
     // no bucket with this name.
@@ -284,15 +284,15 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
     }
     staging->name = names[i];
     if (feed.keep.count() != 0) staging->feed.keep = feed.keep;
-    own_databases.push_back(
-        std::exchange(staging->redis_database, staging->suits_redis() ? database : std::nullopt));
+    own_databases.push_back(std::exchange(staging->database_number,
+                                          staging->can_be_database() ? database : std::nullopt));
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;
   }
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto restored = find_bucket(next, names[i]);
     const auto own = own_databases[i];
-    const bool is_free = own && redis_database(next.buckets, *own) == nullptr;
-    if (is_free && !restored->redis_database) restored->redis_database = own;
+    const bool is_free = own && bucket_of_database(next.buckets, *own) == nullptr;
+    if (is_free && !restored->database_number) restored->database_number = own;
   }
   return {};
 }

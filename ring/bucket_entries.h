@@ -18,7 +18,7 @@ namespace coterie {
 /// Checks Bucket::max_bytes and Bucket::eviction. Errors: `invalid_argument`.
 [[nodiscard]] Result<void> check_size_limit(const Bucket& bucket);
 
-/// Adds a bucket and assigns it an id. Errors: `refused` if the name or the Redis database is
+/// Adds a bucket and assigns it an id. Errors: `refused` if the name or the database number is
 /// taken, or there are too many buckets; `invalid_argument` if the name or a numeric setting is
 /// invalid.
 [[nodiscard]] Result<void> create_bucket(EpochContents& next, Bucket bucket);
@@ -30,9 +30,9 @@ struct BucketSettings {
   /// The new default time to live. It applies only to values written after the update.
   std::optional<std::chrono::milliseconds> default_ttl;
   /// Only a bucket without a layout can get one.
-  std::optional<RedisLayout> redis_layout = {};
-  std::optional<std::uint32_t> redis_database = {};
-  bool leaves_redis = false;  ///< takes the bucket's database number away
+  std::optional<KeyLayout> key_layout = {};
+  std::optional<std::uint32_t> database_number = {};
+  bool drops_database_number = false;  ///< takes the bucket's database number away
   std::optional<Compression> compression = {};
   std::optional<std::chrono::seconds> feed_keep = {};  ///< 0 turns the feed off
   // If `r` or `w` is set, these may replace its number.
@@ -63,9 +63,9 @@ void complete_quorums(Bucket& bucket, bool states_r, bool states_w);
 
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
-/// restored bucket takes over the Redis database of the bucket that it replaces. Otherwise it keeps
-/// its own, if that is free. It takes over a feed in the same way.
-/// After an error, `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
+/// restored bucket takes over the database number of the bucket that it replaces. Otherwise it
+/// keeps its own, if that is free. It takes over a feed in the same way. After an error, `next`
+/// must not be used. Errors: `unknown_bucket`, `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);
 

@@ -14,9 +14,10 @@ namespace coterie {
   return std::ranges::any_of(buckets, &Bucket::is_linearizable);
 }
 
-/// Returns true if one of the buckets has Redis settings. Older builds refuse such an epoch, too.
-[[nodiscard]] inline bool has_redis_settings(std::span<const Bucket> buckets) {
-  return std::ranges::any_of(buckets, &Bucket::has_redis_settings);
+/// Returns true if one of the buckets has the settings of a database. Older builds refuse such an
+/// epoch, too.
+[[nodiscard]] inline bool has_database_settings(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(buckets, &Bucket::has_database_settings);
 }
 
 /// Returns true if one of the buckets is compressed. Older builds refuse such an epoch, too.
@@ -30,11 +31,11 @@ namespace coterie {
   return std::ranges::any_of(buckets, &Bucket::has_site_quorums);
 }
 
-/// Returns the bucket that is the Redis database `number`, or null if there is none.
-[[nodiscard]] inline const Bucket* redis_database(std::span<const Bucket> buckets,
-                                                  std::size_t number) {
+/// Returns the bucket that is the database `number`, or null if there is none.
+[[nodiscard]] inline const Bucket* bucket_of_database(std::span<const Bucket> buckets,
+                                                      std::size_t number) {
   for (const Bucket& bucket : buckets) {
-    if (bucket.redis_database == number && !bucket.is_staging()) return &bucket;
+    if (bucket.database_number == number && !bucket.is_staging()) return &bucket;
   }
   return nullptr;
 }

@@ -99,18 +99,18 @@ Result<void> check_voters(const EpochContents& c) {
   return {};
 }
 
-Result<void> check_redis_settings(const Bucket& bucket) {
+Result<void> check_database_settings(const Bucket& bucket) {
   const auto wrong = [&bucket](const std::string& why) {
     return fail(ErrorCode::invalid_argument, "bucket " + bucket.name + ": " + why);
   };
-  if (bucket.redis_layout != RedisLayout::none && !bucket.is_linearizable()) {
+  if (bucket.key_layout != KeyLayout::none && !bucket.is_linearizable()) {
     return wrong("only a linearizable bucket has a Redis layout");
   }
-  if (bucket.has_redis_settings() && !bucket.suits_redis()) {
+  if (bucket.has_database_settings() && !bucket.can_be_database()) {
     return wrong(
         "a Redis database must be linearizable, or eventual with the resolver lww or merge");
   }
-  if (bucket.redis_database.value_or(0) >= limits::buckets) {
+  if (bucket.database_number.value_or(0) >= limits::buckets) {
     return wrong("the number of a Redis database must be below " + std::to_string(limits::buckets));
   }
   return {};
@@ -133,8 +133,8 @@ Result<void> check_buckets(const EpochContents& c) {
     if (bucket.is_limited_or_flushed() && !c.has_large_changes) {
       return refuse("bucket " + bucket.name + " has a size limit or a flush that is not allowed");
     }
-    if (!bucket.redis_database || bucket.is_staging()) continue;
-    if (!databases.insert(*bucket.redis_database).second) return refuse("a Redis database twice");
+    if (!bucket.database_number || bucket.is_staging()) continue;
+    if (!databases.insert(*bucket.database_number).second) return refuse("a Redis database twice");
   }
   return {};
 }
@@ -364,7 +364,7 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
   if (bucket.has_feed() && (bucket.is_system() || bucket.name == cursor_bucket_name)) {
     return fail(ErrorCode::invalid_argument, which + "it is internal, and cannot have a feed");
   }
-  return check_redis_settings(bucket);
+  return check_database_settings(bucket);
 }
 
 Result<void> check_epoch(const EpochContents& contents) {

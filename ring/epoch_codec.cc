@@ -21,8 +21,8 @@ constexpr std::uint16_t format_changing = 2;
 constexpr std::uint16_t format_raised = 3;
 // The format version for epochs during a resize, or after a bucket was deleted or restored.
 constexpr std::uint16_t format_deleted = 4;
-// The format version for epochs in which a bucket has Redis settings.
-constexpr std::uint16_t format_redis = 5;
+// The format version for epochs in which a bucket has the settings of a database.
+constexpr std::uint16_t format_databases = 5;
 // The format version for epochs that allow transactions. It has the same fields as the last one.
 constexpr std::uint16_t format_transactions = 6;
 // The format version for epochs in which a bucket is compressed.
@@ -100,7 +100,7 @@ std::uint16_t format_of(const EpochContents& contents) {
   if (has_feeds(contents.buckets)) return format_feeds;
   if (has_compression(contents.buckets)) return format_packed;
   if (contents.has_transactions) return format_transactions;
-  if (has_redis_settings(contents.buckets)) return format_redis;
+  if (has_database_settings(contents.buckets)) return format_databases;
   const bool is_resizing = contents.new_replicas() != contents.replicas;
   if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format_deleted;
   const bool is_restored = std::ranges::any_of(
@@ -127,9 +127,9 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.u8(static_cast<std::uint8_t>(bucket.least_r));
   writer.u8(static_cast<std::uint8_t>(bucket.least_w));
   if (version >= format_deleted) writer.varint(bucket.revision_base);
-  if (version < format_redis) return;
-  writer.u8(std::to_underlying(bucket.redis_layout));
-  writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
+  if (version < format_databases) return;
+  writer.u8(std::to_underlying(bucket.key_layout));
+  writer.varint(bucket.database_number ? *bucket.database_number + 1ULL : 0);
   if (version >= format_packed) writer.u8(std::to_underlying(bucket.compression));
   if (version >= format_feeds) write(writer, bucket.feed);
   if (version < format_sites) return;
@@ -369,7 +369,7 @@ class Decoder {
     bucket.durability = static_cast<Durability>(durability);
     bucket.resolver = static_cast<Resolver>(resolver);
     bucket.default_ttl = std::chrono::milliseconds(ttl_ms);
-    return format_ >= format_redis ? read_later_settings(bucket) : Result<void>();
+    return format_ >= format_databases ? read_later_settings(bucket) : Result<void>();
   }
 
   Feed read_feed() {
@@ -401,15 +401,15 @@ class Decoder {
       }
     }
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
-    if (layout > std::to_underlying(RedisLayout::atomic) ||
+    if (layout > std::to_underlying(KeyLayout::atomic) ||
         compression > std::to_underlying(Compression::zstd) ||
         bucket.eviction > Eviction::expiring ||
         std::max(bucket.r_sites, bucket.w_sites) > SiteQuorum::each) {
       return newer("a bucket's property");
     }
     bucket.compression = static_cast<Compression>(compression);
-    bucket.redis_layout = static_cast<RedisLayout>(layout);
-    if (database != 0) bucket.redis_database = static_cast<std::uint32_t>(database - 1);
+    bucket.key_layout = static_cast<KeyLayout>(layout);
+    if (database != 0) bucket.database_number = static_cast<std::uint32_t>(database - 1);
     return {};
   }
 

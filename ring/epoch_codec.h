@@ -13,7 +13,7 @@ namespace coterie {
 /// - Format 2 is needed while owners change.
 /// - Format 3 is needed once a bucket's R or W has been raised.
 /// - Format 4 is needed during a resize, or once a bucket has been deleted or restored.
-/// - Format 5 is needed while a bucket has Redis settings.
+/// - Format 5 is needed while a bucket has the settings of a database.
 /// - Format 6 has the fields of format 5, and says that transactions are allowed.
 /// - Format 7 is needed while a bucket is compressed.
 /// - Format 8 is needed while a bucket has a feed.
@@ -38,8 +38,8 @@ namespace coterie {
 ///     u8 durability, u8 resolver, varint default time to live (ms),
 ///     from format 3 on also: u8 least r, u8 least w (0: same as r, w)
 ///     from format 4 on also: varint revision base
-///     from format 5 on also: u8 Redis layout (0 none, 1 tags, 2 atomic),
-///       varint Redis database (0: none, else the number plus 1)
+///     from format 5 on also: u8 key layout (0 none, 1 tags, 2 atomic),
+///       varint database number (0: none, else the number plus 1)
 ///     from format 7 on also: u8 compression (0 none, 1 lz4, 2 zstd)
 ///     from format 8 on also: varint seconds for which its feed keeps notes; unless that is 0:
 ///       varint since, varint resized in, u8 former w

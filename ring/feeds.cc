@@ -33,11 +33,11 @@ std::string cause_of_other_feed(const wire::FeedCursor& cursor, const Epoch& epo
   if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
   if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
   if (cursor.since != bucket.feed.since) {
-    return holds_redis_keys(bucket)
+    return has_key_events(bucket)
                ? "the database was flushed, or the feed was turned off for a time"
                : "the feed was turned off for a time";
   }
-  if (cursor.has_redis_keys == holds_redis_keys(bucket)) return {};
+  if (cursor.has_key_events == has_key_events(bucket)) return {};
   return "the bucket has become a Redis database";
 }
 

@@ -16,9 +16,9 @@ namespace coterie {
   return std::ranges::any_of(buckets, &Bucket::has_feed);
 }
 
-/// Returns true if the events of the bucket name Redis keys, and not the stored records.
-[[nodiscard]] inline bool holds_redis_keys(const Bucket& bucket) {
-  return bucket.is_linearizable() && bucket.has_redis_settings();
+/// Returns true if the events of the bucket name a database's keys, and not the stored records.
+[[nodiscard]] inline bool has_key_events(const Bucket& bucket) {
+  return bucket.is_linearizable() && bucket.has_database_settings();
 }
 
 /// Returns why the cursor does not belong to the present feed of the bucket, or an empty text.

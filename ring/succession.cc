@@ -81,7 +81,7 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
           "bucket " + bucket.name +
           ": only R, W, the default time to live, the compression and the feed can change");
     }
-    if (bucket.redis_layout != RedisLayout::none && now->redis_layout != bucket.redis_layout) {
+    if (bucket.key_layout != KeyLayout::none && now->key_layout != bucket.key_layout) {
       return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");
     }
     const std::uint64_t steps = now->flush_step - bucket.flush_step;

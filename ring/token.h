@@ -12,13 +12,13 @@ namespace coterie {
 /// matter. This function can never change, because keys on disk begin with the token.
 [[nodiscard]] Token token_of(BucketId bucket, BytesView partition_key, std::uint64_t cluster_seed);
 
-/// Returns the slot that Redis Cluster gives to a key: its CRC-16 (XMODEM) modulo 16,384. If there
-/// is text between the first "{" and the next "}", only this text is hashed.
+/// Returns the hash slot of a key: its CRC-16 (XMODEM) modulo 16,384. If there is text between
+/// the first "{" and the next "}", only this text is hashed.
 [[nodiscard]] std::uint16_t slot_of(BytesView partition_key);
 
 /// Returns a partition key's token in a linearizable bucket: 14 bits from slot_of(), followed by
-/// the first 50 bits from token_of(). So all keys in a Redis slot have the same owners, and Redis
-/// Cluster clients can find them. Like token_of(), this function can never change.
+/// the first 50 bits from token_of(). So all keys in a slot have the same owners, and clients
+/// that route by slot can find them. Like token_of(), this function can never change.
 [[nodiscard]] Token slotted_token_of(BucketId bucket, BytesView partition_key,
                                      std::uint64_t cluster_seed);
 

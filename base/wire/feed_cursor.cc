@@ -57,7 +57,7 @@ Bytes encode(const FeedCursor& cursor) {
   writer.u64(cursor.cluster.low);
   writer.u32(cursor.bucket_id.value);
   writer.varint(cursor.since);
-  writer.u8(cursor.has_redis_keys ? 1 : 0);
+  writer.u8(cursor.has_key_events ? 1 : 0);
   writer.u32(cursor.first_partition);
   writer.u32(cursor.end_partition);
   writer.u8(std::to_underlying(cursor.phase));
@@ -90,7 +90,7 @@ Result<FeedCursor> decode_feed_cursor(BytesView bytes) {
                  .cluster = {.high = reader.u64(), .low = reader.u64()},
                  .bucket_id = BucketId{reader.u32()},
                  .since = reader.varint(),
-                 .has_redis_keys = reader.u8() != 0,
+                 .has_key_events = reader.u8() != 0,
                  .first_partition = reader.u32(),
                  .end_partition = reader.u32(),
                  .phase = FeedCursor::Phase{reader.u8()},

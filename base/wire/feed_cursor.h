@@ -40,7 +40,7 @@ struct FeedCursor {
   ClusterId cluster;
   BucketId bucket_id;
   std::uint64_t since = 0;
-  bool has_redis_keys = false;  ///< true if the events name Redis keys, not the stored records
+  bool has_key_events = false;  ///< true if the events name Redis keys, not the stored records
   /// The reader's partitions. `end_partition` is not included.
   std::uint32_t first_partition = 0;
   std::uint32_t end_partition = 0;

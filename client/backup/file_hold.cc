@@ -5,6 +5,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/s3_limits.h"
+#include "base/wire/file_index.h"
 #include "client/backup/pace.h"
 #include "ring/file_store.h"
 

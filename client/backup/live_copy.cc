@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/wire/file_index.h"
 #include "client/backup/file_hold.h"
 #include "client/backup/register_copy.h"
 #include "client/core/backup_request.h"

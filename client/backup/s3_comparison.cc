@@ -6,9 +6,9 @@
 
 #include "base/hash.h"
 #include "base/text/text.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/fields.h"
 #include "node/s3/index/records.h"
-#include "ring/file_restore.h"
 
 namespace coterie::backup {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "base/s3_limits.h"
 #include "base/text/text.h"
+#include "base/wire/file_index.h"
 #include "client/core/backup_request.h"
-#include "ring/file_restore.h"
 
 namespace coterie::backup {
 namespace {
@@ -75,7 +75,7 @@ Result<void> read_present_index(client::Client& client, const std::string& bucke
   return scan_index(client, bucket, file_restore::version_mark, add);
 }
 
-/// Sends the steps of ring/file_restore.h, and stores the blocks. The bucket's index keeps the
+/// Sends the steps of base/wire/file_index.h, and stores the blocks. The bucket's index keeps the
 /// state of each object, so this class needs no more memory for a larger bucket.
 class S3Restorer {
  public:

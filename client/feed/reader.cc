@@ -171,7 +171,7 @@ void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
                     .cluster = epoch.cluster(),
                     .bucket_id = bucket.id,
                     .since = bucket.feed.since,
-                    .has_redis_keys = holds_redis_keys(bucket),
+                    .has_key_events = has_key_events(bucket),
                     .first_partition = partitions_.first.value,
                     .end_partition = partitions_.second.value,
                     .next_partition = partitions_.first.value,

@@ -30,10 +30,7 @@ BytesView text_in(const wire::StepResult& head) {
 }  // namespace
 
 RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
-    : work_(work),
-      known_(known),
-      task_(std::move(task)),
-      is_redis_(holds_redis_keys(work.bucket())) {
+    : work_(work), known_(known), task_(std::move(task)), is_redis_(has_key_events(work.bucket())) {
   if (task_.reads_all) spans_.emplace_back();
   for (auto name = task_.names.begin(); is_redis_ && name != task_.names.end();) {
     const auto next = std::next(name);

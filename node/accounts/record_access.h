@@ -12,7 +12,7 @@ namespace coterie::accounts {
 /// Returns true if one partition key of the bucket holds Redis keys with any prefix.
 [[nodiscard]] inline bool mixes_redis_keys(const Visitor& visitor, const Bucket& bucket) {
   return bucket.is_linearizable() &&
-         (bucket.has_redis_settings() || visitor.is_redis_bucket(bucket.name));
+         (bucket.has_database_settings() || visitor.is_redis_bucket(bucket.name));
 }
 
 /// Returns why the user may not use a partition key. An empty key stands for the whole bucket.

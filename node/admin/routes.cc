@@ -360,7 +360,7 @@ HttpRequest guarding_redis_keys(HttpRequest request, const NodeStatus& status) {
                          std::string_view name, BytesView key) {
     const Bucket* bucket = view == nullptr ? nullptr : view->epoch->bucket(name);
     const bool is_redis =
-        bucket != nullptr && bucket->is_linearizable() && bucket->has_redis_settings();
+        bucket != nullptr && bucket->is_linearizable() && bucket->has_database_settings();
     return may_read(name, is_redis ? "" : key);
   };
   return request;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/wire/batch.h"
+#include "base/wire/file_index.h"
 #include "node/admin/api/merging_values.h"
 #include "node/admin/api/reading_limits.h"
 #include "node/shard/shard.h"

@@ -37,7 +37,7 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::is_system); }},
     {wire::vote_marks_feature, "copies without votes"},
     {wire::redis_layout_feature, "the Redis settings of buckets",
-     [](const EpochContents& e) { return has_redis_settings(e.buckets); }},
+     [](const EpochContents& e) { return has_database_settings(e.buckets); }},
     {wire::large_frames_feature, "large frames and pins"},
     {wire::node_name_feature, "the names of nodes"},
     {wire::transactions_feature, "transactions over several partition keys",
@@ -86,7 +86,7 @@ bool lacks_transactions(const EpochContents& epoch) {
 }
 
 bool lacks_large_changes(const EpochContents& epoch) {
-  const auto is_used = [](const Bucket& one) { return one.redis_layout != RedisLayout::none; };
+  const auto is_used = [](const Bucket& one) { return one.key_layout != KeyLayout::none; };
   return !epoch.has_large_changes && std::ranges::any_of(epoch.buckets, is_used);
 }
 

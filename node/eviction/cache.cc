@@ -29,7 +29,7 @@ Cache::Cache(Shard& shard, Remover& remover, Bucket bucket)
 
 bool Cache::suits(const Bucket& bucket) const {
   return service::evicts(bucket) && bucket.eviction == bucket_.eviction &&
-         bucket.flushes == bucket_.flushes && bucket.redis_layout == bucket_.redis_layout;
+         bucket.flushes == bucket_.flushes && bucket.key_layout == bucket_.key_layout;
 }
 
 void Cache::configure(const Bucket& bucket, const std::vector<PartitionId>& partitions,

@@ -181,7 +181,7 @@ void Remover::finish(const Removal& removal, BytesView fates) {
 
 void Remover::announce(const Removal& removal, BytesView fates) {
   const Bucket* bucket = shard_.view().epoch->bucket(removal.bucket);
-  if (bucket == nullptr || !bucket->has_redis_settings()) return;
+  if (bucket == nullptr || !bucket->has_database_settings()) return;
   std::vector<BytesView> keys;
   for (std::size_t i = 0; i < fates.size(); ++i) {
     if (fates[i] != std::to_underlying(Fate::evicted)) continue;

@@ -36,7 +36,7 @@ struct KeyName {
 /// Returns true if the bucket's keys are the heads of Redis keys. Its other records are not
 /// evicted.
 [[nodiscard]] inline bool has_redis_heads(const Bucket& bucket) {
-  return bucket.redis_layout != RedisLayout::none;
+  return bucket.key_layout != KeyLayout::none;
 }
 
 /// Returns false for the Redis catalog and for the elements of collections.

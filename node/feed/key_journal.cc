@@ -64,7 +64,7 @@ void KeyJournal::draft(const Write& write, const StoredRecord& stored) {
   if (!parts || !is_register(*write.value)) return;
   // Other nodes may already use a bucket that this shard does not know yet.
   const Bucket* bucket = epoch_->bucket(parts->bucket);
-  if (bucket != nullptr && !bucket->has_redis_settings()) return;
+  if (bucket != nullptr && !bucket->has_database_settings()) return;
   const RegisterChanges changes = changed_records(write.key, *write.value, stored, last_root_);
   // Readers learn of a flush from the epoch, so they need no note for each key that it has ended.
   const auto is_deleted = [](const ChangedRecord& record) { return record.revision == 0; };

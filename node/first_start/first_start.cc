@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/lifeline.h"
+#include "base/wire/file_index.h"
 #include "node/accounts/passwords.h"
 #include "node/common/alarm.h"
 #include "node/s3/index/calls.h"

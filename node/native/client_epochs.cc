@@ -36,8 +36,8 @@ void keep_routing(EpochContents& contents) {
   contents.departures = 0;
   for (Bucket& bucket : contents.buckets) {
     bucket.revision_base = 0;
-    bucket.redis_layout = RedisLayout::none;
-    bucket.redis_database.reset();
+    bucket.key_layout = KeyLayout::none;
+    bucket.database_number.reset();
     bucket.compression = Compression::none;
     bucket.feed = {};
   }

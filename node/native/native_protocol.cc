@@ -172,8 +172,8 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
                              .features = peer.meta.features});
   }
   for (const Bucket& bucket : epoch.buckets()) {
-    if (!bucket.redis_database || bucket.is_staging()) continue;
-    reply.redis_databases.push_back({.bucket = bucket.id, .number = *bucket.redis_database});
+    if (!bucket.database_number || bucket.is_staging()) continue;
+    reply.redis_databases.push_back({.bucket = bucket.id, .number = *bucket.database_number});
   }
   return wire::encode(reply, {.request_id = request_id});
 }

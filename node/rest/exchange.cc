@@ -164,12 +164,12 @@ Bytes Exchange::head(std::string_view content_type) {
 }
 
 std::string Exchange::warning() const {
-  if (bucket_ == nullptr || !bucket_->redis_database || !bucket_->is_linearizable() ||
+  if (bucket_ == nullptr || !bucket_->database_number || !bucket_->is_linearizable() ||
       !is_offered(*bucket_) || !route_->uses_records() || !guard_.sees(*bucket_)) {
     return {};
   }
   return "the bucket " + bucket_->name + " is the Redis database " +
-         std::to_string(*bucket_->redis_database) +
+         std::to_string(*bucket_->database_number) +
          ", but this request works on plain records, which Redis clients do not see; for Redis "
          "keys, use the Redis port";
 }

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/wire/batch.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/calls.h"
-#include "ring/file_restore.h"
 #include "ring/file_store.h"
 
 namespace coterie::s3 {

@@ -66,7 +66,7 @@ namespace coterie::service {
     const bool may_be_import = function.form == registers::Function::Form::batch &&
                                all->batch.steps.size() == 1 &&
                                redis::is_redis_record(step.sort_key, step.value);
-    if (may_be_import && bucket->has_redis_settings()) continue;
+    if (may_be_import && bucket->has_database_settings()) continue;
     auto refusal = value_too_large(step.value.size(), value_bytes);
     if (may_be_import && bucket->is_linearizable()) {
       refusal.error().message += "; to import Redis keys, first run `cluster-admin bucket set " +

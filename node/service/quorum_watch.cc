@@ -69,7 +69,7 @@ bool QuorumWatch::serves(Audience audience, const std::vector<NodeId>& lost) con
   if (map.serves({.kind = BucketKind::linearizable})) return true;
   return std::ranges::any_of(view_->epoch->buckets(), [&](const Bucket& bucket) {
     const bool matters =
-        audience == Audience::everybody || (audience == Audience::redis && bucket.redis_database);
+        audience == Audience::everybody || (audience == Audience::redis && bucket.database_number);
     return matters && (bucket.sloppy || bucket.is_local()) && map.serves(bucket);
   });
 }

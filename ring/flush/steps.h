@@ -6,9 +6,8 @@
 #include "base/error.h"
 #include "ring/epoch.h"
 
-/// The part of FLUSHDB that lies in epochs (docs/internals/keys-on-registers.md). One epoch
-/// prepares a flush, and a later one commits it or gives it up. At most one flush is prepared at a
-/// time.
+/// A flush empties a bucket (docs/internals/keys-on-registers.md). One epoch prepares it, and a
+/// later one commits it or gives it up. At most one flush is prepared at a time.
 namespace coterie {
 
 /// Returns what the coordinators of `node` must know about the flushes of a bucket.

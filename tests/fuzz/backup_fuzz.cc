@@ -3,8 +3,8 @@
 
 #include "base/check.h"
 #include "base/wire/backup.h"
+#include "base/wire/file_index.h"
 #include "base/wire/messages_snapshots.h"
-#include "ring/file_restore.h"
 
 using namespace coterie;
 

@@ -71,6 +71,29 @@ def includes_follow_the_arrows(tree):
             yield f"{where}: {file.folder} may include of {there} only {', '.join(allowed)}"
 
 
+# Also finds these words as parts of names, but not in "redistribute" or "as32".
+FRONT_END = re.compile(r"(?:(?i:redis)|(?<![a-z0-9])s3|S3)(?![a-z0-9])|(?i:flush_?(?:db|all))\b")
+
+
+@rule
+def core_names_no_front_end(tree):
+    for file in tree.files:
+        if file.is_code and is_among(file.folder, table.CORE_FOLDERS):
+            for where, word in matches(file, without_released_texts(file), FRONT_END):
+                yield f"{where}: {word}: the core knows no front end; give the general reason, " \
+                      "or hand the knowledge in, as with storage/records/record_roles.h"
+
+
+def without_released_texts(file):
+    def shorten(match):
+        token = match.group()
+        if token.startswith('"'):
+            for words in table.RELEASED_TEXTS.get(file.path, ()):
+                token = token.replace(words, "")
+        return token
+    return cpp.TOKEN.sub(shorten, file.text)
+
+
 @rule
 def subjects_form_no_cycle(tree):
     users = collections.defaultdict(set)

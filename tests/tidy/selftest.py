@@ -24,6 +24,7 @@ GOOD = {
                     'const char* text = "patience";\n',
     "tests/names.py": '# A new door.\nold_door = lookup("patience")\n',
     table.OLD_NAMES: "old_door\n",
+    "ring/succession.cc": '// Redistribute as32.\nconst char* why = "the Redis layout is fixed";\n',
     "tests/unit/README.md": "# unit tests\n",
     "tests/unit/ring/deep_test.cc": '#include "ring/deep/deep.h"\n\n#include <doctest/doctest.h>\n',
     "tests/unit/ring/token_test.cc": '#include "ring/token.h"\n\n#include <doctest/doctest.h>\n'
@@ -45,11 +46,19 @@ BAD = {
         ("ring/token.cc", '#include "gossip/member.h"\n'),
         ("ring/token.cc", '#include "base/env/clock.h"\n'),
         ("client/a.cc", '#include "storage/records/record.h"\n'),
+        ("storage/counts/a.cc", '#include "redis_formats/records.h"\n'),
         ("node/coordinator/put.cc", '#include "storage/engine/log_store.h"\n'),
         ("node/shard/shard.cc", '#include "node/redis/server/session.h"\n'),
         ("node/native/a.cc", '#include "node/control/orders/planner.h"\n'),
         ("node/process/node.cc", '#include "tests/sim/world.h"\n'),
     ],
+    "core_names_no_front_end": [
+        ("storage/counts/a.cc", "bool is_redis_head();\n"), ("ring/a.h", "enum RedisLayout {};\n"),
+        ("node/registers/a.cc", "// after FLUSHDB\n"), ("gossip/a.cc", 'f("FLUSHALL");\n'),
+        ("node/coordinator/reads/a.cc", "s3::Index index;\n"), ("node/replica/a.cc", "// S3\n"),
+        ("node/registers/meson.build", "dependencies: [redis_formats]\n"),
+        ("ring/succession.cc", "// the Redis layout\n"), ("ring/succession.cc", 'f("Redis");\n'),
+        ("ring/a.cc", 'f("the Redis layout");\n')],
     "subjects_form_no_cycle": [("base/ids.cc", '#include "ring/token.h"\n')],
     "every_folder_has_a_row": [("util/misc.cc", ""), ("main.cc", ""), ("ring/new/a.cc", "")],
     "folders_are_small": [],  # test_a_full_folder below

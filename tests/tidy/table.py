@@ -237,6 +237,23 @@ MESSAGE_READERS = {
     "node/process/node_tls.cc": "it only avoids logging the same message twice",
 }
 
+# The core knows no front end: its code, strings and comments name none.
+CORE_FOLDERS = ("ring/*", "gossip/*", "storage/*", "node/coordinator/*", "node/registers/*",
+                "node/replica", "node/transfer/*")
+# Released texts keep their words. File -> the words that its string literals may contain.
+RELEASED_TEXTS = {
+    # Stored epochs have these names of buckets.
+    "ring/bucket.h": ("coterie.s3.index", "coterie.s3.blocks"),
+    # Nodes and the SDK check epochs with this code. Its refusals call the settings of a bucket by
+    # the names that operators know.
+    "ring/bucket_entries.cc": ("Redis database", "the files of the S3 port",
+                               "an S3 bucket is changed or deleted with an S3 client"),
+    "ring/epoch_check.cc": ("Redis database", "Redis layout"),
+    "ring/succession.cc": ("Redis layout",),
+    # Nodes and the SDK give this reason when they refuse the cursor of a feed.
+    "ring/feeds.cc": ("the bucket has become a Redis database",),
+}
+
 FOLDER_FILES = 45       # source files, not counting those of the folders in it
 FILE_LINES = 800
 FUNCTION_LINES = 70

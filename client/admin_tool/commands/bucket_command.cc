@@ -154,8 +154,8 @@ struct BucketOptions {
   std::string kind;
   std::string durability;
   std::string resolver;
-  std::string redis_database;
-  std::string redis_layout;
+  std::string database_number;
+  std::string key_layout;
   std::string compression;
   std::string feed;
   std::string max_size;
@@ -185,8 +185,8 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("durability", own.durability);
   add("resolver", own.resolver);
   add("time_to_live_s", own.time_to_live);
-  add("redis_database", own.redis_database);
-  add("redis_layout", own.redis_layout);
+  add("redis_database", own.database_number);
+  add("redis_layout", own.key_layout);
   add("compression", own.compression);
   add("feed_s", own.feed);
   add("max_bytes", own.max_size);
@@ -315,9 +315,9 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            "what happens at that limit: none (further data is refused), lru (the keys that were "
            "used longest ago are deleted) or volatile (the same, but only keys that expire)",
            {.choices = {"none", "lru", "volatile"}});
-  list.add("--redis-database", own.redis_database,
+  list.add("--redis-database", own.database_number,
            "the number with which Redis clients select the bucket, or none");
-  list.add("--redis-layout", own.redis_layout,
+  list.add("--redis-layout", own.key_layout,
            "where Redis keys lie: tags (on all nodes; keys with one hash tag are together) or "
            "atomic (all keys are together). It cannot be changed later",
            {.choices = {"tags", "atomic"}});

@@ -27,7 +27,7 @@ ClusterLayout layout_in_info(const Bytes& info, const std::vector<std::uint32_t>
     }
     if (line.starts_with("catalog")) out.catalogs.push_back(bucket);
     if (!line.starts_with("db") || std::ranges::count(numbers, number) == 0) continue;
-    for (const RedisLayout layout : {RedisLayout::none, RedisLayout::tags, RedisLayout::atomic}) {
+    for (const KeyLayout layout : {KeyLayout::none, KeyLayout::tags, KeyLayout::atomic}) {
       if (line.contains(",layout=" + Bytes(name_of(layout))))
         out.databases[bucket] = {number, layout};
     }

@@ -24,7 +24,7 @@ namespace coterie::tool {
 struct ClusterLayout {
   struct Database {
     std::uint32_t number = 0;
-    RedisLayout layout = RedisLayout::none;  ///< `none` in an eventual bucket
+    KeyLayout layout = KeyLayout::none;  ///< `none` in an eventual bucket
   };
 
   std::map<BucketId, Database> databases = {};

@@ -21,7 +21,7 @@ Result<void> SnapshotKeys::add(const backup::Item& item) {
   }
   using enum wire::ItemKind;
   if (wire::has_kind(item.value, register_head)) return {};
-  if (database_.layout == RedisLayout::none) {
+  if (database_.layout == KeyLayout::none) {
     return key.sort_key.empty() ? add_eventual(item.value) : Result<void>();
   }
   if (!wire::has_kind(item.value, small_register)) return add_record(key.sort_key, item.value);
@@ -66,7 +66,7 @@ Result<void> SnapshotKeys::add_record(BytesView sort_key, BytesView value) {
   const auto head = redis::head_in(sort_key, record->value);
   if (!head) return {};
   // Commands do not find keys that were written in the other layout.
-  const bool is_visible = database_.layout == RedisLayout::atomic
+  const bool is_visible = database_.layout == KeyLayout::atomic
                               ? partition_key_ == redis::atomic_partition_key
                               : partition_key_ == redis::partition_key_of(head->key);
   return is_visible ? add_head(*head, record->expires_ms) : Result<void>();

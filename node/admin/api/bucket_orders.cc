@@ -39,7 +39,7 @@ Result<void> read_redis_settings(const Order& order, Bucket& bucket) {
     if (layout != "tags" && layout != "atomic") {
       return wrong("\"redis_layout\" should be tags or atomic");
     }
-    bucket.redis_layout = layout == "tags" ? RedisLayout::tags : RedisLayout::atomic;
+    bucket.key_layout = layout == "tags" ? KeyLayout::tags : KeyLayout::atomic;
   }
   if (!order.contains("redis_database") || field(order, "redis_database") == "none") return {};
   const auto number = number_in(order, "redis_database");
@@ -47,7 +47,7 @@ Result<void> read_redis_settings(const Order& order, Bucket& bucket) {
     return wrong("\"redis_database\" should be a number from 0 to " +
                  std::to_string(limits::buckets - 1) + ", or none");
   }
-  bucket.redis_database = static_cast<std::uint32_t>(*number);
+  bucket.database_number = static_cast<std::uint32_t>(*number);
   return {};
 }
 
@@ -89,13 +89,13 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   out.settings.r_sites = bucket->r_sites;
   out.settings.w_sites = bucket->w_sites;
   if (order.contains("time_to_live_s")) out.settings.default_ttl = bucket->default_ttl;
-  if (order.contains("redis_layout")) out.settings.redis_layout = bucket->redis_layout;
+  if (order.contains("redis_layout")) out.settings.key_layout = bucket->key_layout;
   if (order.contains("compression")) out.settings.compression = bucket->compression;
   if (order.contains("feed_s")) out.settings.feed_keep = bucket->feed.keep;
   if (order.contains("max_bytes")) out.settings.max_bytes = bucket->max_bytes;
   if (order.contains("evict")) out.settings.eviction = bucket->eviction;
-  out.settings.redis_database = bucket->redis_database;
-  out.settings.leaves_redis = field(order, "redis_database") == "none";
+  out.settings.database_number = bucket->database_number;
+  out.settings.drops_database_number = field(order, "redis_database") == "none";
   return out;
 }
 

@@ -512,9 +512,9 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     }
     settings["w_least"] = fewest_holders(epoch.contents(), bucket);
     settings["revision_base"] = bucket.revision_base;
-    settings["redis_database"] = bucket.redis_database ? Json(*bucket.redis_database) : Json();
+    settings["redis_database"] = bucket.database_number ? Json(*bucket.database_number) : Json();
     settings["redis_layout"] =
-        bucket.redis_layout == RedisLayout::none ? Json() : Json(name_of(bucket.redis_layout));
+        bucket.key_layout == KeyLayout::none ? Json() : Json(name_of(bucket.key_layout));
     buckets.push_back(std::move(settings));
   }
   out["buckets"] = std::move(buckets);

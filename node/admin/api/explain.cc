@@ -163,7 +163,7 @@ std::string redis_text(const Question& question, std::uint64_t now_ms) {
   }
   if (newest == nullptr) return {};
   if (newest->state == RedisCopy::State::absent) {
-    const bool has_others = newest->has_records && question.layout == RedisLayout::tags;
+    const bool has_others = newest->has_records && question.layout == KeyLayout::tags;
     return has_others ? "\nthere is no such Redis key, but there are other keys with its hash tag"
                       : "\nthere is no such Redis key";
   }
@@ -178,7 +178,7 @@ std::string redis_text(const Question& question, std::uint64_t now_ms) {
 
 /// Returns true if an owner holds the Redis key or the record of a linearizable bucket.
 bool is_held(const Question& question, std::span<const Inspection> owners) {
-  if (question.layout != RedisLayout::none) {
+  if (question.layout != KeyLayout::none) {
     return std::ranges::count(question.redis_copies, RedisCopy::State::present, &RedisCopy::state) >
            0;
   }
@@ -196,7 +196,7 @@ std::string bucket_parameter(const HttpRequest& request) {
 }
 
 void describe_key(Json& out, const Question& question) {
-  const bool is_redis = question.layout != RedisLayout::none;
+  const bool is_redis = question.layout != KeyLayout::none;
   const Bytes& key = is_redis ? question.redis_key : question.partition_key;
   out["bucket"] = question.bucket->name;
   out["key"] = key;
@@ -302,7 +302,7 @@ std::string remedy_of(const NodeStatus& status, NodeId owner) {
 
 }  // namespace
 
-Result<Question> read_question(const HttpRequest& request, const Epoch& epoch, RedisLayout layout) {
+Result<Question> read_question(const HttpRequest& request, const Epoch& epoch, KeyLayout layout) {
   Question out;
   const std::string bucket = bucket_parameter(request);
   out.bucket = epoch.bucket(bucket);
@@ -327,11 +327,11 @@ Result<Question> read_question(const HttpRequest& request, const Epoch& epoch, R
     return fail(ErrorCode::forbidden,
                 "the user " + request.user + " lacks the role read for this key");
   }
-  if (layout != RedisLayout::none) {
+  if (layout != KeyLayout::none) {
     out.layout = layout;
     out.redis_key = out.partition_key;
-    out.partition_key = layout == RedisLayout::atomic ? Bytes(redis::atomic_partition_key)
-                                                      : redis::partition_key_of(out.redis_key);
+    out.partition_key = layout == KeyLayout::atomic ? Bytes(redis::atomic_partition_key)
+                                                    : redis::partition_key_of(out.redis_key);
   }
   // Check the length first: computing the token requires a key within the size limit.
   if (out.partition_key.size() + out.sort_key.size() > limits::key_bytes) {
@@ -422,13 +422,13 @@ Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& req
                                 const Source& source, WallTime now) {
   const Epoch& epoch = *status.view->epoch;
   const Bucket* bucket = epoch.bucket(bucket_parameter(request));
-  std::vector<RedisLayout> layouts;
+  std::vector<KeyLayout> layouts;
   if (bucket != nullptr && bytes_parameter(request, "sort_key").value_or("").empty()) {
     layouts = layouts_of(*bucket, *status.view);
   }
-  layouts.push_back(RedisLayout::none);
+  layouts.push_back(KeyLayout::none);
   std::string first;  // the answer if the key is found nowhere
-  for (const RedisLayout layout : layouts) {
+  for (const KeyLayout layout : layouts) {
     auto question = read_question(request, epoch, layout);
     if (!question && !first.empty()) break;
     if (!question) return std::unexpected(question.error());
@@ -437,7 +437,7 @@ Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& req
     };
     const auto owners = inspect(question->key);
     if (!owners) return std::unexpected(owners.error());
-    if (layout != RedisLayout::none) {
+    if (layout != KeyLayout::none) {
       question->redis_copies = find_redis_key(question->redis_key, question->key, *owners, inspect,
                                               question->bucket->flushes);
     }

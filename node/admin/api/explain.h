@@ -24,7 +24,7 @@ struct Question {
   Bytes key;  // the key as encoded for storage
   // If the question is about a Redis key: the layout in which it is looked for, the key, and what
   // each owner holds of it.
-  RedisLayout layout = RedisLayout::none;
+  KeyLayout layout = KeyLayout::none;
   Bytes redis_key = {};
   std::vector<RedisCopy> redis_copies = {};
 };
@@ -33,7 +33,7 @@ struct Question {
 /// sort_key or sort_key_base64. With a `layout`, the key is a Redis key. Errors: invalid_argument,
 /// too_large, unknown_bucket.
 [[nodiscard]] Result<Question> read_question(const HttpRequest& request, const Epoch& epoch,
-                                             RedisLayout layout = RedisLayout::none);
+                                             KeyLayout layout = KeyLayout::none);
 
 /// Returns the JSON response to an `explain` request; docs/reference/admin-api.md describes it.
 /// `status.view` must be set.

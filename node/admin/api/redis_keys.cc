@@ -73,14 +73,14 @@ RedisCopy find_at_owner(BytesView sort_key, BytesView key, const Inspection& own
 
 }  // namespace
 
-std::vector<RedisLayout> layouts_of(const Bucket& bucket, const RingView& view) {
+std::vector<KeyLayout> layouts_of(const Bucket& bucket, const RingView& view) {
   if (!bucket.is_linearizable()) return {};
-  if (bucket.redis_layout != RedisLayout::none) return {bucket.redis_layout};
+  if (bucket.key_layout != KeyLayout::none) return {bucket.key_layout};
   const auto names_it = [&bucket](const redis::NodeFile& file) {
     return std::ranges::count(file.settings.databases, bucket.name) > 0;
   };
-  if (!bucket.redis_database && std::ranges::none_of(redis_files(view).files, names_it)) return {};
-  return {RedisLayout::tags, RedisLayout::atomic};
+  if (!bucket.database_number && std::ranges::none_of(redis_files(view).files, names_it)) return {};
+  return {KeyLayout::tags, KeyLayout::atomic};
 }
 
 std::vector<RedisCopy> find_redis_key(BytesView redis_key, BytesView key,

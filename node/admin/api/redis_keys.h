@@ -16,7 +16,7 @@ namespace coterie::admin {
 
 /// Returns the layouts in which a bucket may hold Redis keys. They are two while the files name the
 /// bucket as a database but the epoch has no layout for it.
-[[nodiscard]] std::vector<RedisLayout> layouts_of(const Bucket& bucket, const RingView& view);
+[[nodiscard]] std::vector<KeyLayout> layouts_of(const Bucket& bucket, const RingView& view);
 
 /// What one owner holds of a Redis key.
 struct RedisCopy {

@@ -237,8 +237,8 @@ Result<void> Birth::admits(const Epoch& epoch) const {
   carry_feeds({}, wanted);
   // The Redis settings come from the files of all members.
   const auto is_alike = [](Bucket held, const Bucket& own) {
-    held.redis_database = own.redis_database;
-    held.redis_layout = own.redis_layout;
+    held.database_number = own.database_number;
+    held.key_layout = own.key_layout;
     return held == own;
   };
   std::vector<Bucket> buckets = epoch.contents().buckets;

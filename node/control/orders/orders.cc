@@ -232,7 +232,7 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!fine) return fine;
         next.has_transactions |= all_members_know(next.members, asked, wire::transactions_feature);
         next.has_large_changes |=
-            bucket.redis_layout != RedisLayout::none &&
+            bucket.key_layout != KeyLayout::none &&
             all_members_know(next.members, asked, wire::large_changes_feature);
       }
       const bool has_sites = bucket.has_site_quorums();

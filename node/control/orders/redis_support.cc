@@ -11,11 +11,11 @@ namespace coterie {
 
 Result<void> create_with_redis(EpochContents& next, Bucket bucket, const RingView& view) {
   auto supported = check_may_use(view, wire::redis_layout_feature);
-  if (!supported && bucket.has_redis_settings()) {
+  if (!supported && bucket.has_database_settings()) {
     if (!bucket.is_staging()) return supported;
     // The nodes find the layout of a restored bucket from its keys.
-    bucket.redis_layout = RedisLayout::none;
-    bucket.redis_database.reset();
+    bucket.key_layout = KeyLayout::none;
+    bucket.database_number.reset();
   }
   if (auto made = create_bucket(next, std::move(bucket)); !made) return made;
   const RedisFiles known = redis_files(view);
@@ -30,11 +30,11 @@ Result<void> create_with_redis(EpochContents& next, Bucket bucket, const RingVie
 Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& order,
                             const RingView& view) {
   const BucketSettings& settings = order.settings;
-  if (settings.redis_layout || settings.redis_database || settings.leaves_redis) {
+  if (settings.key_layout || settings.database_number || settings.drops_database_number) {
     if (auto fine = check_may_use(view, wire::redis_layout_feature); !fine) return fine;
   }
   if (auto changed = set_bucket(next, order.name, settings); !changed) return changed;
-  if (!settings.leaves_redis) return {};
+  if (!settings.drops_database_number) return {};
   const BucketId id = std::ranges::find(next.buckets, order.name, &Bucket::name)->id;
   const auto choices = redis::choose_databases(next.buckets, redis_files(view).files, {});
   if (std::ranges::count(choices, id, &redis::Choice::bucket) == 0) return {};

@@ -41,7 +41,7 @@ std::vector<BucketId> catalog_candidates(const Context& context) {
       if (!bucket.is_linearizable() || bucket.is_staging()) continue;
       const bool is_database = std::ranges::count(databases, bucket.name) > 0;
       if (is_database != wants_databases) continue;
-      if (is_database || bucket.has_redis_settings()) out.push_back(bucket.id);
+      if (is_database || bucket.has_database_settings()) out.push_back(bucket.id);
     }
   }
   std::ranges::reverse(out);

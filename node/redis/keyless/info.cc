@@ -135,9 +135,9 @@ Bytes layout_fields(const Context& context) {
   for (std::size_t number = 0; number < databases; ++number) {
     const auto database = context.database(number);
     if (!database) continue;
-    const RedisLayout kind = !database->is_linearizable ? RedisLayout::none
-                             : database->is_atomic      ? RedisLayout::atomic
-                                                        : RedisLayout::tags;
+    const KeyLayout kind = !database->is_linearizable ? KeyLayout::none
+                           : database->is_atomic      ? KeyLayout::atomic
+                                                      : KeyLayout::tags;
     text +=
         field("db" + std::to_string(number), "bucket=" + std::to_string(database->bucket.value) +
                                                  ",layout=" + Bytes(name_of(kind)));

@@ -23,7 +23,7 @@ bool KeyCount::execute(const Command& command, Words /*words*/, Caller& caller, 
   if (command.name != "dbsize") return false;
   const auto database = context_.database(caller.database);
   if (!database || database->is_atomic) return false;
-  if (!context_.view().epoch->bucket(database->bucket)->has_redis_settings()) return false;
+  if (!context_.view().epoch->bucket(database->bucket)->has_database_settings()) return false;
   survey(counts_.try_emplace(caller.connection, *this, caller, *database, std::move(done))
              .first->second);
   return true;

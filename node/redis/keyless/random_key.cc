@@ -70,7 +70,7 @@ void RandomKey::on_counts(Draw& draw, const std::vector<sizes::BucketCount>& buc
   if (buckets.empty()) return finish(draw, error_reply("ERR the database was deleted"));
   // Without these settings in the epoch, the shards do not count Redis keys.
   const Bucket* bucket = context_.view().epoch->bucket(draw.database.bucket);
-  const bool is_counted = bucket != nullptr && bucket->has_redis_settings();
+  const bool is_counted = bucket != nullptr && bucket->has_database_settings();
   // Each partition gets a lot. The chance of the highest one is its share of the keys.
   std::vector<std::pair<double, PartitionId>> lots;
   PartitionId partition;

@@ -86,8 +86,8 @@ void Adoption::forget_if_outdated(const RingView& view) {
 
 void Adoption::start_search(const Probe& probe) {
   const Database database{.bucket = probe.bucket,
-                          .is_linearizable = probe.layout != RedisLayout::none,
-                          .is_atomic = probe.layout == RedisLayout::atomic};
+                          .is_linearizable = probe.layout != KeyLayout::none,
+                          .is_atomic = probe.layout == KeyLayout::atomic};
   search_ = std::make_unique<Search>(Search{
       .probe = probe, .task = {.purpose = PartitionWalk::Purpose::count, .database = database}});
   search_->task.search.count = limits::scan_page_records;

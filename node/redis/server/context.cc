@@ -16,13 +16,13 @@ constexpr BytesView still_loading =
     "LOADING this node has yet to find out how the keys of the database are laid out; if this "
     "does not end, see cluster-admin status";
 
-Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layout) {
+Database database_in(const Epoch& epoch, const Bucket& bucket, KeyLayout layout) {
   return {.bucket = bucket.id,
           .is_linearizable = bucket.is_linearizable(),
-          .is_atomic = layout == RedisLayout::atomic,
+          .is_atomic = layout == KeyLayout::atomic,
           .is_merging = bucket.is_merging(),
           .may_spread = epoch.contents().has_transactions && bucket.is_linearizable() &&
-                        layout != RedisLayout::atomic,
+                        layout != KeyLayout::atomic,
           .has_large_changes = epoch.contents().has_large_changes,
           .write_bytes_most = service::evicts(bucket) ? bucket.max_bytes / 50 : UINT64_MAX};
 }
@@ -46,14 +46,15 @@ Refusable<const Bucket*> bucket_in_file(const Context& context, std::size_t numb
                   announced(config).admin.text() + " bucket create " + name +
                   " --kind linearizable");
   }
-  if (bucket->redis_database) {
-    return refuse(Bytes(error_words::other_number) + " " + std::to_string(*bucket->redis_database) +
+  if (bucket->database_number) {
+    return refuse(Bytes(error_words::other_number) + " " +
+                  std::to_string(*bucket->database_number) +
                   "; select that database, and correct the setting");
   }
   if (!bucket->is_linearizable() && std::ranges::count(config.redis.atomic, name) > 0) {
     return refuse("which is eventual; remove it from the setting redis.atomic");
   }
-  if (!bucket->suits_redis()) {
+  if (!bucket->can_be_database()) {
     return refuse(
         "which keeps siblings; name a linearizable bucket, or one with the resolver lww or merge");
   }
@@ -72,9 +73,9 @@ bool Database::are_together(BytesView key, BytesView other) const {
 }
 
 Refusable<Database> Context::database(std::size_t number) const {
-  const Bucket* bucket = redis_database(view().epoch->buckets(), number);
-  if (bucket != nullptr && bucket->is_settled_for_redis()) {
-    return database_in(*view().epoch, *bucket, bucket->redis_layout);
+  const Bucket* bucket = bucket_of_database(view().epoch->buckets(), number);
+  if (bucket != nullptr && bucket->is_settled_database()) {
+    return database_in(*view().epoch, *bucket, bucket->key_layout);
   }
   if (bucket == nullptr) {
     const auto named = bucket_in_file(*this, number);
@@ -109,12 +110,12 @@ std::vector<std::string> Context::database_names() const {
   // The file counts only for buckets and numbers of which the epoch says nothing.
   for (std::string& name : out) {
     const Bucket* bucket = epoch.bucket(name);
-    if (bucket != nullptr && bucket->redis_database) name.clear();
+    if (bucket != nullptr && bucket->database_number) name.clear();
   }
   for (const Bucket& bucket : epoch.buckets()) {
-    if (!bucket.redis_database || bucket.is_staging()) continue;
-    out.resize(std::max<std::size_t>(out.size(), *bucket.redis_database + 1));
-    out[*bucket.redis_database] = bucket.name;
+    if (!bucket.database_number || bucket.is_staging()) continue;
+    out.resize(std::max<std::size_t>(out.size(), *bucket.database_number + 1));
+    out[*bucket.database_number] = bucket.name;
   }
   return out;
 }

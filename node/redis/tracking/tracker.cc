@@ -22,8 +22,8 @@ bool is_broadcast(const Caller& caller) {
 auto database_states(const Epoch& epoch) {
   std::vector<std::tuple<BucketId, std::uint32_t, std::uint64_t>> out;
   for (const Bucket& bucket : epoch.buckets()) {
-    if (!bucket.redis_database || bucket.is_staging()) continue;
-    out.emplace_back(bucket.id, *bucket.redis_database, bucket.flushes);
+    if (!bucket.database_number || bucket.is_staging()) continue;
+    out.emplace_back(bucket.id, *bucket.database_number, bucket.flushes);
   }
   return out;
 }

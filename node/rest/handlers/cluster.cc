@@ -13,7 +13,7 @@ void write_bucket(JsonWriter& json, const Bucket& bucket) {
   json.open('{').key("name").text(bucket.name);
   json.key("kind").text(bucket.is_linearizable() ? "linearizable" : "eventual");
   if (!bucket.is_linearizable()) json.key("resolver").text(name_of(bucket.resolver));
-  if (bucket.redis_database) json.key("redis_database").number(*bucket.redis_database);
+  if (bucket.database_number) json.key("redis_database").number(*bucket.database_number);
   json.key("feed").truth(bucket.has_feed()).close('}');
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/s3_limits.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
 

@@ -3,9 +3,9 @@
 #include <array>
 #include <type_traits>
 
+#include "base/wire/file_index.h"
 #include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
-#include "ring/file_restore.h"
 
 namespace coterie::s3 {
 namespace {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/wire/file_index.h"
 #include "node/registers/draft.h"
 #include "node/s3/index/calls.h"
 #include "ring/file_store.h"

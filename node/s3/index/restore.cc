@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "base/s3_limits.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/lifecycle_rules.h"
 #include "node/s3/index/serve.h"
 #include "node/s3/index/versions.h"
-#include "ring/file_restore.h"
 
 namespace coterie::s3 {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "node/s3/index/index.h"
 
-/// Restores one S3 bucket from a backup. ring/file_restore.h has the contracts of the steps.
+/// Restores one S3 bucket from a backup. base/wire/file_index.h has the contracts of the steps.
 namespace coterie::s3 {
 
 /// Runs a file_restore::Request. Errors: invalid_argument, corrupt; refused if the restore has

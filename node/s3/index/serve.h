@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/wire/file_index.h"
 #include "node/s3/index/conditions.h"
 #include "node/s3/index/index.h"
 

@@ -3,6 +3,7 @@
 
 #include "base/planted.h"
 #include "base/s3_limits.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/restore.h"
 #include "node/s3/index/serve.h"
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/wire/file_index.h"
 #include "node/s3/store/erasure.h"
 
 namespace coterie::s3 {

@@ -96,7 +96,7 @@ Bytes SurveySheet::question() const {
   for (const Bucket* bucket : buckets_) {
     writer.u32(bucket->id.value);
     writer.varint(bucket->flushes);
-    writer.u8(bucket->has_redis_settings() ? 1 : 0);
+    writer.u8(bucket->has_database_settings() ? 1 : 0);
   }
   return out;
 }

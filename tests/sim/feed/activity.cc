@@ -44,7 +44,7 @@ void FeedActivity::prepare() {
   scene_.amend([this](EpochContents& next) {
     Bucket database{.name = redis_bucket_name,
                     .kind = BucketKind::linearizable,
-                    .redis_layout = RedisLayout::atomic};
+                    .key_layout = KeyLayout::atomic};
     database.r = database.w = scene_.epoch().replicas() / 2 + 1;
     const auto created = create_bucket(next, database);
     if (!created) scene_.give_up(created.error().message);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/wire/file_index.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 

@@ -84,7 +84,7 @@ class Flushes {
   }
 
   bool make_database() {
-    any_node().order(topology::SetBucket{register_bucket_name, {.redis_layout = RedisLayout::tags}},
+    any_node().order(topology::SetBucket{register_bucket_name, {.key_layout = KeyLayout::tags}},
                      [](const auto&) {});
     const auto is_ready = [](const auto& node) {
       return node->view()->epoch->contents().has_large_changes;

@@ -18,7 +18,7 @@ using Texts = std::map<Bytes, Bytes>;
 
 struct Stored {
   SnapshotKeys::Options options{
-      .cluster = {.databases = {{tags, {0, RedisLayout::tags}}, {atomic, {1, RedisLayout::atomic}}},
+      .cluster = {.databases = {{tags, {0, KeyLayout::tags}}, {atomic, {1, KeyLayout::atomic}}},
                   .now_ms = 100}};
   Texts items = {};
   Bytes place = backup::register_key({}, atomic, redis::atomic_partition_key);

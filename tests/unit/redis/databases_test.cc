@@ -18,8 +18,8 @@ namespace coterie::redis::databases_test {
 namespace {
 
 using Names = std::vector<std::string>;
-constexpr auto tags = RedisLayout::tags;
-constexpr auto atomic = RedisLayout::atomic;
+constexpr auto tags = KeyLayout::tags;
+constexpr auto atomic = KeyLayout::atomic;
 constexpr BucketId a{1};
 constexpr BucketId b{2};
 
@@ -89,7 +89,7 @@ TEST_CASE("Redis layouts: the usual upgrade needs one read, and no scan") {
 
 TEST_CASE("Redis layouts: a restored bucket that no file names gets that of its keys") {
   EpochContents contents = two_buckets();
-  contents.buckets[0].redis_database = 4;
+  contents.buckets[0].database_number = 4;
   CHECK(chosen({}, {}, contents) == "a=4 tags");
   CHECK(chosen({}, {{a, atomic}}, contents) == "a=4 atomic");
   CHECK(chosen({}, {{a, atomic}, {a, tags}}, contents) == "a refused");
@@ -127,11 +127,11 @@ TEST_CASE("Redis settings in the epoch hold against files, which are then named"
 
 TEST_CASE("Redis settings: a layout never changes, and a number belongs to one bucket") {
   EpochContents contents = two_buckets();
-  const auto set = [&contents](const char* name, std::optional<RedisLayout> layout,
+  const auto set = [&contents](const char* name, std::optional<KeyLayout> layout,
                                std::optional<std::uint32_t> number) {
     BucketSettings settings;
-    settings.redis_layout = layout;
-    settings.redis_database = number;
+    settings.key_layout = layout;
+    settings.database_number = number;
     return set_bucket(contents, name, settings).has_value();
   };
   REQUIRE(set("a", tags, 0));
@@ -139,43 +139,43 @@ TEST_CASE("Redis settings: a layout never changes, and a number belongs to one b
   CHECK_FALSE(set("b", {}, 0));
   CHECK(set("a", {}, 1));
   CHECK(set("b", {}, 0));
-  CHECK_FALSE(create_bucket(contents, {.name = "c", .redis_database = 5}));
-  Bucket eventual{.name = "c", .resolver = Resolver::lww, .redis_database = 1};
+  CHECK_FALSE(create_bucket(contents, {.name = "c", .database_number = 5}));
+  Bucket eventual{.name = "c", .resolver = Resolver::lww, .database_number = 1};
   CHECK_FALSE(create_bucket(contents, eventual));
-  eventual.redis_database = 5;
+  eventual.database_number = 5;
   CHECK(create_bucket(contents, eventual));
   CHECK_FALSE(set("c", tags, {}));
 
   const Epoch base = *Epoch::make(contents);
   EpochContents next = transition::following(base);
   CHECK(check_succession(base, *Epoch::make(next)));
-  next.buckets[0].redis_layout = atomic;
+  next.buckets[0].key_layout = atomic;
   CHECK_FALSE(check_succession(base, *Epoch::make(next)));
-  next.buckets[0].redis_database = 0;
+  next.buckets[0].database_number = 0;
   CHECK_FALSE(Epoch::make(next));
 }
 
 TEST_CASE("Redis settings: a restore keeps the layout, and the numbers that are in use") {
   EpochContents contents = two_buckets();
-  contents.buckets[0].redis_database = 0;
-  contents.buckets[0].redis_layout = tags;
-  contents.buckets[1].redis_database = 1;
+  contents.buckets[0].database_number = 0;
+  contents.buckets[0].key_layout = tags;
+  contents.buckets[1].database_number = 1;
   const Names names = {"a", "taken", "free"};
   const std::vector<std::uint32_t> numbers = {7, 1, 2};
   for (std::size_t i = 0; i < names.size(); ++i) {
     REQUIRE(create_bucket(contents, {.name = "restoring x" + std::to_string(i),
                                      .kind = BucketKind::linearizable,
-                                     .redis_layout = atomic,
-                                     .redis_database = numbers[i]}));
+                                     .key_layout = atomic,
+                                     .database_number = numbers[i]}));
   }
-  CHECK(redis_database(contents.buckets, 2) == nullptr);
+  CHECK(bucket_of_database(contents.buckets, 2) == nullptr);
   REQUIRE(finish_restore(contents, "restoring x", names));
   const auto epoch = Epoch::make(contents);
   REQUIRE(epoch);
-  CHECK(epoch->bucket("a")->redis_layout == atomic);
-  CHECK(epoch->bucket("a")->redis_database == 0U);
-  CHECK_FALSE(epoch->bucket("taken")->redis_database);
-  CHECK(epoch->bucket("free")->redis_database == 2U);
+  CHECK(epoch->bucket("a")->key_layout == atomic);
+  CHECK(epoch->bucket("a")->database_number == 0U);
+  CHECK_FALSE(epoch->bucket("taken")->database_number);
+  CHECK(epoch->bucket("free")->database_number == 2U);
 }
 
 TEST_CASE("Redis records: only a sort key with the hash of its name is a head") {

@@ -118,9 +118,9 @@ TEST_CASE("golden bytes of a bucket without and with Redis settings and compress
            hex_of(bytes).contains("057265646973010202000000000000" + end_of_bucket + "0001");
   };
   CHECK(has_bytes("0400", "07"));
-  contents.buckets[0].redis_layout = RedisLayout::atomic;
+  contents.buckets[0].key_layout = KeyLayout::atomic;
   CHECK(has_bytes("0500", "070200"));
-  contents.buckets[0].redis_database = 3;
+  contents.buckets[0].database_number = 3;
   CHECK(has_bytes("0500", "070204"));
   contents.has_transactions = true;
   CHECK(has_bytes("0600", "070204"));

@@ -6,10 +6,10 @@
 #include <set>
 
 #include "base/s3_limits.h"
+#include "base/wire/file_index.h"
 #include "node/s3/index/function.h"
 #include "node/s3/index/index.h"
 #include "redis_formats/record_roles.h"
-#include "ring/file_restore.h"
 #include "tests/unit/registers/stored.h"
 
 namespace coterie::s3 {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/wire/file_index.h"
 #include "ring/file_store.h"
 #include "tests/unit/s3/paper_bucket.h"
 

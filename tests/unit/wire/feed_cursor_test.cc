@@ -13,7 +13,7 @@ FeedCursor sample_cursor() {
           .cluster = {1, 2},
           .bucket_id = BucketId{3},
           .since = 4,
-          .has_redis_keys = true,
+          .has_key_events = true,
           .first_partition = 5,
           .end_partition = 7,
           .phase = FeedCursor::Phase::reading,

@@ -26,7 +26,7 @@ TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
   also_needs(wire::packing_feature);
   next.buckets[0].kind = BucketKind::linearizable;
   also_needs(wire::linearizable_buckets_feature);
-  next.buckets[0].redis_database = 0;
+  next.buckets[0].database_number = 0;
   also_needs(wire::redis_layout_feature);
   next.has_transactions = true;
   also_needs(wire::transactions_feature);
@@ -67,7 +67,7 @@ TEST_CASE("one member that holds the upgrade keeps later features from the clust
   CHECK(refused.error().message.contains("remove cluster.hold_upgrade"));
   EpochContents next = view.epoch->contents();
   next.has_transactions = true;
-  next.buckets[0].redis_layout = RedisLayout::tags;
+  next.buckets[0].key_layout = KeyLayout::tags;
   CHECK(!allow_known_features(next, view));
   view.peers.back().meta.features = wire::own_features;
   CHECK(allow_known_features(next, view));

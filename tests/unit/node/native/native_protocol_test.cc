@@ -60,8 +60,8 @@ TEST_CASE(
   contents.buckets.push_back(
       {.id = BucketId{3}, .name = "redis", .kind = BucketKind::linearizable});
   const Bytes without = encode_epoch(*Epoch::make(contents));
-  contents.buckets.back().redis_database = 0;
-  contents.buckets.back().redis_layout = RedisLayout::atomic;
+  contents.buckets.back().database_number = 0;
+  contents.buckets.back().key_layout = KeyLayout::atomic;
   contents.buckets.back().compression = Compression::zstd;
   world.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
   world.shard.set_view(world.view());

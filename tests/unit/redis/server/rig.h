@@ -83,10 +83,10 @@ class Rig final : private ByteStreams {
     contents.buckets[1] = {.id = BucketId{2}, .name = "plain", .kind = BucketKind::linearizable};
     contents.buckets.push_back(
         {.id = BucketId{3}, .name = "atomic", .kind = BucketKind::linearizable});
-    contents.buckets[1].redis_database = 0;
-    contents.buckets[1].redis_layout = RedisLayout::tags;
-    contents.buckets[2].redis_database = 1;
-    contents.buckets[2].redis_layout = RedisLayout::atomic;
+    contents.buckets[1].database_number = 0;
+    contents.buckets[1].key_layout = KeyLayout::tags;
+    contents.buckets[2].database_number = 1;
+    contents.buckets[2].key_layout = KeyLayout::atomic;
     view_.epoch = std::make_shared<const Epoch>(first_epoch({.cluster = contents.cluster,
                                                              .partitions = 16,
                                                              .replicas = 3,

@@ -29,7 +29,7 @@ class TrackingRig {
       epoch.has_large_changes = true;
       Bucket& eventual = *std::ranges::find(epoch.buckets, "commit", &Bucket::name);
       eventual.resolver = Resolver::lww;
-      eventual.redis_database = 2;
+      eventual.database_number = 2;
     });
     for (std::size_t i = 0; i < owners.size(); ++i) {
       restart(i);

@@ -166,12 +166,12 @@ TEST_CASE("the first epoch has the Redis settings on which the founders agree, u
     REQUIRE(epoch != nullptr);
     for (std::size_t i = 0; i < 3; ++i) CHECK(founder(i).admits(*epoch));
     CHECK(epoch->contents().has_transactions == !has_old);
-    CHECK(std::ranges::count_if(epoch->buckets(), &Bucket::has_redis_settings) ==
+    CHECK(std::ranges::count_if(epoch->buckets(), &Bucket::has_database_settings) ==
           (has_old ? 0 : 2));
     if (has_old) continue;
-    CHECK(epoch->bucket("a")->redis_database == 2U);
-    CHECK(epoch->bucket("a")->redis_layout == RedisLayout::atomic);
-    CHECK(epoch->bucket("c")->redis_layout == RedisLayout::tags);
+    CHECK(epoch->bucket("a")->database_number == 2U);
+    CHECK(epoch->bucket("a")->key_layout == KeyLayout::atomic);
+    CHECK(epoch->bucket("c")->key_layout == KeyLayout::tags);
   }
 }
 

@@ -37,14 +37,14 @@ TEST_CASE("Redis settings of a new bucket come from the files of all nodes, if t
 
   const auto disputed = create(ring, "first");
   REQUIRE(disputed);
-  CHECK_FALSE(disputed->epoch->bucket("first")->has_redis_settings());
+  CHECK_FALSE(disputed->epoch->bucket("first")->has_database_settings());
   const auto agreed = create(ring, "second");
   REQUIRE(agreed);
-  CHECK(agreed->epoch->bucket("second")->redis_database == 1U);
-  CHECK(agreed->epoch->bucket("second")->redis_layout == RedisLayout::atomic);
+  CHECK(agreed->epoch->bucket("second")->database_number == 1U);
+  CHECK(agreed->epoch->bucket("second")->key_layout == KeyLayout::atomic);
 
   topology::SetBucket leave{.name = "second", .settings = {}};
-  leave.settings.leaves_redis = true;
+  leave.settings.drops_database_number = true;
   const auto left = ring.order(ring.at(1), leave);
   REQUIRE_FALSE(left);
   CHECK(left.error().message.contains("redis.databases names it"));
@@ -55,7 +55,7 @@ TEST_CASE("Redis settings enter the epoch only if the builds of all members are 
   const auto created = create(ring, "first");
   REQUIRE(created);
   const topology::AdoptRedis adopt{
-      {{.bucket = created->epoch->bucket("first")->id, .layout = RedisLayout::tags}}};
+      {{.bucket = created->epoch->bucket("first")->id, .layout = KeyLayout::tags}}};
   for (const auto& node : ring.nodes) node->crash();
   ring.run_for(1s);
   ring.at(1).start();
@@ -69,7 +69,7 @@ TEST_CASE("Redis settings enter the epoch only if the builds of all members are 
   ring.run_for(5s);
   const auto adopted = ring.order(ring.at(1), adopt);
   REQUIRE(adopted);
-  CHECK(redis_database(adopted->epoch->buckets(), 0) != nullptr);
+  CHECK(bucket_of_database(adopted->epoch->buckets(), 0) != nullptr);
 
   auto& old = ring.add(4);
   old.is_old = true;

@@ -6,6 +6,26 @@
 
 #include "base/codec.h"
 
+/// The keys and calls of the file store's index that are also known outside node/s3.
+namespace coterie {
+
+/// The partition key of the *catalog*: the register that lists the S3 buckets. Each other register
+/// of the index bucket is the index of one S3 bucket, and has that bucket's name.
+inline constexpr std::string_view catalog_key = "/buckets";
+/// The sort keys of the catalog's entries begin with this byte, which the bucket's name follows.
+inline constexpr char catalog_entry_mark = 'b';
+/// While the catalog has a record that begins with this byte, no garbage is erased.
+inline constexpr char catalog_hold_mark = 'h';
+/// This record of the catalog is as large as a hold, which takes its place. So a backup can begin
+/// when the disks are too full for anything to grow.
+inline constexpr std::string_view catalog_spare_key = "room for one hold";
+
+/// The admin port sets the size limit of an S3 bucket with a call of its index. The arguments are
+/// this byte, and the limit as a varint.
+inline constexpr char file_limit_mark = '\x7e';
+
+}  // namespace coterie
+
 /// What `cluster-admin` and the nodes say to each other while one S3 bucket is restored
 /// (docs/internals/files.md).
 namespace coterie::file_restore {
