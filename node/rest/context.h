@@ -12,7 +12,7 @@
 #include "node/config/host_rules.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/http/connection.h"
-#include "node/rest/shard_calls.h"
+#include "node/rest/feed_calls.h"
 #include "node/service/local_client.h"
 
 namespace coterie::rest {
@@ -22,7 +22,7 @@ struct Context {
   http::Loop loop;
   std::shared_ptr<Mailbox> mailbox;
   service::LocalClient& requests;
-  ShardCalls& calls;
+  FeedCalls& calls;
   accounts::Accounts& accounts;
   HostRules hosts;
   Random random;

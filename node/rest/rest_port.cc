@@ -21,15 +21,13 @@ struct NodeState {
   /// A register remembers each client that has changed it lately. So a node counts as one client.
   std::shared_ptr<service::ChangeNumbers> numbers =
       std::make_shared<service::ChangeNumbers>(random_bits());
-  std::shared_ptr<ShardCalls::Switchboard> switchboard =
-      std::make_shared<ShardCalls::Switchboard>();
 };
 
 class ShardServer final : public PortServer {
  public:
   ShardServer(const NodeState& node, const Port::Parts& parts)
       : requests_(parts.shard.make_local_client("http", random_bits(), node.numbers)),
-        calls_(parts, node.switchboard),
+        calls_(parts),
         context_{.loop = {parts.shard.clock(), parts.timers, parts.streams},
                  .mailbox = parts.mailbox,
                  .requests = *requests_,
@@ -57,7 +55,7 @@ class ShardServer final : public PortServer {
 
  private:
   std::unique_ptr<service::LocalClient> requests_;
-  ShardCalls calls_;
+  FeedCalls calls_;
   Context context_;
   http::Server server_;
 };

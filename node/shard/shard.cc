@@ -52,6 +52,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
+      shard_calls_(shard_calls_parts()),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
       service_(service_parts(), service_options()),
       native_({.self = options_.node,
@@ -102,6 +103,20 @@ std::unique_ptr<service::LocalClient> Shard::make_local_client(
   const service::RetryingClient::Parts parts{
       .clock = clock_, .timers = env_.timers, .turns = env_.turns, .service = service_};
   return std::make_unique<service::RetryingClient>(parts, name, seed, std::move(numbers));
+}
+
+ShardCalls::Parts Shard::shard_calls_parts() {
+  const auto post = [this](ShardIndex to, ShardCalls::Task task) {
+    return env_.mesh.run_on(to, [run = std::move(task)](Shard& there) { run(there.shard_calls_); });
+  };
+  return {.self = {options_.node, options_.shard},
+          .shards = options_.shards,
+          .clock = clock_,
+          .timers = env_.timers,
+          .peers = calls_,
+          .connections = connections_,
+          .post = post,
+          .on_frame = std::bind_front(&Shard::on_frame, this, Connections::inner)};
 }
 
 service::Service::Parts Shard::service_parts() {

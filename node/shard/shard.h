@@ -26,6 +26,7 @@
 #include "node/peers/packing_transport.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
+#include "node/peers/shard_calls.h"
 #include "node/service/admission.h"
 #include "node/service/change_numbers.h"
 #include "node/service/local_client.h"
@@ -152,6 +153,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] CopyPurges& purges() { return replicas_.purges(); }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] PeerCalls& calls() { return calls_; }
+  [[nodiscard]] ShardCalls& shard_calls() { return shard_calls_; }
   /// A callback that handles another node's request about Redis channels or scripts
   /// (wire::Broadcast), and passes the reply frame to `answer`.
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
@@ -216,6 +218,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] coordinator::Now now() const;
 
   // These functions build the constructor arguments for the shard's components.
+  [[nodiscard]] ShardCalls::Parts shard_calls_parts();
   [[nodiscard]] service::Service::Parts service_parts();
   [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
@@ -239,6 +242,7 @@ class Shard final : public TransportHandler {
   LocalReplicas replicas_;
   ParkedFrames parked_;
   PeerCalls calls_;
+  ShardCalls shard_calls_;
   service::Placements placements_;
   service::Service service_;
   NativeProtocol native_;

@@ -36,7 +36,7 @@ class ClusterOfShard final : public client::feed::Cluster {
   /// Gossip brings new epochs to a node.
   void seek_ring(EpochNumber /*wanted*/) override {}
   void send(client::FrameCall call, std::chrono::milliseconds patience) override {
-    std::optional<ShardCalls::Target> target;
+    std::optional<FeedCalls::Target> target;
     if (call.target) target = {call.target->node, call.target->shard};
     context_.calls.send(target, std::move(call.frame), patience,
                         lifeline_.guard(std::move(call.done)));

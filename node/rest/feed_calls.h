@@ -6,8 +6,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
-#include <mutex>
 #include <optional>
 
 #include "base/bytes.h"
@@ -22,7 +20,7 @@ namespace coterie::rest {
 
 /// Sends the frames of the native protocol that the reader of a feed has encoded. Unlike the local
 /// client, it can ask one certain shard of any node, including this one. Used by one thread.
-class ShardCalls {
+class FeedCalls {
  public:
   struct Target {
     NodeId node;
@@ -31,22 +29,10 @@ class ShardCalls {
   /// Gets the body of the reply.
   using Done = std::move_only_function<void(Result<Bytes>)>;
 
-  /// Carries frames between the shards of this node. Thread-safe.
-  class Switchboard {
-   public:
-    void add(ShardIndex shard, std::function<void(Bytes)> deliver);
-    /// Drops the frame if the shard does not take it. Its call then times out.
-    void send(ShardIndex shard, Bytes frame);
-
-   private:
-    std::mutex mutex_;
-    std::map<ShardIndex, std::function<void(Bytes)>> shards_;
-  };
-
-  ShardCalls(const Port::Parts& parts, std::shared_ptr<Switchboard> switchboard);
-  ShardCalls(const ShardCalls&) = delete;
-  ShardCalls& operator=(const ShardCalls&) = delete;
-  ~ShardCalls();
+  explicit FeedCalls(const Port::Parts& parts);
+  FeedCalls(const FeedCalls&) = delete;
+  FeedCalls& operator=(const FeedCalls&) = delete;
+  ~FeedCalls();
 
   /// Without a target, this shard finds an owner. `done` is called once, later and within
   /// `patience`, unless this object is destroyed first.
@@ -61,13 +47,12 @@ class ShardCalls {
     Done done;
   };
 
-  void on_frame(const Bytes& frame);
+  void transmit(std::uint64_t id);
   void send_waiting();
   void end(std::uint64_t id, Result<Bytes> body);
 
   Shard& shard_;
   Timers& timers_;
-  std::shared_ptr<Switchboard> switchboard_;
   std::map<std::uint64_t, Call> calls_;
   std::deque<std::uint64_t> waiting_;  // the calls to other nodes that are not sent yet
   std::size_t in_flight_ = 0;          // at other nodes
