@@ -213,16 +213,13 @@ Upkeep::Parts Shard::upkeep_parts() {
           .gate = gate_,
           .links = links_,
           .calls = calls_,
+          .shard_calls = shard_calls_,
           .parked = parked_,
           .admission = service_.admission(),
           .on_evidence = env_.on_evidence,
-          .settle = [this](PartitionId partition,
-                           BytesView key) { coordinator_.repair(partition, key, now()); },
-          .post =
-              [this](ShardIndex to, sizes::Surveys::Task task) {
-                return env_.mesh.run_on(
-                    to, [run = std::move(task)](Shard& there) { run(there.sizes().surveys()); });
-              }};
+          .settle = [this](PartitionId partition, BytesView key) {
+            coordinator_.repair(partition, key, now());
+          }};
 }
 
 coordinator::Options Shard::coordinator_options() {
@@ -398,9 +395,10 @@ void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, Byte
   const auto send = [this, connection](Bytes frame) {
     connections_.send(connection, std::move(frame));
   };
-  if (auto reply = sizes().surveys().reply_to(request_id, body)) return send(*std::move(reply));
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && message->topic == Topic::journal && message->words.size() == 1) {
+  if (message && message->topic == Topic::survey) {
+    (void)shard_calls_.on_request(connection, request_id, body);
+  } else if (message && message->topic == Topic::journal && message->words.size() == 1) {
     journal().ask(message->words[0], [send, request_id](BytesView page) {
       send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
     });

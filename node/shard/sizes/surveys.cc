@@ -9,6 +9,13 @@
 
 namespace coterie::sizes {
 
+Surveys::Surveys(const Parts& parts, std::function<void()> on_alert)
+    : parts_(parts), on_alert_(std::move(on_alert)) {
+  parts_.calls.serve(ShardCalls::Topic::survey, [this](const auto& message, bool, auto reply) {
+    reply({.bytes = message->words.size() == 1 ? answer(message->words[0]) : Bytes()});
+  });
+}
+
 Surveys::~Surveys() {
   for (const auto& [id, each] : running_) parts_.timers.cancel(each.timer);
 }
@@ -18,16 +25,17 @@ void Surveys::ask(std::span<const BucketId> buckets, Done done) {
   Running& running =
       running_.emplace(id, Running{.sheet = {view_->epoch, buckets}, .done = std::move(done)})
           .first->second;
-  const Bytes question = running.sheet.question();
-  running.awaited += ask_nodes(id, question);
-  running.awaited += ask_shards(id, question);
-  end_after(id, stretched(limits::survey_patience));
-  take(id, parts_.self, answer(question));
+  ShardCalls::Message question{ShardCalls::Topic::survey, {running.sheet.question()}};
+  parts_.calls.ask_all(
+      std::make_shared<const ShardCalls::Message>(std::move(question)),
+      {.timeout = stretched(limits::survey_patience),
+       .remote = remote_shards(),
+       .on_answer = lifeline_.guard(std::bind_front(&Surveys::take, this, id)),
+       .done = lifeline_.guard([this, id](const auto&) { end_after(id, Duration::zero()); })});
 }
 
-std::size_t Surveys::ask_nodes(std::uint64_t id, BytesView question) {
-  const wire::Broadcast message{.topic = wire::Broadcast::Topic::survey, .words = {question}};
-  std::size_t awaited = 0;
+std::vector<ShardCalls::Target> Surveys::remote_shards() const {
+  std::vector<ShardCalls::Target> out;
   for (const PeerView& peer : view_->peers) {
     const Member* member = view_->epoch->member(peer.node);
     const bool may_answer =
@@ -36,33 +44,11 @@ std::size_t Surveys::ask_nodes(std::uint64_t id, BytesView question) {
         (peer.meta.features & wire::large_changes_feature) == 0) {
       continue;
     }
-    // Partition 0 lies on shard 0, and so on.
-    for (PartitionId shard; shard.value < peer.meta.shards; ++shard.value) {
-      if (parts_.calls.is_silent(peer.node, shard)) continue;
-      auto then = [this, id, node = peer.node](const Result<wire::BroadcastReply>& reply) {
-        take(id, node, reply && !reply->counts.empty() ? reply->counts[0].name : BytesView());
-      };
-      const bool is_sent = parts_.calls.ask_shard<wire::BroadcastReply>(
-          peer.node, shard, message, stretched(limits::survey_patience), lifeline_.guard(then));
-      if (is_sent) ++awaited;
+    for (ShardIndex shard; shard.value < peer.meta.shards; ++shard.value) {
+      if (!parts_.calls.is_silent({peer.node, shard})) out.push_back({peer.node, shard});
     }
   }
-  return awaited;
-}
-
-std::size_t Surveys::ask_shards(std::uint64_t id, const Bytes& question) {
-  std::size_t awaited = 0;
-  for (ShardIndex shard; shard.value < parts_.shards; ++shard.value) {
-    if (shard == parts_.shard) continue;
-    const auto task = [id, question, asker = parts_.shard](Surveys& there) {
-      // If the answer is lost, the survey ends without it.
-      (void)there.parts_.post(asker, [id, answered = there.answer(question)](Surveys& here) {
-        here.take(id, here.parts_.self, answered);
-      });
-    };
-    if (parts_.post(shard, task)) ++awaited;
-  }
-  return awaited;
+  return out;
 }
 
 /// Returns empty bytes if this shard cannot answer.
@@ -89,21 +75,11 @@ Bytes Surveys::answer(BytesView question) {
   return answer_survey(question, epoch, copies, *counts, now_ms).value_or("");
 }
 
-std::optional<Bytes> Surveys::reply_to(std::uint64_t request_id, BytesView body) {
-  const auto message = wire::decode<wire::Broadcast>(body);
-  if (!message || message->topic != wire::Broadcast::Topic::survey) return std::nullopt;
-  const Bytes answered = message->words.size() == 1 ? answer(message->words[0]) : Bytes();
-  wire::BroadcastReply reply;
-  if (answered.size() < limits::frame_bytes / 2) reply.counts.push_back({.name = answered});
-  return wire::encode(reply, {.request_id = request_id});
-}
-
 void Surveys::take(std::uint64_t id, NodeId from, BytesView answer) {
   const auto found = running_.find(id);
   if (found == running_.end()) return;
   Running& running = found->second;
   running.sheet.add(from, answer);
-  if (--running.awaited == 0) return end_after(id, Duration::zero());
   // A slow or distant node must not delay the result, but a third copy often settles a difference.
   if (running.sheet.has_quorums() && !std::exchange(running.is_ending, true)) {
     end_after(id, limits::survey_grace);
@@ -111,9 +87,10 @@ void Surveys::take(std::uint64_t id, NodeId from, BytesView answer) {
 }
 
 void Surveys::end_after(std::uint64_t id, Duration time) {
-  Running& running = running_.at(id);
-  parts_.timers.cancel(running.timer);
-  running.timer = parts_.timers.start(time, [this, id] {
+  const auto found = running_.find(id);
+  if (found == running_.end()) return;
+  parts_.timers.cancel(found->second.timer);
+  found->second.timer = parts_.timers.start(time, [this, id] {
     Running ended = std::move(running_.extract(id).mapped());
     ended.done(ended.sheet.result());
   });

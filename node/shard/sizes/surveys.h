@@ -5,14 +5,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "base/lifeline.h"
 #include "node/common/ring_view.h"
-#include "node/peers/peer_calls.h"
+#include "node/peers/shard_calls.h"
 #include "node/shard/copies/held_copies.h"
 #include "node/shard/sizes/survey_sheet.h"
 
@@ -22,7 +21,6 @@ namespace coterie::sizes {
 /// by one shard's thread.
 class Surveys {
  public:
-  using Task = std::function<void(Surveys&)>;
   struct Parts {
     NodeId self;
     ShardIndex shard;
@@ -31,15 +29,12 @@ class Surveys {
     Timers& timers;
     Store& store;
     const HeldCopies& held;
-    PeerCalls& calls;
-    /// Runs a task on a shard of this node. Returns false if the task was dropped.
-    std::function<bool(ShardIndex, Task)> post;
+    ShardCalls& calls;
   };
   using Done = std::move_only_function<void(std::vector<BucketCount>)>;
 
   /// `on_alert` hears the alerts of all shards.
-  Surveys(Parts parts, std::function<void()> on_alert)
-      : parts_(std::move(parts)), on_alert_(std::move(on_alert)) {}
+  Surveys(const Parts& parts, std::function<void()> on_alert);
   Surveys(const Surveys&) = delete;
   Surveys& operator=(const Surveys&) = delete;
   ~Surveys();
@@ -52,8 +47,6 @@ class Surveys {
   void alert() {
     ask({}, [](const std::vector<BucketCount>& /*counts*/) {});
   }
-  /// Returns the reply to a wire::Broadcast frame, or nullopt if it has another topic.
-  [[nodiscard]] std::optional<Bytes> reply_to(std::uint64_t request_id, BytesView body);
   /// Returns how many shards a survey asks at most.
   [[nodiscard]] std::size_t shards_in_cluster() const;
 
@@ -61,14 +54,12 @@ class Surveys {
   struct Running {
     SurveySheet sheet;
     Done done;
-    std::size_t awaited = 1;
     bool is_ending = false;
     TimerId timer = {};
   };
 
   [[nodiscard]] Bytes answer(BytesView question);
-  [[nodiscard]] std::size_t ask_nodes(std::uint64_t id, BytesView question);
-  [[nodiscard]] std::size_t ask_shards(std::uint64_t id, const Bytes& question);
+  [[nodiscard]] std::vector<ShardCalls::Target> remote_shards() const;
   void take(std::uint64_t id, NodeId from, BytesView answer);
   void end_after(std::uint64_t id, Duration time);
 

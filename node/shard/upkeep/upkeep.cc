@@ -29,8 +29,7 @@ sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, Shar
           .timers = parts.timers,
           .store = parts.store,
           .held = parts.replicas.held(),
-          .calls = parts.calls,
-          .post = parts.post};
+          .calls = parts.shard_calls};
 }
 
 }  // namespace

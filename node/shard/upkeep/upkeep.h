@@ -36,13 +36,13 @@ class Upkeep {
     DurableGate& gate;
     const PeerLinks& links;
     PeerCalls& calls;
+    ShardCalls& shard_calls;
     ParkedFrames& parked;
     const service::Admission& admission;
     ShardStreams::OnEvidence on_evidence;
     /// Repairs a register by having its owners vote on it again. Used when simply copying the
     /// record fails, because the receiving owner has promised a higher ballot.
     ShardCopies::Settle settle;
-    std::function<bool(ShardIndex, sizes::Surveys::Task)> post;  ///< see Surveys::Parts
   };
   struct PurgeOptions {
     bool is_enabled = true;
