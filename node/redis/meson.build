@@ -47,7 +47,7 @@ redis_lib = static_library('coterie_redis',
   'server/blocked.cc', 'server/connection_commands.cc', 'server/context.cc', 'server/eventual.cc',
   'server/extension.cc', 'server/reader.cc', 'server/listings.cc', 'server/routing.cc', 'server/server.cc',
   'server/merging_requests.cc', 'server/session.cc', 'server/transaction.cc', 'server/waits.cc',
-  'tracking/invalidations.cc', 'tracking/journal_calls.cc', 'tracking/journal_reader.cc', 'tracking/read_keys.cc',
+  'tracking/invalidations.cc', 'tracking/journal_reader.cc', 'tracking/read_keys.cc',
   'tracking/recent_changes.cc', 'tracking/tracker.cc', 'tracking/tracking_commands.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [node, accounts, redis_commands])

@@ -88,6 +88,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
   purges().set_clock_check([this] { return coordinator_.is_clock_steady(now()); });
   copies().set_gain_handler(
       [this](PartitionId partition) { upkeep_.on_gained(partition, *view_->epoch); });
+  feeds_.serve_journal(shard_calls_);
   set_view(std::move(view));
   warn_of_doubt(copies().copies_in_doubt(), options_.shard, env_.log);
   env_.store.set_progress_handler([this] { on_store_progress(); });
@@ -396,12 +397,8 @@ void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, Byte
     connections_.send(connection, std::move(frame));
   };
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && message->topic == Topic::survey) {
+  if (message && (message->topic == Topic::survey || message->topic == Topic::journal)) {
     (void)shard_calls_.on_request(connection, request_id, body);
-  } else if (message && message->topic == Topic::journal && message->words.size() == 1) {
-    journal().ask(message->words[0], [send, request_id](BytesView page) {
-      send(wire::encode(wire::BroadcastReply{{{.name = page}}}, {.request_id = request_id}));
-    });
   } else if (message && message->topic == Topic::eviction && message->words.size() == 2) {
     auto* evictions = service_.evictions();
     if (evictions != nullptr) evictions->on_report(message->words[0], message->words[1]);

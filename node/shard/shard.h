@@ -132,7 +132,6 @@ class Shard final : public TransportHandler {
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return feeds_.notes(); }
-  [[nodiscard]] feed::KeyJournal& journal() { return feeds_.journal(); }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 

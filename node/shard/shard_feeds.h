@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
+#include "node/peers/shard_calls.h"
 #include "node/shard/note_requests.h"
 #include "node/shard/note_trimmer.h"
 
@@ -25,6 +27,15 @@ class ShardFeeds {
     parts.held.writer().set_journal(journal_);
   }
 
+  /// A node without a Redis port serves its journal too, because it may own the keys.
+  void serve_journal(ShardCalls& calls) {
+    calls.serve(ShardCalls::Topic::journal, [this](const auto& message, bool, auto reply) {
+      if (message->words.size() != 1) return reply({});
+      journal_.ask(message->words[0], [send = std::move(reply)](BytesView page) mutable {
+        send({.bytes = Bytes(page)});
+      });
+    });
+  }
   /// Call this before the copies get the epoch.
   void set_epoch(const std::shared_ptr<const Epoch>& epoch) {
     notes_.set_epoch(epoch);
@@ -34,7 +45,6 @@ class ShardFeeds {
   void set_disk_full(bool is_full) { trimmer_.set_disk_full(is_full); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
   [[nodiscard]] NoteRequests& requests() { return requests_; }
-  [[nodiscard]] feed::KeyJournal& journal() { return journal_; }
 
  private:
   feed::NoteLogs notes_;

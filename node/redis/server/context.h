@@ -29,9 +29,6 @@
 namespace coterie {
 class Mailbox;
 }
-namespace coterie::feed {
-class KeyJournal;
-}
 namespace coterie::accounts {
 class Accounts;
 struct User;
@@ -170,8 +167,7 @@ struct Context {
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   OrderFlush order_flush = {};
-  Tracker* tracker = nullptr;           ///< this shard's tracker; it sets this itself
-  feed::KeyJournal* journal = nullptr;  ///< the changes of this shard's copies
+  Tracker* tracker = nullptr;  ///< this shard's tracker; it sets this itself
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};

@@ -1,5 +1,6 @@
 #include "node/redis/server/extension.h"
 
+#include "base/wire/stretched.h"
 #include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/keyless/channels.h"
 #include "node/redis/keyless/facts.h"
@@ -11,11 +12,25 @@
 #include "node/redis/keyless/random_key.h"
 #include "node/redis/keyless/sentinel.h"
 #include "node/redis/keyless/whole_database.h"
-#include "node/redis/tracking/journal_calls.h"
 #include "node/redis/tracking/tracker.h"
+#include "node/redis/tracking/tracking_limits.h"
 #include "node/shard/shard.h"
 
 namespace coterie::redis {
+namespace {
+
+JournalReader::Ask journal_calls(ShardCalls& calls) {
+  return [&calls](const JournalReader::Source& source, BytesView place, JournalReader::Then then) {
+    return calls.ask({source.node, source.shard},
+                     {.topic = ShardCalls::Topic::journal, .words = {place}},
+                     limits::journal_wait + stretched(limits::tracking_patience),
+                     [tell = std::move(then)](const Result<BytesView>& page) mutable {
+                       tell(page.value_or(BytesView()));
+                     });
+  };
+}
+
+}  // namespace
 
 MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>& numbers) {
   return [numbers, shards = std::make_shared<Broadcasts::Shards>()](
@@ -43,8 +58,7 @@ MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>&
     out.push_back(std::make_unique<Facts>(context));
     out.push_back(
         std::make_unique<Info>(context, shard.sizes().surveys(), shard.counters().expired_records));
-    context.journal = &shard.journal();
-    out.push_back(std::make_unique<Tracker>(context, journal_calls(context, shard.calls())));
+    out.push_back(std::make_unique<Tracker>(context, journal_calls(shard.shard_calls())));
     return out;
   };
 }
