@@ -23,6 +23,12 @@ Evictor::Evictor(Shard& shard, Timers& timers, std::shared_ptr<Board> board, std
       follow_up_(shard, nullptr),
       alarm_(shard.clock(), timers, [this] { step(); }) {
   shard.set_evictions(*this);
+  shard.shard_calls().serve(ShardCalls::Topic::eviction,
+                            [this](const auto& message, bool, auto reply) {
+                              if (message->words.size() == 2)
+                                on_report(message->words[0], message->words[1]);
+                              reply({});
+                            });
   alarm_.set(shard.clock().now() + limits::eviction_step);
 }
 

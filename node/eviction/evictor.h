@@ -33,7 +33,6 @@ class Evictor final : public service::Evictions {
   [[nodiscard]] bool begin(const Write& write) override;
   void delay(const Write& write, Instant until, std::move_only_function<void()> resume) override;
   void end(const Write& write) override { paces_[write.bucket].pacer.end(write.bytes); }
-  void on_report(BytesView report, BytesView uses) override;
   [[nodiscard]] std::uint64_t evicted() const override { return remover_.evicted(); }
   [[nodiscard]] std::uint64_t leftover_bytes() const override;
 
@@ -50,6 +49,7 @@ class Evictor final : public service::Evictions {
   void follow_view();
   void stir();
   void step();
+  void on_report(BytesView report, BytesView uses);
   void take_use(BytesView key, bool is_removal);
   [[nodiscard]] bool step_caches();
   [[nodiscard]] std::uint64_t room_for(const Bucket& bucket, const Assessment& assessment);

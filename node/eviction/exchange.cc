@@ -1,7 +1,6 @@
 #include "node/eviction/exchange.h"
 
 #include "base/codec.h"
-#include "base/wire/messages_redis.h"
 #include "node/eviction/limits.h"
 #include "node/eviction/stored_keys.h"
 #include "node/shard/shard.h"
@@ -50,11 +49,10 @@ void Exchange::send(Report report, bool is_news) {
       continue;
     }
     // One shard of the peer gets all messages of this shard, so that they arrive in order.
-    const bool is_sent = shard_.calls().ask_shard<wire::BroadcastReply>(
-        peer.node, PartitionId{report.shard.value},
-        wire::Broadcast{.topic = wire::Broadcast::Topic::eviction, .words = {encoded, outbox.uses}},
-        limits::eviction_silence,
-        lifeline_.guard([&outbox](const Result<wire::BroadcastReply>&) { --outbox.in_flight; }));
+    const bool is_sent = shard_.shard_calls().ask(
+        {peer.node, report.shard},
+        {.topic = ShardCalls::Topic::eviction, .words = {encoded, outbox.uses}},
+        limits::eviction_silence, lifeline_.guard([&outbox](const auto&) { --outbox.in_flight; }));
     outbox = {.in_flight = outbox.in_flight + (is_sent ? 1U : 0U)};
   }
   const Outbox own = std::exchange(outboxes_[report.node], {});

@@ -34,8 +34,6 @@ class Evictions : public registers::RecordUses {
   /// Call this once for each write that has begun or was resumed.
   virtual void end(const Write& write) = 0;
 
-  /// Takes the two words of a wire::Broadcast with the topic `eviction`.
-  virtual void on_report(BytesView report, BytesView uses) = 0;
   /// Returns the number of keys that this shard has evicted.
   [[nodiscard]] virtual std::uint64_t evicted() const = 0;
   /// Returns the size of the flushed keys that this shard's copies still store.

@@ -397,12 +397,8 @@ void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, Byte
     connections_.send(connection, std::move(frame));
   };
   const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && (message->topic == Topic::survey || message->topic == Topic::journal)) {
+  if (message && message->topic >= Topic::journal) {
     (void)shard_calls_.on_request(connection, request_id, body);
-  } else if (message && message->topic == Topic::eviction && message->words.size() == 2) {
-    auto* evictions = service_.evictions();
-    if (evictions != nullptr) evictions->on_report(message->words[0], message->words[1]);
-    send(wire::encode(wire::BroadcastReply{}, {.request_id = request_id}));
   } else if (ports_.on_broadcast) {
     ports_.on_broadcast(request_id, body, send);
   } else {
