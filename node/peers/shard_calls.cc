@@ -160,8 +160,8 @@ bool ShardCalls::deliver(ShardIndex shard, std::uint64_t id, const SharedMessage
 bool ShardCalls::on_request(ConnectionId connection, std::uint64_t request_id, BytesView body) {
   const auto message = wire::decode<wire::Broadcast>(body);
   if (!message) {
-    const wire::ErrorReply error{.code = message.error().code, .message = message.error().message};
-    parts_.connections.send(connection, wire::encode(error, {.request_id = request_id}));
+    parts_.connections.send(
+        connection, wire::encode(wire::to_reply(message.error()), {.request_id = request_id}));
     return false;
   }
   handle(shared_copy_of(*message), true,

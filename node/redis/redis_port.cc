@@ -26,7 +26,6 @@ struct PortState {
   /// A register remembers each client that has changed it lately. So a node counts as one client.
   std::shared_ptr<service::ChangeNumbers> numbers =
       std::make_shared<service::ChangeNumbers>(random_bits());
-  MakeExtensions make_extensions = extensions_of_node(numbers);
   std::shared_ptr<Observers> observers = std::make_shared<Observers>();
   InterimChoices interim;
   Adoption::Propose propose;
@@ -102,7 +101,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
   context.large_changes = make_large_changes(parts, *requests);
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
-      [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
+      [&](Context& kept) { return make_extensions(kept, shard, state.numbers); });
   // Without a name, the requests of this client do not count as those of users.
   server->start_adoption(shard.make_local_client("", parts.seed + 1, state.numbers), state.interim,
                          state.propose);

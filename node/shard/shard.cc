@@ -375,7 +375,7 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
   } else if (snapshots::Requests::takes(header.kind)) {
     snapshots_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::broadcast && connections_.peer(connection) != nullptr) {
-    on_broadcast(connection, header.request_id, body);
+    if (!shard_calls_.on_request(connection, header.request_id, body)) port_.count_undecodable();
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
   } else if (header.kind == wire::Kind::apply_reply || header.kind == wire::Kind::glance_reply ||
@@ -388,22 +388,6 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     on_answer(connection, header, body);
   }
   settle();
-}
-
-/// A node without a Redis port serves its journal and its counts too, because it may own the keys.
-void Shard::on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body) {
-  using Topic = wire::Broadcast::Topic;
-  const auto send = [this, connection](Bytes frame) {
-    connections_.send(connection, std::move(frame));
-  };
-  const auto message = wire::decode<wire::Broadcast>(body);
-  if (message && message->topic >= Topic::journal) {
-    (void)shard_calls_.on_request(connection, request_id, body);
-  } else if (ports_.on_broadcast) {
-    ports_.on_broadcast(request_id, body, send);
-  } else {
-    port_.count_undecodable();
-  }
 }
 
 void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {

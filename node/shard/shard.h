@@ -151,13 +151,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const ClampedClock& clock() const { return clock_; }
   [[nodiscard]] CopyPurges& purges() { return replicas_.purges(); }
   [[nodiscard]] const Options& options() const { return options_; }
-  [[nodiscard]] PeerCalls& calls() { return calls_; }
   [[nodiscard]] ShardCalls& shard_calls() { return shard_calls_; }
-  /// A callback that handles another node's request about Redis channels or scripts
-  /// (wire::Broadcast), and passes the reply frame to `answer`.
-  using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
-                                              std::move_only_function<void(Bytes)> answer)>;
-  void set_broadcast_handler(BroadcastHandler handler) { ports_.on_broadcast = std::move(handler); }
   /// `evictions` must live as long as the shard serves requests.
   void set_evictions(service::Evictions& evictions) { service_.set_evictions(evictions); }
   /// A callback that hears of the Redis keys that this shard has evicted.
@@ -190,15 +184,13 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// The servers of the other client protocols, such as Redis, and their handler for broadcasts.
+  /// The servers of the other client protocols, such as Redis.
   struct Ports {
-    BroadcastHandler on_broadcast;
     EvictedHandler on_evicted;
     std::vector<std::unique_ptr<PortServer>> servers;
   };
 
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
-  void on_broadcast(ConnectionId connection, std::uint64_t request_id, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
   void leave_hint(PartitionId partition, BytesView key, NodeId target, Duration age);

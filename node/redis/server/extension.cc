@@ -32,35 +32,31 @@ JournalReader::Ask journal_calls(ShardCalls& calls) {
 
 }  // namespace
 
-MakeExtensions extensions_of_node(const std::shared_ptr<service::ChangeNumbers>& numbers) {
-  return [numbers, shards = std::make_shared<Broadcasts::Shards>()](
-             Context& context, Shard& shard, const std::shared_ptr<Mailbox>& mailbox) {
-    const auto broadcasts = std::make_shared<Broadcasts>(context, shard.calls(), shards);
-    broadcasts->join(mailbox);
-    shard.set_broadcast_handler(std::bind_front(&Broadcasts::on_frame, broadcasts.get()));
-    Extensions out;
-    // Without a name, the requests of this client do not count as those of users.
-    const std::shared_ptr requests = shard.make_local_client("", context.random.next(), numbers);
-    auto channels = std::make_unique<Channels>(context, broadcasts);
-    auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
-    auto events = std::make_unique<KeyEvents>(context, requests, broadcasts, *channels);
-    shard.set_evicted_handler(std::bind_front(&KeyEvents::on_evicted, events.get()));
-    out.push_back(std::move(events));
-    out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
-    out.push_back(std::make_unique<Sentinel>(context, *channels));
-    out.push_back(std::move(channels));
-    out.push_back(std::move(catalog));
-    out.push_back(std::make_unique<KeyCount>(context, shard.sizes().surveys()));
-    auto walks = std::make_unique<WholeDatabase>(context, &shard.sizes().surveys());
-    out.push_back(std::make_unique<Flush>(context, *walks));
-    out.push_back(std::move(walks));
-    out.push_back(std::make_unique<RandomKey>(context, shard.sizes().surveys()));
-    out.push_back(std::make_unique<Facts>(context));
-    out.push_back(
-        std::make_unique<Info>(context, shard.sizes().surveys(), shard.counters().expired_records));
-    out.push_back(std::make_unique<Tracker>(context, journal_calls(shard.shard_calls())));
-    return out;
-  };
+Extensions make_extensions(Context& context, Shard& shard,
+                           const std::shared_ptr<service::ChangeNumbers>& numbers) {
+  const auto broadcasts = std::make_shared<Broadcasts>(context, shard.shard_calls());
+  Extensions out;
+  // Without a name, the requests of this client do not count as those of users.
+  const std::shared_ptr requests = shard.make_local_client("", context.random.next(), numbers);
+  auto channels = std::make_unique<Channels>(context, broadcasts);
+  auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
+  auto events = std::make_unique<KeyEvents>(context, requests, broadcasts, *channels);
+  shard.set_evicted_handler(std::bind_front(&KeyEvents::on_evicted, events.get()));
+  out.push_back(std::move(events));
+  out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
+  out.push_back(std::make_unique<Sentinel>(context, *channels));
+  out.push_back(std::move(channels));
+  out.push_back(std::move(catalog));
+  out.push_back(std::make_unique<KeyCount>(context, shard.sizes().surveys()));
+  auto walks = std::make_unique<WholeDatabase>(context, &shard.sizes().surveys());
+  out.push_back(std::make_unique<Flush>(context, *walks));
+  out.push_back(std::move(walks));
+  out.push_back(std::make_unique<RandomKey>(context, shard.sizes().surveys()));
+  out.push_back(std::make_unique<Facts>(context));
+  out.push_back(
+      std::make_unique<Info>(context, shard.sizes().surveys(), shard.counters().expired_records));
+  out.push_back(std::make_unique<Tracker>(context, journal_calls(shard.shard_calls())));
+  return out;
 }
 
 }  // namespace coterie::redis

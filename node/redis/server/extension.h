@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <vector>
 
@@ -8,7 +7,6 @@
 #include "node/service/change_numbers.h"
 
 namespace coterie {
-class Mailbox;
 class Shard;
 }  // namespace coterie
 
@@ -44,13 +42,8 @@ class Extension {
 
 using Extensions = std::vector<std::unique_ptr<Extension>>;
 
-/// Makes the extensions of one shard, on its thread. Other threads reach that thread through the
-/// mailbox, which runs no task after the extensions have been destroyed.
-using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::shared_ptr<Mailbox>&)>;
-
-/// Returns a factory for each shard's extensions. Call this once per node, because the factory
-/// holds the state that the shards share.
-[[nodiscard]] MakeExtensions extensions_of_node(
-    const std::shared_ptr<service::ChangeNumbers>& numbers);
+/// Makes the extensions of one shard, on its thread. All shards of a node share `numbers`.
+[[nodiscard]] Extensions make_extensions(Context& context, Shard& shard,
+                                         const std::shared_ptr<service::ChangeNumbers>& numbers);
 
 }  // namespace coterie::redis
