@@ -385,8 +385,10 @@ void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, service:
       });
 }
 
-bool Lifecycle::run_on(ShardIndex to, std::function<void(Shard&)> task) {
-  return post(to, std::move(task));
+bool Lifecycle::run_on(ShardIndex to, std::function<void(ShardCalls&)> task) {
+  return parts_.shards.post(to, [run = std::move(task)](const ShardLifecycle& running) {
+    if (running.shard() != nullptr) run(running.shard()->shard_calls());
+  });
 }
 
 void Lifecycle::seek_epoch(NodeId from) {

@@ -161,7 +161,7 @@ class Lifecycle final : public Mesh {
 
   bool pass_on(ShardIndex to, PassedRequest request) override;
   void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) override;
-  bool run_on(ShardIndex to, std::function<void(Shard&)> task) override;
+  bool run_on(ShardIndex to, std::function<void(ShardCalls&)> task) override;
   void seek_epoch(NodeId from) override;
   void doubt(NodeId node) override;
   bool report_slow(ShardIndex from, const std::vector<SlowNode>& nodes) override;

@@ -14,7 +14,7 @@
 
 namespace coterie {
 
-class Shard;
+class ShardCalls;
 
 /// A client's request that one shard has received and passes on to another shard, which holds the
 /// partition. `client` is the handle that the first shard gave to the request.
@@ -41,9 +41,9 @@ class Mesh {
   /// Sends an answer back to the shard that received the client's request. If that shard's mailbox
   /// is full, the answer is lost, and the request ends at its deadline.
   virtual void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) = 0;
-  /// Runs a task on the shard `to`. Returns false if that shard's mailbox is full.
+  /// Carries a task of ShardCalls to the shard `to`. Returns false if that shard's mailbox is full.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): implementations keep the task
-  [[nodiscard]] virtual bool run_on(ShardIndex /*to*/, std::function<void(Shard&)> /*task*/) {
+  [[nodiscard]] virtual bool run_on(ShardIndex /*to*/, std::function<void(ShardCalls&)> /*task*/) {
     return false;
   }
   /// Tells the control loop that the node `from` knows a later epoch than this shard. The control

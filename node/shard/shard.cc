@@ -107,16 +107,13 @@ std::unique_ptr<service::LocalClient> Shard::make_local_client(
 }
 
 ShardCalls::Parts Shard::shard_calls_parts() {
-  const auto post = [this](ShardIndex to, ShardCalls::Task task) {
-    return env_.mesh.run_on(to, [run = std::move(task)](Shard& there) { run(there.shard_calls_); });
-  };
   return {.self = {options_.node, options_.shard},
           .shards = options_.shards,
           .clock = clock_,
           .timers = env_.timers,
           .peers = calls_,
           .connections = connections_,
-          .post = post,
+          .post = std::bind_front(&Mesh::run_on, &env_.mesh),
           .on_frame = std::bind_front(&Shard::on_frame, this, Connections::inner)};
 }
 
@@ -183,10 +180,6 @@ bool Shard::keep_hint_as_relay(const wire::ReplicaWrite& write, NodeId target) {
 }
 
 quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
-  const auto post = [this](ShardIndex to, quorum_reads::Questions::Task task) {
-    return env_.mesh.run_on(
-        to, [run = std::move(task)](Shard& there) { run(there.quorum_reads_.questions()); });
-  };
   return {.roles = env_.roles,
           .questions = {.self = options_.node,
                         .run = options_.run,
@@ -194,8 +187,7 @@ quorum_reads::QuorumReads::Parts Shard::quorum_reads_parts() {
                         .store = env_.store,
                         .replicas = replicas_,
                         .gate = gate_,
-                        .calls = calls_,
-                        .post = post},
+                        .calls = shard_calls_},
           .shards = options_.shards,
           .clock = clock_,
           .timers = env_.timers,

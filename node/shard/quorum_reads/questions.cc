@@ -15,17 +15,14 @@ namespace {
 
 using Vote = registers::QuorumRead::Vote;
 
-/// Returns a copy, which is aligned as wire::decode() needs it.
-Bytes body_of(BytesView frame) {
-  return Bytes(frame.substr(wire::header_bytes));
-}
-
 }  // namespace
 
-Questions::Questions(Parts parts, Listener listener)
-    : parts_(std::move(parts)),
+Questions::Questions(const Parts& parts, Listener listener)
+    : parts_(parts),
       listener_(std::move(listener)),
-      own_(parts_.run, parts_.store, parts_.replicas) {}
+      own_(parts_.run, parts_.store, parts_.replicas) {
+  parts_.calls.serve(wire::Kind::glance, std::bind_front(&Questions::answer_sibling, this));
+}
 
 void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
                     const wire::ReplicaRead& question) {
@@ -75,29 +72,28 @@ void Questions::send() {
 }
 
 bool Questions::transmit(const std::shared_ptr<const Message>& message, Bytes frame) {
-  if (message->to.node != parts_.self) {
-    const auto done = [this, message](const Result<BytesView>& body) {
-      --in_flight_;
-      on_reply(*message, body);
-    };
-    const bool is_sent =
-        in_flight_ < limits::quorum_read_messages &&
-        parts_.calls.ask_for_client(message->to, std::move(frame),
-                                    stretched(limits::register_patience), lifeline_.guard(done));
-    if (is_sent) ++in_flight_;
-    return is_sent;
-  }
-  const auto serve = [message, asker = parts_.shard, body = body_of(frame)](Questions& there) {
-    const auto glance = wire::decode<wire::Glance>(body).value_or(wire::Glance());
-    const OwnVotes::Reply reply = there.own_.answer(glance, {}, false);
-    Task deliver = [message, votes = body_of(reply.frame)](Questions& here) {
-      here.on_reply(*message, votes);
-    };
-    there.parts_.gate.call(reply.rests_on, [&there, asker, deliver = std::move(deliver)] {
-      (void)there.parts_.post(asker, deliver);
-    });
+  const bool is_remote = message->to.node != parts_.self;
+  if (is_remote && in_flight_ >= limits::quorum_read_messages) return false;
+  auto done = [this, message, is_remote](const Result<BytesView>& body) {
+    if (is_remote) --in_flight_;
+    on_reply(*message, body);
   };
-  return parts_.post(message->to.shard, serve);
+  const bool is_sent =
+      parts_.calls.ask_frame(message->to, std::move(frame), stretched(limits::register_patience),
+                             lifeline_.guard(std::move(done)));
+  if (is_sent && is_remote) ++in_flight_;
+  return is_sent;
+}
+
+/// Answers another shard of this node. The requests of other nodes go to PeerRequests.
+void Questions::answer_sibling(BytesView body, ShardCalls::Reply reply) {
+  const auto asked = wire::decode<wire::Glance>(body).value_or(wire::Glance());
+  const OwnVotes::Reply votes = own_.answer(asked, {}, false);
+  // The copy is aligned as wire::decode() needs it.
+  parts_.gate.call(votes.rests_on, [send = std::move(reply),
+                                    bytes = votes.frame.substr(wire::header_bytes)]() mutable {
+    send({.bytes = std::move(bytes)});
+  });
 }
 
 void Questions::on_reply(const Message& message, const Result<BytesView>& body) {

@@ -4,10 +4,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "base/lifeline.h"
-#include "node/peers/peer_calls.h"
+#include "node/peers/shard_calls.h"
 #include "node/registers/quorum_read.h"
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/quorum_reads/own_votes.h"
@@ -26,7 +27,6 @@ class Questions {
     std::size_t place = 0;
     NodeId node;
   };
-  using Task = std::function<void(Questions&)>;
   struct Parts {
     NodeId self;
     RunId run;
@@ -34,9 +34,7 @@ class Questions {
     const Store& store;
     LocalReplicas& replicas;
     DurableGate& gate;
-    PeerCalls& calls;
-    /// Runs a task on another shard of this node. Returns false if its mailbox is full.
-    std::function<bool(ShardIndex, Task)> post;
+    ShardCalls& calls;
   };
   struct Listener {
     /// The vote is null if the owner has refused, or cannot be asked. A vote may also never come.
@@ -46,7 +44,7 @@ class Questions {
     std::function<void()> after_votes;
   };
 
-  Questions(Parts parts, Listener listener);
+  Questions(const Parts& parts, Listener listener);
 
   /// The question's key must stay valid until send(). This shard's own copy is read at once.
   void ask(const PeerLinks::Target& owner, const Ticket& ticket, const wire::ReplicaRead& question);
@@ -68,6 +66,7 @@ class Questions {
 
   void ask_self(const Ticket& ticket, const wire::ReplicaRead& question);
   [[nodiscard]] bool transmit(const std::shared_ptr<const Message>& message, Bytes frame);
+  void answer_sibling(BytesView body, ShardCalls::Reply reply);
   void on_reply(const Message& message, const Result<BytesView>& body);
 
   Parts parts_;
