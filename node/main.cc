@@ -21,10 +21,9 @@
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
 #include "node/admin/http/ready_check.h"
-#include "node/admin/shard_reads.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
-#include "node/eviction/eviction_port.h"
+#include "node/eviction/evictor.h"
 #include "node/eviction/function.h"
 #include "node/first_start/first_start.h"
 #include "node/process/drives.h"
@@ -258,19 +257,18 @@ std::optional<int> run_node(Config config, const std::string& config_path,
   }
   const auto files = coterie::s3::make_file_service(
       config, users.accounts(), file_store_order_for(node), **log, public_names_of(node, "s3"));
-  ports.insert(ports.end(), {files.port, coterie::eviction::make_port()});
+  if (files.port) ports.push_back(*files.port);
   functions.insert(functions.end(), {files.function, coterie::eviction::register_function()});
-  const std::size_t reading_port = ports.size();
-  ports.push_back(coterie::admin::make_reading_port());
   const auto first =
       coterie::first_start::make_service(config, users, file_store_order_for(node), **log);
-  ports.push_back(first.port);
   auto opened_node = coterie::Node::open(std::move(config), record_roles, std::move(ports), **log);
   if (!opened_node) {
     (*log)->error("node", opened_node.error().message);
     return 1;
   }
   node = *std::move(opened_node);
+  for (const auto& task : {files.upkeep, coterie::eviction::evictors(), first.task})
+    node->add_task(task);
   node->set_functions(functions);
   node->set_file_rules(coterie::s3::file_rules());
   node->report_files_with(files.status);
@@ -279,7 +277,7 @@ std::optional<int> run_node(Config config, const std::string& config_path,
     (*log)->error("accounts", opened.error().message);
     return 1;
   }
-  auto admin = coterie::admin::Admin::open(*node, users, reading_port);
+  auto admin = coterie::admin::Admin::open(*node, users);
   if (!admin) {
     (*log)->error("admin", admin.error().message);
     return 1;

@@ -10,9 +10,8 @@
 
 namespace coterie::admin {
 
-Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users,
-                                           std::size_t reading_port) {
-  std::unique_ptr<Admin> admin(new Admin(node, reading_port));
+Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users) {
+  std::unique_ptr<Admin> admin(new Admin(node));
   node.report_activity_with(activity_report);
   const auto tls = tls_at("admin", node.tls());
   HostRules hosts = host_rules(node.config(), machine_name());

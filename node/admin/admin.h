@@ -13,13 +13,12 @@ namespace coterie::admin {
 class Admin {
  public:
   /// Opens the door. Returns `io` if it cannot listen on doors.admin. The message says what to do.
-  /// `reading_port` is the index of make_reading_port() among the node's ports.
+  /// Call this before the node runs.
   [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node,
-                                                           accounts::NodeAccounts& users,
-                                                           std::size_t reading_port);
+                                                           accounts::NodeAccounts& users);
 
  private:
-  Admin(Node& node, std::size_t reading_port) : asker_(node, reading_port) {}
+  explicit Admin(Node& node) : asker_(node) {}
 
   struct StopAsking {
     Asker& asker;

@@ -36,8 +36,8 @@ struct Asker::Slot {
   };
 };
 
-Asker::Asker(Node& node, std::size_t reading_port)
-    : node_(node), reading_port_(reading_port), waiting_(std::make_shared<Waiting>()) {}
+Asker::Asker(Node& node)
+    : node_(node), reader_(node.add_task(make_reader)), waiting_(std::make_shared<Waiting>()) {}
 
 Asker::~Asker() {
   stop();
@@ -53,7 +53,7 @@ Source Asker::source() {
   return {.status = [this] { return status(); },
           .inspect = [this](PartitionId partition,
                             Bytes key) { return inspect(partition, std::move(key)); },
-          .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
+          .on_all_shards = [this](const ShardOrder& task) { return on_all_shards(task); },
           .order = [this](const topology::Order& what) { return order(what); },
           .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
           .stop = [this] { node_.stop(); },
@@ -154,8 +154,8 @@ Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) 
   auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
   {
     auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
-    (void)node_.post_to(PartitionId{0}, [=, port = reading_port_](Shard& shard) {
-      limit_files_on_shard(shard, port, bucket, bytes,
+    (void)node_.post_to(PartitionId{0}, [=, reader = reader_](Shard& shard) {
+      limit_files_on_shard(shard, reader, bucket, bytes,
                            [promise](Answer done) { promise->set(std::move(done)); });
     });
   }
@@ -174,7 +174,7 @@ Result<KeyReport> Asker::order_keys(const KeyOrder& what) {
   return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
 }
 
-Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardTask& task) {
+Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder& task) {
   using Outcome = Result<std::uint64_t>;
   const auto known = status();
   if (!known) return std::unexpected(known.error());
@@ -204,8 +204,8 @@ std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, 
     slots.push_back(std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_}));
     if (Deadline::clock::now() >= deadline) continue;
     auto promise = std::make_shared<Slot<Answer>::Promise>(slots.back());
-    (void)node_.post_to(each.partition, [promise, each, port = reading_port_](Shard& shard) {
-      read_on_shard(shard, port, each, [promise](Answer page) { promise->set(std::move(page)); });
+    (void)node_.post_to(each.partition, [promise, each, reader = reader_](Shard& shard) {
+      read_on_shard(shard, reader, each, [promise](Answer page) { promise->set(std::move(page)); });
     });
   }
   std::vector<Answer> out;

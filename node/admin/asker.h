@@ -14,8 +14,8 @@ namespace coterie::admin {
 /// answers. May be used from any thread. The node must outlive this object.
 class Asker {
  public:
-  /// `reading_port` is the index of make_reading_port() among the node's ports.
-  Asker(Node& node, std::size_t reading_port);
+  /// Gives each shard a task, so call this before the node runs.
+  explicit Asker(Node& node);
   Asker(const Asker&) = delete;
   Asker& operator=(const Asker&) = delete;
   ~Asker();
@@ -41,7 +41,7 @@ class Asker {
   [[nodiscard]] Result<NodeStatus> status();
   [[nodiscard]] Result<activity::NodeReports> reports();
   [[nodiscard]] Result<std::vector<Inspection>> inspect(PartitionId partition, Bytes key);
-  [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardTask& task);
+  [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardOrder& task);
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
   [[nodiscard]] Result<Autopilot::Advice> advise();
   [[nodiscard]] Result<std::vector<sizes::BucketCount>> count_buckets();
@@ -53,7 +53,7 @@ class Asker {
                                                    Deadline deadline);
 
   Node& node_;
-  std::size_t reading_port_;
+  std::size_t reader_;  // the index of the task that make_reader() makes
   std::shared_ptr<Waiting> waiting_;
 };
 

@@ -14,18 +14,10 @@
 namespace coterie::admin {
 namespace {
 
-/// Keeps a client for as long as its shard lives. It gets no connections.
-struct ReadingServer final : PortServer {
-  explicit ReadingServer(const Port::Parts& parts)
+/// Keeps a client for as long as its shard lives.
+struct ReaderTask final : ShardTask {
+  explicit ReaderTask(const Parts& parts)
       : requests(parts.shard.make_local_client("", parts.seed)) {}
-
-  void drain() override {}
-  [[nodiscard]] bool is_drained() const override { return true; }
-  void on_open(ConnectionId /*id*/, const StreamEnds& /*ends*/) override {}
-  void on_bytes(ConnectionId /*id*/, BytesView /*bytes*/) override {}
-  void on_input_end(ConnectionId /*id*/) override {}
-  void on_sent(ConnectionId /*id*/) override {}
-  void on_closed(ConnectionId /*id*/) override {}
 
   std::unique_ptr<service::LocalClient> requests;
 };
@@ -61,17 +53,15 @@ Result<RecordPage> page_of_scan(const Result<wire::ScanReply>& reply) {
 
 }  // namespace
 
-Port make_reading_port() {
-  return {.make_server = [](const Port::Parts& parts) -> std::unique_ptr<PortServer> {
-    return std::make_unique<ReadingServer>(parts);
-  }};
+std::unique_ptr<ShardTask> make_reader(const ShardTask::Parts& parts) {
+  return std::make_unique<ReaderTask>(parts);
 }
 
-void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
+void read_on_shard(Shard& shard, std::size_t reader, const PageRead& read,
                    std::function<void(Result<RecordPage>)> done) {
   const Bucket* bucket = shard.view().epoch->bucket(read.bucket);
   if (bucket == nullptr) return done(fail(ErrorCode::unknown_bucket, "the bucket does not exist"));
-  service::LocalClient& requests = *static_cast<ReadingServer&>(shard.server(port)).requests;
+  service::LocalClient& requests = *static_cast<ReaderTask&>(shard.task(reader)).requests;
   if (bucket->is_linearizable() && !read.partition_key.empty()) {
     const wire::RangeRead range{.from = read.cursor.empty() ? read.from : read.cursor,
                                 .to = read.to,
@@ -97,13 +87,13 @@ void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
                 });
 }
 
-void limit_files_on_shard(Shard& shard, std::size_t port, const std::string& bucket,
+void limit_files_on_shard(Shard& shard, std::size_t reader, const std::string& bucket,
                           std::uint64_t bytes, std::function<void(Result<void>)> done) {
   const auto store = file_store_in(*shard.view().epoch);
   if (!store) return done(fail(ErrorCode::not_found, "the S3 bucket does not exist"));
   Bytes arguments(1, file_limit_mark);
   ByteWriter(arguments).varint(bytes);
-  static_cast<ReadingServer&>(shard.server(port))
+  static_cast<ReaderTask&>(shard.task(reader))
       .requests->apply({.bucket = store->index,
                         .partition_key = bucket,
                         .function = "s3",

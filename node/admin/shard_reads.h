@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <vector>
 
 #include "node/admin/api/source.h"
@@ -10,16 +11,16 @@
 /// Reads records and notes for the admin port, on the thread of a shard.
 namespace coterie::admin {
 
-/// Returns a port without an address. It gives each shard the client that read_on_shard() uses.
-[[nodiscard]] Port make_reading_port();
+/// Makes the task that gives a shard the client which read_on_shard() uses.
+[[nodiscard]] std::unique_ptr<ShardTask> make_reader(const ShardTask::Parts& parts);
 
-/// Reads one page from its owners, and calls `done` on the shard's thread. `port` is the index of
-/// the reading port among the node's ports.
-void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
+/// Reads one page from its owners, and calls `done` on the shard's thread. `reader` is the index of
+/// that task.
+void read_on_shard(Shard& shard, std::size_t reader, const PageRead& read,
                    std::function<void(Result<RecordPage>)> done);
 
 /// Sets the size limit of an S3 bucket, through the same client.
-void limit_files_on_shard(Shard& shard, std::size_t port, const std::string& bucket,
+void limit_files_on_shard(Shard& shard, std::size_t reader, const std::string& bucket,
                           std::uint64_t bytes, std::function<void(Result<void>)> done);
 
 /// Calls `done` on the shard's thread, with an answer for each request. Other threads fetch the

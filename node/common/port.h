@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/address.h"
 #include "base/env/byte_streams.h"
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
@@ -33,7 +33,7 @@ class PortServer : public ByteStreamHandler {
 /// connections to its shards round-robin. `refusal` and `make_server` may be called from any
 /// thread.
 struct Port {
-  /// The dependencies of a PortServer. All of them outlive the server.
+  /// The dependencies of a PortServer or a ShardTask. All of them outlive it.
   struct Parts {
     Shard& shard;
     Timers& timers;
@@ -47,8 +47,7 @@ struct Port {
   };
 
   std::string setting;  ///< the name of the setting that holds the address
-  /// Without an address, the servers get no connections, and do only their background work.
-  std::optional<Address> address;
+  Address address;
   /// Encodes the error that a client gets when the node refuses its connection.
   std::function<Bytes(const Error&)> refusal;
   std::function<std::unique_ptr<PortServer>(const Parts&)> make_server;
@@ -56,7 +55,18 @@ struct Port {
 
 using Ports = std::vector<Port>;
 
-/// Runs on the thread of each shard, before the shard gets its first connection.
-using PrepareShard = std::function<void(const Port::Parts&)>;
+/// Work that lives as long as one shard and has no connections, such as eviction. A shard makes its
+/// tasks before the servers of its ports, and destroys them after those. Used by its thread.
+class ShardTask {
+ public:
+  using Parts = Port::Parts;
+
+  virtual ~ShardTask() = default;
+  /// Called once when the node begins to stop. The shard does not wait for the task.
+  virtual void stop() {}
+};
+
+/// Makes a task. Each shard calls it once, on its own thread, before it gets any connection.
+using MakeShardTask = std::function<std::unique_ptr<ShardTask>(const ShardTask::Parts&)>;
 
 }  // namespace coterie

@@ -260,4 +260,10 @@ void Evictor::resume_writes() {
   for (Pacer::Resume& resume : due) resume();
 }
 
+MakeShardTask evictors() {
+  return [board = std::make_shared<Board>()](const ShardTask::Parts& parts) {
+    return std::make_unique<Evictor>(parts.shard, parts.timers, board, parts.seed);
+  };
+}
+
 }  // namespace coterie::eviction

@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "node/common/alarm.h"
+#include "node/common/port.h"
 #include "node/eviction/cache.h"
 #include "node/eviction/cleanup.h"
 #include "node/eviction/division.h"
@@ -19,13 +21,13 @@ namespace coterie::eviction {
 /// Keeps the buckets that evict within their limits, on one shard
 /// (docs/internals/keys-on-registers.md). It hears of each use of their keys, and works in steps.
 /// Used by the shard's thread.
-class Evictor final : public service::Evictions {
+class Evictor final : public ShardTask, public service::Evictions {
  public:
   /// All shards of a node share `board`. `seed` must be random.
   Evictor(Shard& shard, Timers& timers, std::shared_ptr<Board> board, std::uint64_t seed);
 
   /// Lets all writes pass, and begins no further work.
-  void stop();
+  void stop() override;
 
   void note(const registers::RecordUse& use) override;
   void note_get(const Bucket& bucket, BytesView stored_key) override;
@@ -33,6 +35,7 @@ class Evictor final : public service::Evictions {
   [[nodiscard]] bool begin(const Write& write) override;
   void delay(const Write& write, Instant until, std::move_only_function<void()> resume) override;
   void end(const Write& write) override { paces_[write.bucket].pacer.end(write.bytes); }
+  void listen(Listener listener) override { remover_.listen(std::move(listener)); }
   [[nodiscard]] std::uint64_t evicted() const override { return remover_.evicted(); }
   [[nodiscard]] std::uint64_t leftover_bytes() const override;
 
@@ -76,5 +79,8 @@ class Evictor final : public service::Evictions {
   bool is_stopped_ = false;
   Alarm alarm_;
 };
+
+/// Gives each shard of one node an Evictor.
+[[nodiscard]] MakeShardTask evictors();
 
 }  // namespace coterie::eviction

@@ -175,7 +175,7 @@ void Remover::finish(const Removal& removal, BytesView fates) {
       static_cast<std::uint64_t>(std::ranges::count(fates, std::to_underlying(Fate::evicted)));
   running.freed_bytes += removal.bytes * count / keys_of(removal);
   evicted_ += count;
-  if (count > 0) announce(removal, fates);
+  if (count > 0 && listener_) announce(removal, fates);
   if (removal.done) removal.done(removal, fates);
 }
 
@@ -191,7 +191,7 @@ void Remover::announce(const Removal& removal, BytesView fates) {
       keys.push_back(name.partition_key);
     }
   }
-  shard_.tell_evicted(removal.bucket, keys);
+  listener_(removal.bucket, keys);
 }
 
 }  // namespace coterie::eviction

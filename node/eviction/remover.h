@@ -5,10 +5,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/lifeline.h"
 #include "node/eviction/function.h"
+#include "node/service/evictions.h"
 #include "node/service/local_client.h"
 #include "ring/bucket.h"
 #include "storage/records/record.h"
@@ -60,6 +62,7 @@ class Remover {
     return requests_->is_in_reach(bucket, partition_key);
   }
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }
+  void listen(service::Evictions::Listener listener) { listener_ = std::move(listener); }
 
  private:
   using Running = std::shared_ptr<const Removal>;
@@ -78,6 +81,7 @@ class Remover {
   std::unique_ptr<service::LocalClient> requests_;
   std::map<BucketId, Load> loads_;
   std::uint64_t evicted_ = 0;
+  service::Evictions::Listener listener_;
   Lifeline lifeline_;
 };
 

@@ -87,7 +87,7 @@ struct Shared {
 /// Takes the steps that README.md explains, on the thread of one shard.
 class Steps {
  public:
-  Steps(Shared& node, const Port::Parts& parts, service::LocalClient& requests)
+  Steps(Shared& node, const ShardTask::Parts& parts, service::LocalClient& requests)
       : node_(node),
         shard_(parts.shard),
         mailbox_(parts.mailbox),
@@ -229,22 +229,14 @@ class Steps {
   Lifeline lifeline_;
 };
 
-/// Ties the steps to the life of a shard. It gets no connections.
-class StepsServer final : public PortServer {
+/// Ties the steps to the life of a shard.
+class StepsTask final : public ShardTask {
  public:
-  StepsServer(Shared& node, const Port::Parts& parts)
+  StepsTask(Shared& node, const Parts& parts)
       : requests_(parts.shard.make_local_client("", parts.seed)) {
     if (parts.shard.options().shard.value == 0 && !node.obstacle.get().empty())
       steps_.emplace(node, parts, *requests_);
   }
-
-  void drain() override {}
-  [[nodiscard]] bool is_drained() const override { return true; }
-  void on_open(ConnectionId /*id*/, const StreamEnds& /*ends*/) override {}
-  void on_bytes(ConnectionId /*id*/, BytesView /*bytes*/) override {}
-  void on_input_end(ConnectionId /*id*/) override {}
-  void on_sent(ConnectionId /*id*/) override {}
-  void on_closed(ConnectionId /*id*/) override {}
 
  private:
   // Each shard needs this client, because it may have to copy the answers to those of shard 0.
@@ -260,10 +252,10 @@ Service make_service(const Config& config, accounts::NodeAccounts& users, s3::Or
       std::make_shared<Shared>(config, users, std::move(order), log, was_recovered(config));
   if (config.first_start.has_credentials() || !config.first_start.s3_buckets.empty())
     node->obstacle.set("the node is starting");
-  const auto make_server = [node](const Port::Parts& parts) {
-    return std::make_unique<StepsServer>(*node, parts);
-  };
-  return {.port = {.make_server = make_server},
+  return {.task =
+              [node](const ShardTask::Parts& parts) {
+                return std::make_unique<StepsTask>(*node, parts);
+              },
           .obstacle = [node] { return node->obstacle.get(); }};
 }
 

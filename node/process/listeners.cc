@@ -73,11 +73,7 @@ Result<void> Listeners::open(const Config::Doors& at) {
 
 Result<void> Listeners::open_ports(int descriptors) {
   for (const Port& port : parts_.shards.ports()) {
-    if (!port.address) {
-      ports_.emplace_back();
-      continue;
-    }
-    const auto at = to_listen_on(port.setting, *port.address);
+    const auto at = to_listen_on(port.setting, port.address);
     if (!at) return std::unexpected(at.error());
     const std::string section = port.setting.substr(0, port.setting.find('.'));
     auto listener = UvListener::listen(parts_.loop, *at,

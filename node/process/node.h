@@ -89,9 +89,8 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  /// Sets a function that runs on each shard's thread before the shard gets its first connection.
-  /// Call this before run().
-  void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
+  /// Gives each shard a task, and returns its index for Shard::task(). Call this before run().
+  std::size_t add_task(MakeShardTask make) { return shards_.add_task(std::move(make)); }
   /// Sets the register functions of client protocols. They must outlive the node. Call this before
   /// run().
   void set_functions(std::span<const registers::Function> functions) {

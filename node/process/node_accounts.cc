@@ -32,17 +32,18 @@ constexpr std::chrono::seconds modes_timeout{3};
 /// It waits this long for a member that is alive.
 constexpr std::chrono::seconds live_modes_timeout{15};
 
-/// The per-shard objects that handle user accounts. They live as long as their shard.
-struct ShardAccounts final : NativeGuard {
-  ShardAccounts(Accounts& shared, const Port::Parts& parts)
-      : NativeGuard(
-            {.accounts = shared,
-             .timers = parts.timers,
-             .mailbox = parts.mailbox,
-             .connections = parts.shard.connections(),
-             .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; },
-             .functions = parts.shard.options().coordinator.functions}),
-        requests(parts.shard.make_local_client("accounts", parts.seed)) {}
+/// Installs the access check of a shard, and keeps its client for the accounts.
+struct ShardAccounts final : ShardTask {
+  ShardAccounts(Accounts& shared, const Parts& parts)
+      : requests(parts.shard.make_local_client("accounts", parts.seed)) {
+    parts.shard.connections().set_guard(std::make_unique<NativeGuard>(NativeGuard::Parts{
+        .accounts = shared,
+        .timers = parts.timers,
+        .mailbox = parts.mailbox,
+        .connections = parts.shard.connections(),
+        .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; },
+        .functions = parts.shard.options().coordinator.functions}));
+  }
 
   // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends
   // such requests. The other shards need this object, too, because they may have to copy the
@@ -165,10 +166,10 @@ Result<void> NodeAccounts::open(Node& node) {
   store_.emplace(node, *files_);
   keeper_.emplace(accounts_, *store_, log_,
                   config.redis.listen ? config.redis.databases : std::vector<std::string>());
-  node.prepare_shards([this](const Port::Parts& parts) {
-    auto guard = std::make_unique<ShardAccounts>(accounts_, parts);
-    if (parts.shard.options().shard.value == 0) store_->attach(*guard->requests);
-    parts.shard.connections().set_guard(std::move(guard));
+  node.add_task([this](const ShardTask::Parts& parts) {
+    auto task = std::make_unique<ShardAccounts>(accounts_, parts);
+    if (parts.shard.options().shard.value == 0) store_->attach(*task->requests);
+    return task;
   });
   return {};
 }

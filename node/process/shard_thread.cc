@@ -261,8 +261,8 @@ Transport& ShardThread::connect(Shard& shard) {
                          return std::make_unique<UvWorker>(loop_, name, threads);
                        }};
   };
+  for (const MakeShardTask& make : options_.tasks) shard.add(make(parts()));
   for (const Port& port : options_.ports) shard.add(port.make_server(parts()));
-  if (options_.prepare) options_.prepare(parts());
   running_->transport = std::make_unique<UvTransport>(
       loop_, shard, UvTransport::Options{.tls = options_.tls, .cut = options_.cut});
   if (running_->failed_disk != nullptr) {

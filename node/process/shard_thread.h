@@ -4,12 +4,14 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/env/posix/network_cut.h"
 #include "base/env/uv/uv_listener.h"
 #include "base/env/uv/uv_loop.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "node/common/port.h"
 #include "node/process/drives.h"
 #include "node/process/shard_loops.h"
 
@@ -26,7 +28,7 @@ class ShardThread {
     /// The memory for the filters of the table.
     std::uint64_t filter_bytes = 0;
     Ports ports = {};
-    PrepareShard prepare = {};
+    std::vector<MakeShardTask> tasks = {};
     std::shared_ptr<Tls> tls = {};               ///< the node's TLS context; null without TLS
     std::shared_ptr<const NetworkCut> cut = {};  ///< null outside of local clusters
     /// The connection count at which the shard starts refusing clients. Peers are refused at twice

@@ -23,7 +23,7 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
           .place = drives_.place(ShardIndex{static_cast<std::uint16_t>(threads_.size())}),
           .filter_bytes = filter_bytes,
           .ports = ports_,
-          .prepare = prepare_,
+          .tasks = tasks_,
           .tls = tls_,
           .cut = cut_},
       mesh, log_, std::move(opened)));

@@ -41,7 +41,10 @@ class ShardThreads final : public ShardLoops {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }
   [[nodiscard]] const Ports& ports() const { return ports_; }
-  void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
+  std::size_t add_task(MakeShardTask make) {
+    tasks_.push_back(std::move(make));
+    return tasks_.size() - 1;
+  }
   void set_functions(std::span<const registers::Function> functions) { functions_ = functions; }
   void set_file_rules(service::FileRules rules) { file_rules_ = rules; }
   void set_memory(const MemoryPlan& memory) { memory_ = memory; }
@@ -52,7 +55,7 @@ class ShardThreads final : public ShardLoops {
   const Drives& drives_;
   const RecordRoles& roles_;
   Ports ports_;
-  PrepareShard prepare_;
+  std::vector<MakeShardTask> tasks_;
   std::span<const registers::Function> functions_;
   service::FileRules file_rules_;
   std::shared_ptr<Tls> tls_;

@@ -133,7 +133,7 @@ Port make_port(const Config& config, accounts::Accounts& accounts, Adoption::Pro
   state->order_flush = std::move(order_flush);
   if (accounts.mode() != AccountsMode::off) state->accounts = &accounts;
   return {.setting = "redis.listen",
-          .address = config.redis.listen,
+          .address = *config.redis.listen,
           .refusal = refuse_connection,
           .make_server = [state](const Port::Parts& parts) { return make_server(*state, parts); }};
 }

@@ -78,7 +78,7 @@ Port make_port(const Config& config, accounts::Accounts& accounts, IsOwnHost is_
       NodeState{accounts, hosts_of(config, std::move(is_certified)), requires_tls});
   return {
       .setting = "http.listen",
-      .address = config.http.listen,
+      .address = *config.http.listen,
       .refusal =
           [](const Error& why) {
             return last_words({why, status_of(why.code)});

@@ -54,58 +54,25 @@ StoreOpener::Create creation_on(NodeState& node, std::shared_ptr<Mailbox> mailbo
   };
 }
 
-/// The parts of the file store on one shard.
-class ShardFiles final : public PortServer {
+/// The background work of the file store on one shard.
+class FileUpkeep final : public ShardTask {
  public:
-  ShardFiles(NodeState& node, const Port::Parts& parts)
-      : requests_(parts.shard.make_local_client("s3", parts.seed, node.numbers)),
-        // Without a name, the requests of this client do not count as those of users.
-        upkeep_requests_(parts.shard.make_local_client("", parts.seed + 1, node.numbers)),
-        store_{*requests_, parts.shard.clock(), parts.timers},
-        upkeep_{*upkeep_requests_,
-                parts.shard.clock(),
-                parts.timers,
-                {.garbage_wait = std::chrono::seconds(node.config.s3.garbage_wait_seconds)}},
-        sweep_(upkeep_, parts.shard, node.ledger),
+  FileUpkeep(NodeState& node, const Parts& parts)
+      // Without a name, the requests of this client do not count as those of users.
+      : requests_(parts.shard.make_local_client("", parts.seed, node.numbers)),
+        store_{*requests_,
+               parts.shard.clock(),
+               parts.timers,
+               {.garbage_wait = std::chrono::seconds(node.config.s3.garbage_wait_seconds)}},
+        sweep_(store_, parts.shard, node.ledger),
         disk_look_(parts.shard.clock(), parts.timers,
                    [this, &node, &shard = parts.shard] { look_at_disk(shard, node.ledger); }) {
     disk_look_.set(parts.shard.clock().now() + limits::s3_collector_pause);
     const auto view = [&shard = parts.shard]() -> const RingView& { return shard.view(); };
     if (parts.shard.options().shard.value == 0) {
-      collector_.emplace(upkeep_, parts.shard.options().node, view, node.ledger, node.log);
+      collector_.emplace(store_, parts.shard.options().node, view, node.ledger, node.log);
     }
-    if (!node.config.s3.listen) return;
-    hasher_ = parts.make_worker("hash " + std::to_string(parts.shard.options().shard.value),
-                                limits::s3_hash_threads_a_shard);
-    context_.reset(new Context{.store = store_,
-                               .streams = parts.streams,
-                               .hasher = *hasher_,
-                               .accounts = node.accounts,
-                               .ledger = node.ledger,
-                               .hosts = hosts_of(node.config),
-                               .is_certified = node.is_certified,
-                               .domains = domains_of(node.config),
-                               .random = Random(parts.seed),
-                               .opener = {store_, view, creation_on(node, parts.mailbox)},
-                               .memory = parts.shard.options().memory});
-    server_ =
-        std::make_unique<http::Server>(http::Loop{parts.shard.clock(), parts.timers, parts.streams},
-                                       [this](ConnectionId id, const StreamEnds& ends) {
-                                         return std::make_unique<Connection>(*context_, id, ends);
-                                       });
   }
-
-  void drain() override {
-    if (server_ != nullptr) server_->drain();
-  }
-  [[nodiscard]] bool is_drained() const override {
-    return server_ == nullptr || server_->is_drained();
-  }
-  void on_open(ConnectionId id, const StreamEnds& ends) override { server_->on_open(id, ends); }
-  void on_bytes(ConnectionId id, BytesView bytes) override { server_->on_bytes(id, bytes); }
-  void on_input_end(ConnectionId id) override { server_->on_input_end(id); }
-  void on_sent(ConnectionId id) override { server_->on_sent(id); }
-  void on_closed(ConnectionId id) override { server_->on_closed(id); }
 
  private:
   void look_at_disk(Shard& shard, Ledger& ledger) {
@@ -116,16 +83,52 @@ class ShardFiles final : public PortServer {
   }
 
   std::unique_ptr<service::LocalClient> requests_;
-  std::unique_ptr<service::LocalClient> upkeep_requests_;
   StoreParts store_;
-  StoreParts upkeep_;
   Sweep sweep_;
   Alarm disk_look_;
   std::optional<Collector> collector_;
-  // These three are null without s3.listen.
+};
+
+/// Serves the S3 connections of one shard.
+class ShardFiles final : public PortServer {
+ public:
+  ShardFiles(NodeState& node, const Port::Parts& parts)
+      : requests_(parts.shard.make_local_client("s3", parts.seed, node.numbers)),
+        store_{*requests_, parts.shard.clock(), parts.timers},
+        hasher_(parts.make_worker("hash " + std::to_string(parts.shard.options().shard.value),
+                                  limits::s3_hash_threads_a_shard)),
+        context_{
+            .store = store_,
+            .streams = parts.streams,
+            .hasher = *hasher_,
+            .accounts = node.accounts,
+            .ledger = node.ledger,
+            .hosts = hosts_of(node.config),
+            .is_certified = node.is_certified,
+            .domains = domains_of(node.config),
+            .random = Random(parts.seed),
+            .opener = {store_, [&shard = parts.shard]() -> const RingView& { return shard.view(); },
+                       creation_on(node, parts.mailbox)},
+            .memory = parts.shard.options().memory},
+        server_(http::Loop{parts.shard.clock(), parts.timers, parts.streams},
+                [this](ConnectionId id, const StreamEnds& ends) {
+                  return std::make_unique<Connection>(context_, id, ends);
+                }) {}
+
+  void drain() override { server_.drain(); }
+  [[nodiscard]] bool is_drained() const override { return server_.is_drained(); }
+  void on_open(ConnectionId id, const StreamEnds& ends) override { server_.on_open(id, ends); }
+  void on_bytes(ConnectionId id, BytesView bytes) override { server_.on_bytes(id, bytes); }
+  void on_input_end(ConnectionId id) override { server_.on_input_end(id); }
+  void on_sent(ConnectionId id) override { server_.on_sent(id); }
+  void on_closed(ConnectionId id) override { server_.on_closed(id); }
+
+ private:
+  std::unique_ptr<service::LocalClient> requests_;
+  StoreParts store_;
   std::unique_ptr<Worker> hasher_;
-  std::unique_ptr<Context> context_;
-  std::unique_ptr<http::Server> server_;
+  Context context_;
+  http::Server server_;
 };
 
 }  // namespace
@@ -134,13 +137,21 @@ FileService make_file_service(const Config& config, accounts::Accounts& accounts
                               OrderFileStore order, Log& log, IsOwnHost is_certified) {
   const auto node =
       std::make_shared<NodeState>(config, accounts, std::move(order), log, std::move(is_certified));
-  return {.port = {.setting = "s3.listen",
-                   .address = config.s3.listen,
-                   .refusal = [](const Error& why) { return last_words(failure_of(why)); },
-                   .make_server =
-                       [node](const Port::Parts& parts) {
-                         return std::make_unique<ShardFiles>(*node, parts);
-                       }},
+  std::optional<Port> port;
+  if (config.s3.listen) {
+    port = Port{.setting = "s3.listen",
+                .address = *config.s3.listen,
+                .refusal = [](const Error& why) { return last_words(failure_of(why)); },
+                .make_server =
+                    [node](const Port::Parts& parts) {
+                      return std::make_unique<ShardFiles>(*node, parts);
+                    }};
+  }
+  return {.port = std::move(port),
+          .upkeep =
+              [node](const ShardTask::Parts& parts) {
+                return std::make_unique<FileUpkeep>(*node, parts);
+              },
           .function = index_function(),
           .status = [node] { return node->ledger.status(); }};
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "base/log.h"
 #include "node/accounts/accounts.h"
@@ -15,7 +16,8 @@ namespace coterie::s3 {
 /// What a node needs for the file store. Every node has it, also one without s3.listen, because it
 /// may own an index.
 struct FileService {
-  Port port;
+  std::optional<Port> port;  ///< nullopt without s3.listen
+  MakeShardTask upkeep;
   registers::Function function;
   std::function<FileStatus()> status;  ///< any thread may call it
 };

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 
 #include "base/instant.h"
 #include "base/wire/messages.h"
@@ -34,6 +35,9 @@ class Evictions : public registers::RecordUses {
   /// Call this once for each write that has begun or was resumed.
   virtual void end(const Write& write) = 0;
 
+  using Listener = std::function<void(BucketId, std::span<const BytesView> keys)>;
+  /// `listener` hears of the keys that this shard evicts, under the names that clients gave them.
+  virtual void listen(Listener listener) = 0;
   /// Returns the number of keys that this shard has evicted.
   [[nodiscard]] virtual std::uint64_t evicted() const = 0;
   /// Returns the size of the flushed keys that this shard's copies still store.

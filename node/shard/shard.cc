@@ -70,19 +70,13 @@ Shard::Shard(const Environment& environment, Options options, Random random,
              {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt},
              options_.note_bytes),
       snapshots_(snapshots_parts()),
-      drain_({.clock = env_.clock,
-              .timers = env_.timers,
-              .is_idle =
-                  [this] {
-                    return !connections_.has_clients() && service_.in_progress() == 0 &&
-                           gate_.waiting() == 0 && parked_.size() == 0 &&
-                           std::ranges::all_of(ports_.servers, &PortServer::is_drained);
-                  }}),
-      wakeup_(env_.clock, env_.timers, [this] {
-        if (links_.next_look() <= env_.clock.now()) look_at_links();
-        coordinator_.on_time(now());
-        settle();
-      }) {
+      wakeup_(env_.clock, env_.timers,
+              [this] {
+                if (links_.next_look() <= env_.clock.now()) look_at_links();
+                coordinator_.on_time(now());
+                settle();
+              }),
+      hosted_{.drain = Drain({env_.clock, env_.timers, [this] { return is_idle(); }})} {
   replicas_.registers().set_change_handler(
       [this](BytesView key) { coordinator_.on_register_changed(key); });
   purges().set_clock_check([this] { return coordinator_.is_clock_steady(now()); });
@@ -525,10 +519,16 @@ coordinator::Now Shard::now() const {
           .is_clock_verified = clock_.is_verified()};
 }
 
+bool Shard::is_idle() const {
+  return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
+         parked_.size() == 0 && std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
+}
+
 void Shard::drain(std::move_only_function<void()> done) {
   connections_.say_goodbye();
-  for (const auto& server : ports_.servers) server->drain();
-  drain_.start(std::move(done));
+  for (const auto& server : hosted_.servers) server->drain();
+  for (const auto& each : hosted_.tasks) each->stop();
+  hosted_.drain.start(std::move(done));
 }
 
 void Shard::inspect(BytesView key, InspectionsDone done) {

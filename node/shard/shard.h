@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -137,8 +136,11 @@ class Shard final : public TransportHandler {
 
   /// Adds a server for an additional client protocol, such as Redis. Such a server uses the shard
   /// through make_local_client(), connections() and the other accessors that follow.
-  void add(std::unique_ptr<PortServer> server) { ports_.servers.push_back(std::move(server)); }
-  [[nodiscard]] PortServer& server(std::size_t index) { return *ports_.servers[index]; }
+  void add(std::unique_ptr<PortServer> server) { hosted_.servers.push_back(std::move(server)); }
+  [[nodiscard]] PortServer& server(std::size_t index) { return *hosted_.servers[index]; }
+  /// Adds work that has no connections. It uses the shard in the same way.
+  void add(std::unique_ptr<ShardTask> task) { hosted_.tasks.push_back(std::move(task)); }
+  [[nodiscard]] ShardTask& task(std::size_t index) { return *hosted_.tasks[index]; }
   /// Returns a new client for code that runs on this shard. `name` is a string literal that labels
   /// its requests in metrics, and `seed` a random number. All shards of a node must make the same
   /// clients in the same order before they serve requests, and keep them until they stop.
@@ -154,12 +156,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] ShardCalls& shard_calls() { return shard_calls_; }
   /// `evictions` must live as long as the shard serves requests.
   void set_evictions(service::Evictions& evictions) { service_.set_evictions(evictions); }
-  /// A callback that hears of the Redis keys that this shard has evicted.
-  using EvictedHandler = std::function<void(BucketId, std::span<const BytesView> keys)>;
-  void set_evicted_handler(EvictedHandler handler) { ports_.on_evicted = std::move(handler); }
-  void tell_evicted(BucketId bucket, std::span<const BytesView> keys) const {
-    if (ports_.on_evicted) ports_.on_evicted(bucket, keys);
-  }
+  [[nodiscard]] service::Evictions* evictions() const { return service_.evictions(); }
   /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
   /// wake-up. Call this after handling each event.
   void settle();
@@ -184,12 +181,14 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// The servers of the other client protocols, such as Redis.
-  struct Ports {
-    EvictedHandler on_evicted;
-    std::vector<std::unique_ptr<PortServer>> servers;
+  /// The code that add() has brought, and the wait for its clients at a stop.
+  struct Hosted {
+    Drain drain;
+    std::vector<std::unique_ptr<ShardTask>> tasks = {};
+    std::vector<std::unique_ptr<PortServer>> servers = {};
   };
 
+  [[nodiscard]] bool is_idle() const;
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);
@@ -244,10 +243,9 @@ class Shard final : public TransportHandler {
   PeerRequests peer_requests_;
   ShardFeeds feeds_;
   snapshots::Requests snapshots_;
-  Drain drain_;
   Alarm wakeup_;
   StoreNews store_news_;
-  Ports ports_;
+  Hosted hosted_;
 };
 
 }  // namespace coterie

@@ -64,7 +64,7 @@ Result<std::string> act_on_compact(const HttpRequest& request, const Source& sou
   const auto order = read_order(request);
   if (!order) return std::unexpected(order.error());
   const std::string action = field(*order, "action");
-  ShardTask task;
+  ShardOrder task;
   if (action == "compact") {
     task = [turn = std::make_shared<std::atomic<bool>>()](Shard& shard) -> Result<std::uint64_t> {
       shard.store().compact(turn);

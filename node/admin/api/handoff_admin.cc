@@ -144,7 +144,7 @@ Result<std::string> act_on_handoff(const HttpRequest& request, const Source& sou
   const auto order = read_order(request);
   if (!order) return std::unexpected(order.error());
   const std::string action = field(*order, "action");
-  ShardTask task;
+  ShardOrder task;
   if (action == "pause") {
     task = [](Shard& shard) -> Result<std::uint64_t> {
       shard.handoff().pause();

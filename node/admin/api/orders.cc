@@ -60,7 +60,7 @@ Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
   return malformed_order("\"" + name + "\" should be a whole number");
 }
 
-Result<std::uint64_t> sum_over_shards(const Source& source, ShardTask task) {
+Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task) {
   const auto outcomes = source.on_all_shards(std::move(task));
   if (!outcomes) return std::unexpected(outcomes.error());
   std::uint64_t sum = 0;

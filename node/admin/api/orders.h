@@ -29,7 +29,7 @@ using Order = std::map<std::string, std::string>;
 
 /// Runs a task on all shards and returns the sum of the results. A shard that returns not_found
 /// contributes 0. All other errors, from a shard or from `source`, are passed on.
-[[nodiscard]] Result<std::uint64_t> sum_over_shards(const Source& source, ShardTask task);
+[[nodiscard]] Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task);
 
 /// Returns the JSON answer to an order: {"format": 1, "action": ..., `what`: `count`}.
 [[nodiscard]] std::string done_document(const std::string& action, const std::string& what,

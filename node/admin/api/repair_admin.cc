@@ -114,7 +114,7 @@ Result<RepairScope> scope_of(const Order& order, const Epoch& epoch) {
 
 /// Returns the shard task for an operator's order to accept data loss. The task affects only this
 /// node's copies.
-Result<ShardTask> accepting(const NodeStatus& status, const Order& order) {
+Result<ShardOrder> accepting(const NodeStatus& status, const Order& order) {
   const auto scope = scope_of(order, *status.view->epoch);
   if (!scope) return std::unexpected(scope.error());
   const auto* member = std::get_if<NodeId>(&*scope);
@@ -199,7 +199,7 @@ Result<std::string> act_on_repair(const NodeStatus& status, const HttpRequest& r
   const auto order = read_order(request);
   if (!order) return std::unexpected(order.error());
   const std::string action = field(*order, "action");
-  ShardTask task;
+  ShardOrder task;
   if (action == "repair" || action == "verify") {
     const auto scope = scope_of(*order, *status.view->epoch);
     if (!scope) return std::unexpected(scope.error());

@@ -110,7 +110,7 @@ Result<std::string> act_on_scrub(const HttpRequest& request, const Source& sourc
   const auto order = read_order(request);
   if (!order) return std::unexpected(order.error());
   const std::string action = field(*order, "action");
-  ShardTask task;
+  ShardOrder task;
   if (action == "scrub") {
     // If a scrub is already running, no new one is needed.
     task = [](Shard& shard) -> Result<std::uint64_t> {

@@ -16,7 +16,7 @@
 namespace coterie::admin {
 
 /// A task that runs on a shard's thread. It returns how many things it has changed or started.
-using ShardTask = std::function<Result<std::uint64_t>(Shard&)>;
+using ShardOrder = std::function<Result<std::uint64_t>(Shard&)>;
 
 using feed::Unread;
 
@@ -29,7 +29,7 @@ struct Source {
   std::function<Result<std::vector<Inspection>>(PartitionId partition, Bytes key)> inspect;
   /// Runs a task on each shard of this node and returns the results in shard order. Returns an
   /// error if any shard cannot be reached; the task may still have run on the others.
-  std::function<Result<std::vector<Result<std::uint64_t>>>(ShardTask)> on_all_shards;
+  std::function<Result<std::vector<Result<std::uint64_t>>>(ShardOrder)> on_all_shards;
   /// Carries out an operator's order on the ring or its buckets, such as staging a join
   /// (Control::order()). Returns the resulting state of the ring.
   std::function<Result<topology::Answer>(const topology::Order&)> order;

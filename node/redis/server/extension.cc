@@ -41,7 +41,9 @@ Extensions make_extensions(Context& context, Shard& shard,
   auto channels = std::make_unique<Channels>(context, broadcasts);
   auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
   auto events = std::make_unique<KeyEvents>(context, requests, broadcasts, *channels);
-  shard.set_evicted_handler(std::bind_front(&KeyEvents::on_evicted, events.get()));
+  if (auto* evictions = shard.evictions()) {
+    evictions->listen(std::bind_front(&KeyEvents::on_evicted, events.get()));
+  }
   out.push_back(std::move(events));
   out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
   out.push_back(std::make_unique<Sentinel>(context, *channels));

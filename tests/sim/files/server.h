@@ -28,7 +28,7 @@ struct FileWorld {
 
 /// The file store on one shard, as node/s3/s3_port.cc puts it together. It has users instead of
 /// connections.
-class FileServer final : public InnerServer {
+class FileServer final : public ShardTask {
  public:
   FileServer(FileWorld& world, Shard& shard, Timers& timers, Log& log);
   ~FileServer() override { std::erase(world_.servers, this); }

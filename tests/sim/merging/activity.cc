@@ -224,7 +224,7 @@ class SdkChanger final : public Changer {
 };
 
 /// Each shard needs the same clients, but only the first shard of a node has a changer.
-struct MergingServer final : InnerServer {
+struct MergingServer final : ShardTask {
   std::unique_ptr<service::LocalClient> requests;
   std::optional<PortChanger> changer;
 };

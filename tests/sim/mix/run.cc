@@ -65,9 +65,9 @@ class MixRun {
                             .only_reads = redis::only_reads,
                             .right = registers::Function::Right::write_bucket}};
     recipe.cluster.port.functions = functions;
-    recipe.cluster.port.make_server = [this](Shard& shard, Timers& timers, Log& log) {
+    recipe.cluster.port.make_task = [this](Shard& shard, Timers& timers, Log& log) {
       for (const auto& activity : activities_) activity->serve(shard, timers, log);
-      return std::make_unique<InnerServer>();
+      return std::make_unique<ShardTask>();
     };
     return recipe;
   }

@@ -102,8 +102,8 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
 }
 
 Transport& SimShards::connect(Loop& loop, Shard& shard) {
-  const auto& make_server = options_.port.make_server;
-  if (make_server) shard.add(make_server(shard, loop.timers, parts_.log));
+  const auto& make_task = options_.port.make_task;
+  if (make_task) shard.add(make_task(shard, loop.timers, parts_.log));
   loop.protocol = std::make_unique<OlderProtocol>(shard);
   loop.protocol->set_older(options_.is_older);
   loop.transport = std::make_unique<SimTransport>(parts_.network, parts_.node, *loop.protocol);

@@ -20,7 +20,7 @@ namespace coterie::sim {
 /// empty.
 struct SimPort {
   std::span<const registers::Function> functions = {};
-  std::function<std::unique_ptr<PortServer>(Shard&, Timers&, Log&)> make_server = {};
+  std::function<std::unique_ptr<ShardTask>(Shard&, Timers&, Log&)> make_task = {};
 };
 
 /// The event loops of a simulated node's shards, as ShardThreads has them in a process. They exist

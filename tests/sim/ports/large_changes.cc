@@ -64,7 +64,7 @@ struct LargeWorld {
   std::size_t busy = 0;
 };
 
-class LargeServer final : public InnerServer {
+class LargeServer final : public ShardTask {
  public:
   LargeServer(Scene& scene, LargeWorld& world, Shard& shard, Timers& timers)
       : scene_(scene),

@@ -232,7 +232,7 @@ class SdkOverwriter final : public Overwriter {
 };
 
 /// Each shard needs the same clients, but only the last shard of a node has a writer.
-struct OverwriteServer final : InnerServer {
+struct OverwriteServer final : ShardTask {
   std::unique_ptr<service::LocalClient> requests;
   std::optional<PortOverwriter> writer;
 };

@@ -36,7 +36,7 @@ struct CounterWorld {
 
 /// Adds 1 to all three counters of a group of keys, with one session for each group. One more
 /// session reads them.
-class CounterServer final : public InnerServer {
+class CounterServer final : public ShardTask {
  public:
   CounterServer(Scene& scene, CounterWorld& world, Shard& shard, Timers& timers)
       : scene_(scene),

@@ -37,7 +37,7 @@ struct AnyDoor {
                    return status;
                  },
              .inspect = [](PartitionId, const Bytes&) { return std::vector<Inspection>{}; },
-             .on_all_shards = [this](const admin::ShardTask&) { return outcomes; },
+             .on_all_shards = [this](const admin::ShardOrder&) { return outcomes; },
              .order =
                  [this](const topology::Order& order) {
                    orders.push_back(order);
