@@ -4,27 +4,28 @@
 #include <map>
 #include <memory>
 
-#include "base/env/byte_streams.h"
+#include "node/common/port.h"
 #include "node/http/connection.h"
 
 namespace coterie::http {
 
 /// The connections of one port on one shard.
-class Server {
+class Server final : public PortServer {
  public:
+  /// Makes a connection. What it captures outlives all connections.
   using Open = std::function<std::unique_ptr<Connection>(ConnectionId, const StreamEnds&)>;
 
   Server(const Loop& loop, Open open);
 
   /// Closes each connection after its current request.
-  void drain();
-  [[nodiscard]] bool is_drained() const;
+  void drain() override;
+  [[nodiscard]] bool is_drained() const override;
 
-  void on_open(ConnectionId id, const StreamEnds& ends);
-  void on_bytes(ConnectionId id, BytesView bytes) { connections_.at(id)->on_bytes(bytes); }
-  void on_input_end(ConnectionId id) { connections_.at(id)->on_input_end(); }
-  void on_sent(ConnectionId id) { connections_.at(id)->on_sent(); }
-  void on_closed(ConnectionId id);
+  void on_open(ConnectionId id, const StreamEnds& ends) override;
+  void on_bytes(ConnectionId id, BytesView bytes) override { connections_.at(id)->on_bytes(bytes); }
+  void on_input_end(ConnectionId id) override { connections_.at(id)->on_input_end(); }
+  void on_sent(ConnectionId id) override { connections_.at(id)->on_sent(); }
+  void on_closed(ConnectionId id) override;
 
  private:
   void on_second();

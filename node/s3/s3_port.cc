@@ -89,47 +89,41 @@ class FileUpkeep final : public ShardTask {
   std::optional<Collector> collector_;
 };
 
-/// Serves the S3 connections of one shard.
-class ShardFiles final : public PortServer {
- public:
+/// The state that the S3 connections of one shard share.
+struct ShardFiles {
   ShardFiles(NodeState& node, const Port::Parts& parts)
-      : requests_(parts.shard.make_local_client("s3", parts.seed, node.numbers)),
-        store_{*requests_, parts.shard.clock(), parts.timers},
-        hasher_(parts.make_worker("hash " + std::to_string(parts.shard.options().shard.value),
-                                  limits::s3_hash_threads_a_shard)),
-        context_{
-            .store = store_,
+      : requests(parts.shard.make_local_client("s3", parts.seed, node.numbers)),
+        store{*requests, parts.shard.clock(), parts.timers},
+        hasher(parts.make_worker("hash " + std::to_string(parts.shard.options().shard.value),
+                                 limits::s3_hash_threads_a_shard)),
+        context{
+            .store = store,
             .streams = parts.streams,
-            .hasher = *hasher_,
+            .hasher = *hasher,
             .accounts = node.accounts,
             .ledger = node.ledger,
             .hosts = hosts_of(node.config),
             .is_certified = node.is_certified,
             .domains = domains_of(node.config),
             .random = Random(parts.seed),
-            .opener = {store_, [&shard = parts.shard]() -> const RingView& { return shard.view(); },
+            .opener = {store, [&shard = parts.shard]() -> const RingView& { return shard.view(); },
                        creation_on(node, parts.mailbox)},
-            .memory = parts.shard.options().memory},
-        server_(http::Loop{parts.shard.clock(), parts.timers, parts.streams},
-                [this](ConnectionId id, const StreamEnds& ends) {
-                  return std::make_unique<Connection>(context_, id, ends);
-                }) {}
+            .memory = parts.shard.options().memory} {}
 
-  void drain() override { server_.drain(); }
-  [[nodiscard]] bool is_drained() const override { return server_.is_drained(); }
-  void on_open(ConnectionId id, const StreamEnds& ends) override { server_.on_open(id, ends); }
-  void on_bytes(ConnectionId id, BytesView bytes) override { server_.on_bytes(id, bytes); }
-  void on_input_end(ConnectionId id) override { server_.on_input_end(id); }
-  void on_sent(ConnectionId id) override { server_.on_sent(id); }
-  void on_closed(ConnectionId id) override { server_.on_closed(id); }
-
- private:
-  std::unique_ptr<service::LocalClient> requests_;
-  StoreParts store_;
-  std::unique_ptr<Worker> hasher_;
-  Context context_;
-  http::Server server_;
+  std::unique_ptr<service::LocalClient> requests;
+  StoreParts store;
+  std::unique_ptr<Worker> hasher;
+  Context context;
 };
+
+std::unique_ptr<PortServer> make_server(NodeState& node, const Port::Parts& parts) {
+  const auto files = std::make_shared<ShardFiles>(node, parts);
+  return std::make_unique<http::Server>(
+      http::Loop{parts.shard.clock(), parts.timers, parts.streams},
+      [files](ConnectionId id, const StreamEnds& ends) {
+        return std::make_unique<Connection>(files->context, id, ends);
+      });
+}
 
 }  // namespace
 
@@ -139,13 +133,11 @@ FileService make_file_service(const Config& config, accounts::Accounts& accounts
       std::make_shared<NodeState>(config, accounts, std::move(order), log, std::move(is_certified));
   std::optional<Port> port;
   if (config.s3.listen) {
-    port = Port{.setting = "s3.listen",
-                .address = *config.s3.listen,
-                .refusal = [](const Error& why) { return last_words(failure_of(why)); },
-                .make_server =
-                    [node](const Port::Parts& parts) {
-                      return std::make_unique<ShardFiles>(*node, parts);
-                    }};
+    port =
+        Port{.setting = "s3.listen",
+             .address = *config.s3.listen,
+             .refusal = [](const Error& why) { return last_words(failure_of(why)); },
+             .make_server = [node](const Port::Parts& parts) { return make_server(*node, parts); }};
   }
   return {.port = std::move(port),
           .upkeep =
