@@ -59,6 +59,7 @@ std::int64_t ShardCalls::Counts::of(BytesView name) const {
 
 ShardCalls::ShardCalls(Parts parts)
     : parts_(std::move(parts)),
+      sending_(parts_.clock, parts_.timers, [this] { send_queued(); }),
       timeouts_(parts_.clock, parts_.timers, [this] { end_late_calls(); }) {
   parts_.connections.open_inner(
       parts_.self.node, lifeline_.guard([this](Bytes frame) { on_inner_reply(std::move(frame)); }));
@@ -74,7 +75,8 @@ bool ShardCalls::ask(const Target& to, const wire::Broadcast& message, Duration 
           then(bytes_in_reply(topic, reply));
         });
   }
-  if (!can_call(to.shard)) return false;
+  if (to.shard.value >= parts_.shards || pending_.size() >= limits::local_calls_a_shard)
+    return false;
   const std::uint64_t id = next_id();
   await(id, timeout, std::move(done));
   if (deliver(to.shard, id, shared_copy_of(message))) return true;
@@ -86,19 +88,52 @@ bool ShardCalls::ask_frame(const Target& to, Bytes frame, Duration timeout, Done
   if (to.node != parts_.self.node) {
     return parts_.peers.ask_for_client(to, std::move(frame), timeout, std::move(done));
   }
-  auto header = wire::decode_header(frame);
-  if (!header || !can_call(to.shard)) return false;
-  header->request_id = next_id();
-  header->deadline_ms =
-      static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
-  // The body moves to the front, where it is aligned as wire::decode() needs it.
-  frame.erase(0, wire::header_bytes);
-  auto task = [head = *header, body = std::move(frame)](ShardCalls& there) {
-    there.handle_frame(head, body);
-  };
-  if (!parts_.post(to.shard, std::move(task))) return false;
-  await(header->request_id, timeout, std::move(done));
+  if (pending_.size() >= limits::local_calls_a_shard) return false;
+  const std::uint64_t id = next_id();
+  if (!post_frame({id, to, std::move(frame), timeout})) return false;
+  await(id, timeout, std::move(done));
   return true;
+}
+
+void ShardCalls::queue_frame(const Target& to, Bytes frame, Duration timeout, Done done) {
+  Request request{next_id(), to, std::move(frame), timeout};
+  await(request.id, timeout, std::move(done));
+  // If the mailbox is full, the call times out.
+  if (to.node == parts_.self.node) return (void)post_frame(std::move(request));
+  queued_.push_back(std::move(request));
+  sending_.set(Instant());
+}
+
+void ShardCalls::send_queued() {
+  std::vector<std::uint64_t> unsent;
+  while (!queued_.empty() && queued_in_flight_ < limits::queued_calls_in_flight) {
+    Request next = std::move(queued_.front());
+    queued_.pop_front();
+    if (!pending_.contains(next.id)) continue;
+    const auto then = [this, id = next.id](const Result<BytesView>& body) {
+      --queued_in_flight_;
+      end(id, body);
+      if (!queued_.empty()) sending_.set(Instant());
+    };
+    const bool is_sent =
+        ask_frame(next.to, std::move(next.frame), next.timeout, lifeline_.guard(then));
+    if (is_sent) ++queued_in_flight_;
+    if (!is_sent) unsent.push_back(next.id);
+  }
+  for (const auto id : unsent) end(id, fail(ErrorCode::unavailable, "a node cannot be reached"));
+  parts_.settle();
+}
+
+bool ShardCalls::post_frame(Request request) {
+  auto header = wire::decode_header(request.frame);
+  if (!header || request.to.shard.value >= parts_.shards) return false;
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(request.timeout);
+  header->request_id = request.id;
+  header->deadline_ms = static_cast<std::uint32_t>(timeout.count());
+  // The body moves to the front, where it is aligned as wire::decode() needs it.
+  request.frame.erase(0, wire::header_bytes);
+  return parts_.post(request.to.shard, [head = *header, body = std::move(request.frame)](
+                                           ShardCalls& there) { there.handle_frame(head, body); });
 }
 
 void ShardCalls::ask_all(const SharedMessage& message, AskAll call) {
@@ -125,10 +160,6 @@ void ShardCalls::ask_all(const SharedMessage& message, AskAll call) {
   }
   // This shard comes last, because its answer may end the call.
   (void)deliver(parts_.self.shard, id, message);
-}
-
-bool ShardCalls::can_call(ShardIndex shard) const {
-  return shard.value < parts_.shards && pending_.size() < limits::local_calls_a_shard;
 }
 
 std::uint64_t ShardCalls::next_id() {
@@ -231,7 +262,7 @@ void ShardCalls::end_late_calls() {
     if (pending.until <= now) late.push_back(id);
     if (pending.until > now) next = std::min(next, pending.until);
   }
-  if (next != Instant::max()) timeouts_.set(next);
+  if (next != Instant::max()) timeouts_.set(std::max(next, now + limits::call_timeout_step));
   for (const auto id : late) end(id, fail(ErrorCode::unavailable, "a node did not answer in time"));
 }
 

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,9 +17,13 @@
 
 namespace coterie::limits {
 
-/// A shard has at most this many calls to single shards of its own node. The calls to other nodes
-/// count towards peer_calls_a_shard.
+/// A shard with this many pending calls refuses those to a single shard of its own node. The calls
+/// to other nodes count towards peer_calls_a_shard.
 inline constexpr std::size_t local_calls_a_shard = 1U << 18;
+/// This many calls of ShardCalls::queue_frame() are at other nodes. Further ones wait.
+inline constexpr std::size_t queued_calls_in_flight = 2048;
+/// A shard searches its calls for timeouts at most this often, so a call may end that much late.
+inline constexpr auto call_timeout_step = std::chrono::milliseconds(10);
 /// The total size of the names in one ShardCalls::Counts.
 inline constexpr std::size_t counted_name_bytes = 4U << 20;
 
@@ -31,7 +37,7 @@ namespace coterie {
 /// - A call is delivered at most once. The calls from one shard to another arrive in order.
 /// - A function that returns false has sent nothing, and never calls `done`. The node cannot be
 ///   reached, the mailbox is full, or a limit is reached.
-/// - Otherwise `done` is called exactly once, at the latest after the timeout. If the shard is
+/// - Otherwise `done` is called exactly once, at the latest at the timeout. If the shard is
 ///   destroyed first, `done` is never called.
 /// - The caller chooses the nodes to ask. Only it knows which releases serve its topic, and whether
 ///   a slow node is worth waiting for.
@@ -53,6 +59,7 @@ class ShardCalls {
     std::function<bool(ShardIndex, Task)> post;
     /// Serves a frame as if it had arrived over Connections::inner.
     std::function<void(const wire::FrameHeader&, BytesView body)> on_frame;
+    std::function<void()> settle;  ///< see Shard::settle()
   };
 
   struct Message {
@@ -105,6 +112,9 @@ class ShardCalls {
   /// Sends an encoded request that has a message kind of its own. `done` gets the body of the
   /// reply, and never runs during this call.
   [[nodiscard]] bool ask_frame(const Target& to, Bytes frame, Duration timeout, Done done);
+  /// Like ask_frame(), for callers with many long calls, such as feeds. A call to another node
+  /// waits in a queue until there is room, and that time counts. Every failure goes to `done`.
+  void queue_frame(const Target& to, Bytes frame, Duration timeout, Done done);
 
   struct AskAll {
     Duration timeout;
@@ -127,7 +137,7 @@ class ShardCalls {
   [[nodiscard]] bool on_request(ConnectionId connection, std::uint64_t request_id, BytesView body);
 
  private:
-  /// A call that involves this node's shards. It has either `done` or `all`.
+  /// A call whose timeout this class keeps. It has either `done` or `all`.
   struct Pending {
     Instant until;
     std::size_t missing = 1;  // answers
@@ -135,8 +145,15 @@ class ShardCalls {
     AskAll all = {};
     Counts sum = {};
   };
+  struct Request {
+    std::uint64_t id = 0;
+    Target to;
+    Bytes frame;
+    Duration timeout;
+  };
 
-  [[nodiscard]] bool can_call(ShardIndex shard) const;
+  [[nodiscard]] bool post_frame(Request request);
+  void send_queued();
   [[nodiscard]] std::uint64_t next_id();
   Pending& await(std::uint64_t id, Duration timeout, Done done);
   [[nodiscard]] bool deliver(ShardIndex shard, std::uint64_t id, const SharedMessage& message);
@@ -153,6 +170,10 @@ class ShardCalls {
   std::map<wire::Kind, FrameHandler> frame_handlers_;
   std::map<std::uint64_t, Pending> pending_;
   std::uint64_t last_serial_ = 0;
+  std::deque<Request> queued_;
+  std::size_t queued_in_flight_ = 0;
+  // Parts::settle may end calls whose link is lost, so it must not run within a caller's call.
+  Alarm sending_;
   Alarm timeouts_;  // one for all calls, because a timer for each would slow down quorum reads
   Lifeline lifeline_;
 };

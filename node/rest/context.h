@@ -12,7 +12,7 @@
 #include "node/config/host_rules.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/http/connection.h"
-#include "node/rest/feed_calls.h"
+#include "node/peers/shard_calls.h"
 #include "node/service/local_client.h"
 
 namespace coterie::rest {
@@ -22,11 +22,12 @@ struct Context {
   http::Loop loop;
   std::shared_ptr<Mailbox> mailbox;
   service::LocalClient& requests;
-  FeedCalls& calls;
+  ShardCalls& calls;
   accounts::Accounts& accounts;
   HostRules hosts;
   Random random;
   NodeId self;
+  ShardIndex shard;
   std::function<const RingView&()> view;
   std::size_t value_bytes = 0;   ///< the limit of a value
   std::size_t unread_bytes = 0;  ///< the limit of the answers that clients have not read yet

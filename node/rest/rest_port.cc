@@ -27,15 +27,15 @@ struct NodeState {
 struct ShardState {
   ShardState(const NodeState& node, const Port::Parts& parts)
       : requests(parts.shard.make_local_client("http", random_bits(), node.numbers)),
-        calls(parts),
         context{.loop = {parts.shard.clock(), parts.timers, parts.streams},
                 .mailbox = parts.mailbox,
                 .requests = *requests,
-                .calls = calls,
+                .calls = parts.shard.shard_calls(),
                 .accounts = node.accounts,
                 .hosts = node.hosts,
                 .random = Random(parts.seed),
                 .self = parts.shard.options().node,
+                .shard = parts.shard.options().shard,
                 .view = [&shard = parts.shard]() -> const RingView& { return shard.view(); },
                 .value_bytes = parts.shard.options().value_bytes,
                 .unread_bytes = parts.shard.options().memory.unread_bytes,
@@ -43,7 +43,6 @@ struct ShardState {
                 .requires_tls = node.requires_tls} {}
 
   std::unique_ptr<service::LocalClient> requests;
-  FeedCalls calls;
   Context context;
 };
 

@@ -108,7 +108,8 @@ ShardCalls::Parts Shard::shard_calls_parts() {
           .peers = calls_,
           .connections = connections_,
           .post = std::bind_front(&Mesh::run_on, &env_.mesh),
-          .on_frame = std::bind_front(&Shard::on_frame, this, Connections::inner)};
+          .on_frame = std::bind_front(&Shard::on_frame, this, Connections::inner),
+          .settle = [this] { settle(); }};
 }
 
 service::Service::Parts Shard::service_parts() {

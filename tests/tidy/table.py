@@ -15,7 +15,8 @@ ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/conf
          "node/shard/sizes", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
-REST = (*NODE, "node/accounts", "node/config", "node/http", "node/rest/*", "node/service")
+REST = (*NODE, "node/accounts", "node/config", "node/http", "node/peers", "node/rest/*",
+        "node/service")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "redis_formats/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")

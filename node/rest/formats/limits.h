@@ -40,7 +40,5 @@ inline constexpr std::chrono::milliseconds rest_bucket_look{20};
 inline constexpr std::size_t rest_feeds_a_shard = 256;
 /// A feed sends an empty page after this time.
 inline constexpr std::chrono::milliseconds rest_feed_pulse{2000};
-/// The feeds of a shard have this many reads at other nodes. Further ones wait for their turn.
-inline constexpr std::size_t rest_feed_calls_a_shard = 2048;
 
 }  // namespace coterie::limits

@@ -36,10 +36,14 @@ class ClusterOfShard final : public client::feed::Cluster {
   /// Gossip brings new epochs to a node.
   void seek_ring(EpochNumber /*wanted*/) override {}
   void send(client::FrameCall call, std::chrono::milliseconds patience) override {
-    std::optional<FeedCalls::Target> target;
-    if (call.target) target = {call.target->node, call.target->shard};
-    context_.calls.send(target, std::move(call.frame), patience,
-                        lifeline_.guard(std::move(call.done)));
+    // Without a target, this shard finds an owner.
+    ShardCalls::Target to{context_.self, context_.shard};
+    if (call.target) to = {call.target->node, call.target->shard};
+    auto take = [done = std::move(call.done)](const Result<BytesView>& body) mutable {
+      done(body ? Result<Bytes>(Bytes(*body)) : std::unexpected(body.error()));
+    };
+    context_.calls.queue_frame(to, std::move(call.frame), patience,
+                               lifeline_.guard(std::move(take)));
   }
 
  private:

@@ -59,7 +59,7 @@ struct TwoShards {
                                   : wire::encode(wire::GlanceReply{}, envelope));
     };
     shards[shard].emplace(ShardCalls::Parts{at(1, shard), 2, clock, timers, peers,
-                                            connections[shard], post, on_frame});
+                                            connections[shard], post, on_frame, [] {}});
     shards[shard]->serve(Topic::journal, [shard](const auto& message, bool, auto reply) {
       reply({.bytes = message->words.at(0) + std::to_string(shard)});
     });
@@ -232,6 +232,28 @@ TEST_CASE("a frame for this node goes to its handler, or else to the shard") {
   CHECK(node.answers == Texts{"overloaded",
                               wire::encode(wire::GlanceReply{}, {}).substr(wire::header_bytes),
                               frame.substr(wire::header_bytes)});
+}
+
+TEST_CASE("queued frames wait for room, and their failures come later") {
+  TwoShards node;
+  const auto queue = [&node](const ShardCalls::Target& to, Duration timeout) {
+    node.shards[0]->queue_frame(to, wire::encode(wire::Glance{}, {}), timeout, node.note());
+  };
+  queue(at(9, 0), 2s);
+  CHECK(node.answers.empty());
+  node.timers.advance(0ms);
+  CHECK(node.answers == Texts{"unavailable"});
+
+  for (std::size_t i = 0; i < limits::queued_calls_in_flight; ++i) queue(at(2, 0), 5s);
+  queue(at(3, 0), 1s);
+  queue(at(3, 0), 5s);
+  node.timers.advance(1100ms);
+  CHECK(node.peers.in_progress() == limits::queued_calls_in_flight);
+  CHECK(node.answers.size() == 2);  // one has timed out in the queue
+  node.peers.on_peer_lost(at(2, 0));
+  node.timers.advance(0ms);
+  CHECK(node.answers.size() == 2 + limits::queued_calls_in_flight);
+  CHECK(node.peers.in_progress() == 1);
 }
 
 TEST_CASE("a shard that stops drops its pending calls, and the calls to it time out") {
