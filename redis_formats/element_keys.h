@@ -63,9 +63,4 @@ inline constexpr BytesView elements_to = key_bounds::last_id;
          sort_key.starts_with(element_prefix(element->object));
 }
 
-/// Returns true if a record is the head of a Redis key, or has the form of an element.
-[[nodiscard]] inline bool is_redis_record(BytesView sort_key, BytesView value) {
-  return has_element_form(sort_key) || head_in(sort_key, value).has_value();
-}
-
 }  // namespace coterie::redis

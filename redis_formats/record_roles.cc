@@ -1,5 +1,7 @@
 #include "redis_formats/record_roles.h"
 
+#include <string>
+
 #include "base/codec.h"
 #include "base/hash.h"
 #include "redis_formats/element_keys.h"
@@ -25,6 +27,11 @@ std::optional<std::uint64_t> id_owned_by(BytesView sort_key, BytesView value) {
   return head && !head->text ? std::optional(head->object) : std::nullopt;
 }
 
+std::string import_advice(const std::string& bucket) {
+  return "to import Redis keys, first run `cluster-admin bucket set " + bucket +
+         " --redis-layout tags` (or `atomic`, as the source has)";
+}
+
 }  // namespace
 
 constinit const RecordRoles record_roles{
@@ -41,6 +48,7 @@ constinit const RecordRoles record_roles{
     .misplaced_record =
         "Redis keys with this hash tag keep their elements under such sort keys, and "
         "FLUSHDB could erase this record; use another first byte than \"o\", or another "
-        "partition key"};
+        "partition key",
+    .import_advice = import_advice};
 
 }  // namespace coterie::redis

@@ -11,8 +11,8 @@
 #include "base/wire/messages.h"
 #include "base/wire/messages_registers.h"
 #include "node/registers/functions.h"
-#include "redis_formats/element_keys.h"
 #include "ring/bucket.h"
+#include "storage/records/record_roles.h"
 
 namespace coterie::service {
 
@@ -44,36 +44,41 @@ namespace coterie::service {
   return value_too_large(largest, value_bytes);
 }
 
-/// Checks that no value in a batch or a transaction exceeds `value_bytes`, and returns the request
-/// to execute. Only the register knows how long an appended value gets, so those steps take the
-/// limit along. The result then points to `arguments`. `bucket` is null if it is unknown.
-[[nodiscard]] inline Result<wire::Apply> with_value_limit(wire::Apply apply,
-                                                          const registers::Function& function,
-                                                          const Bucket* bucket,
-                                                          std::size_t value_bytes,
-                                                          Bytes& arguments) {
+/// Checks that no step puts a value above `value_bytes`.
+[[nodiscard]] inline Result<void> check_values(const wire::Batch& batch, std::size_t value_bytes) {
+  for (const wire::Step& step : batch.steps) {
+    if (step.action == wire::Action::put && step.value.size() > value_bytes)
+      return value_too_large(step.value.size(), value_bytes);
+  }
+  return {};
+}
+
+/// Checks the values in a batch or a transaction, and returns the request to execute. Only the
+/// register knows how long an appended value gets, so those steps take the limit along. The result
+/// then points to `arguments`. `bucket` is null if it is unknown.
+[[nodiscard]] inline Result<wire::Apply> with_value_limit(
+    wire::Apply apply, const registers::Function& function, const RecordRoles& roles,
+    const Bucket* bucket, std::size_t value_bytes, Bytes& arguments) {
   if (bucket == nullptr || bucket->is_system()) return apply;
   auto all = registers::steps_of(function, apply.arguments);
   if (!all) return apply;  // the function reports malformed arguments
-  bool appends = false;
-  for (wire::Step& step : all->batch.steps) {
-    if (step.action == wire::Action::append) {
-      step.amount = static_cast<std::int64_t>(value_bytes);
-      appends = true;
-    }
-    if (step.action != wire::Action::put || step.value.size() <= value_bytes) continue;
-    // An import writes the records of Redis keys one at a time. They have limits of their own.
+  if (auto fits = check_values(all->batch, value_bytes); !fits) {
+    // An import writes heads and elements one at a time. They have limits of their own.
+    const wire::Step& step = all->batch.steps.front();
     const bool may_be_import = function.form == registers::Function::Form::batch &&
                                all->batch.steps.size() == 1 &&
-                               redis::is_redis_record(step.sort_key, step.value);
-    if (may_be_import && bucket->has_database_settings()) continue;
-    auto refusal = value_too_large(step.value.size(), value_bytes);
-    if (may_be_import && bucket->is_linearizable()) {
-      refusal.error().message += "; to import Redis keys, first run `cluster-admin bucket set " +
-                                 bucket->name +
-                                 " --redis-layout tags` (or `atomic`, as the source has)";
-    }
-    return refusal;
+                               (roles.has_element_form(step.sort_key) ||
+                                roles.role_of(step.sort_key, step.value) == RecordRole::head);
+    if (may_be_import && bucket->has_database_settings()) return apply;
+    if (may_be_import && bucket->is_linearizable())
+      fits.error().message += "; " + roles.import_advice(bucket->name);
+    return std::unexpected(fits.error());
+  }
+  bool appends = false;
+  for (wire::Step& step : all->batch.steps) {
+    if (step.action != wire::Action::append) continue;
+    step.amount = static_cast<std::int64_t>(value_bytes);
+    appends = true;
   }
   if (!appends) return apply;
   arguments = wire::encode(*all);

@@ -128,8 +128,8 @@ void Service::serve(const Call& call, const wire::Apply& apply) {
   if (!is_write(apply)) return execute(from_here(call), apply);
   Bytes arguments;
   const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
-  const auto bounded =
-      with_value_limit(apply, describe(apply), bucket, options_.value_bytes, arguments);
+  const auto bounded = with_value_limit(apply, describe(apply), parts_.roles, bucket,
+                                        options_.value_bytes, arguments);
   bounded ? execute(from_here(call), *bounded) : refuse(call, bounded.error());
 }
 void Service::refuse(const Call& call, const Error& error) {

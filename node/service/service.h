@@ -25,6 +25,7 @@
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
+#include "storage/records/record_roles.h"
 
 namespace coterie::service {
 
@@ -38,6 +39,7 @@ namespace coterie::service {
 class Service {
  public:
   struct Parts {
+    const RecordRoles& roles;
     ClampedClock& clock;
     Timers& timers;
     const Store& store;

@@ -113,7 +113,8 @@ ShardCalls::Parts Shard::shard_calls_parts() {
 }
 
 service::Service::Parts Shard::service_parts() {
-  return {.clock = clock_,
+  return {.roles = env_.roles,
+          .clock = clock_,
           .timers = env_.timers,
           .store = env_.store,
           .mesh = env_.mesh,

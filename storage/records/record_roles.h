@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/bytes.h"
@@ -56,6 +57,8 @@ struct RecordRoles {
   BytesView estimated_partition_key;
   /// The message that refuses a plain record among the elements.
   std::string_view misplaced_record;
+  /// Says how to let a bucket take heads and elements above the limit of a value.
+  std::string (*import_advice)(const std::string& bucket);
 };
 
 }  // namespace coterie

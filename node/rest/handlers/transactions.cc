@@ -26,7 +26,7 @@ BytesView home_of(const Transaction& transaction) {
   return home->key;
 }
 
-service::LocalClient::Call call_of(const Transaction& transaction, BucketId bucket) {
+wire::Transact steps_in(const Transaction& transaction) {
   const bool is_batch = transaction.is_batch();
   wire::Transact all;  // without keys, it is encoded like its batch
   for (const auto& step : transaction.steps) {
@@ -36,9 +36,14 @@ service::LocalClient::Call call_of(const Transaction& transaction, BucketId buck
     sent.value = step.value;
     if (!is_batch) all.partition_keys.push_back(step.key);
   }
+  return all;
+}
+
+service::LocalClient::Call call_of(const Transaction& transaction, const wire::Transact& all,
+                                   BucketId bucket) {
   return {.bucket = bucket,
           .partition_key = Bytes(home_of(transaction)),
-          .function = is_batch ? BytesView("batch") : wire::transact_function,
+          .function = transaction.is_batch() ? BytesView("batch") : wire::transact_function,
           .arguments = wire::encode(all),
           .only_reads = all.batch.only_reads(),
           .transaction_keys = all.partition_keys.size()};
@@ -46,9 +51,9 @@ service::LocalClient::Call call_of(const Transaction& transaction, BucketId buck
 
 class TransactionJob final : public Job {
  public:
-  TransactionJob(Exchange& exchange, const Transaction& transaction)
+  TransactionJob(Exchange& exchange, const Transaction& transaction, const wire::Transact& all)
       : exchange_(exchange),
-        call_(call_of(transaction, exchange.bucket().id)),
+        call_(call_of(transaction, all, exchange.bucket().id)),
         wait_(transaction.wait),
         end_of_wait_(exchange.context().loop.clock, exchange.context().loop.timers,
                      exchange.lifeline().guard([this] { hurry(); })) {
@@ -114,13 +119,10 @@ void run_transaction(Exchange& exchange) {
                                    "create NAME --kind linearizable")
                                .error());
   }
-  // For imports, the service exempts records in the form of Redis data. No import uses this port.
-  const std::size_t most = exchange.context().value_bytes;
-  for (const auto& step : transaction->steps) {
-    if (step.numbers.action == wire::Action::put && step.value.size() > most)
-      return exchange.refuse(service::value_too_large(step.value.size(), most).error());
-  }
-  exchange.run(std::make_unique<TransactionJob>(exchange, *transaction));
+  // The service would exempt the records of an import. No import uses this port.
+  const wire::Transact all = steps_in(*transaction);
+  if (!exchange.accepts(service::check_values(all.batch, exchange.context().value_bytes))) return;
+  exchange.run(std::make_unique<TransactionJob>(exchange, *transaction, all));
 }
 
 }  // namespace coterie::rest
