@@ -27,7 +27,7 @@ struct NotedEvictions final : Evictions {
     waiting = std::move(resume);
   }
   void end(const Write& write) override { held_bytes -= write.bytes; }
-  void on_report(BytesView /*report*/, BytesView /*uses*/) override {}
+  void listen(Listener /*listener*/) override {}
   [[nodiscard]] std::uint64_t evicted() const override { return 0; }
   [[nodiscard]] std::uint64_t leftover_bytes() const override { return 0; }
 
