@@ -28,8 +28,8 @@ void Broadcasts::on_message(const ShardCalls::SharedMessage& message, bool is_re
                             ShardCalls::Reply reply) {
   // Another node asks only one shard, which answers for all shards of this node.
   if (is_remote) {
-    return spread(message, false, [send_back = std::move(reply)](const auto& counts) mutable {
-      send_back({.counts = counts.value_or(Counts())});
+    return spread(message, false, [send_back = std::move(reply)](auto counts) mutable {
+      send_back({.counts = std::move(counts).value_or(Counts())});
     });
   }
   Counts counts;

@@ -20,7 +20,7 @@ class Broadcasts {
   using Message = ShardCalls::Message;
   using Counts = ShardCalls::Counts;
   using Listener = std::function<void(const Message&, Counts&)>;
-  using Then = std::move_only_function<void(const Refusable<Counts>&)>;
+  using Then = std::move_only_function<void(Refusable<Counts>)>;
 
   Broadcasts(Context& context, ShardCalls& calls);
 
