@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "tests/sim/mix/activity.h"
+#include "tests/sim/mix/scene.h"
 
 namespace coterie::sim {
 
