@@ -19,7 +19,9 @@
 #include "bench/micro/wire_between.h"
 #include "client/core/core.h"
 #include "node/shard/shard.h"
+#include "redis_formats/record_roles.h"
 #include "ring/birth.h"
+#include "storage/counts/weight.h"
 #include "storage/fakes/memory_store.h"
 
 namespace {
@@ -140,6 +142,11 @@ class CountedStore final : public Store {
     return store_.mend_leaf(partition, depth, leaf, cell);
   }
   StoreStatus status() const override { return store_.status(); }
+  /// Weighs like LogStore, because that is a part of the cost of each put.
+  std::optional<Weight> weight_of(BytesView key, const Stored& stored) const override {
+    if (!stored.value || stored.is_outline) return std::nullopt;
+    return weigh(redis::record_roles, key, *stored.value);
+  }
   Backlog backlog() const override { return store_.backlog(); }
   Result<LogPosition> clear_damage(PartitionId partition) override {
     return store_.clear_damage(partition);
@@ -183,7 +190,8 @@ class NoMesh final : public Mesh {
 
 struct Peer {
   Peer(UvLoop& loop, Wires& wires, std::uint64_t number, std::shared_ptr<const RingView> view)
-      : shard({.clock = loop.clock(),
+      : shard({.roles = redis::record_roles,
+               .clock = loop.clock(),
                .timers = loop.timers(),
                .turns = loop.turns(),
                .store = store,
