@@ -16,7 +16,27 @@ constexpr int caller_bits = 16;
 
 /// wire::BroadcastReply has no field for bytes. They travel as the name of its only count.
 bool is_answered_with_bytes(ShardCalls::Topic topic) {
-  return topic == ShardCalls::Topic::journal || topic == ShardCalls::Topic::survey;
+  using enum ShardCalls::Topic;
+  // There is no default, so that the compiler refuses a topic that is missing here.
+  switch (topic) {
+    case journal:
+    case survey:
+      return true;
+    case publish:
+    case channels:
+    case subscribers:
+    case patterns:
+    case keep_script:
+    case forget_scripts:
+    case shard_publish:
+    case shard_channels:
+    case shard_subscribers:
+    case catalog_changed:
+    case key_events:
+    case eviction:
+      break;
+  }
+  return false;
 }
 
 wire::BroadcastReply reply_for(ShardCalls::Topic topic, const ShardCalls::Answer& answer) {
