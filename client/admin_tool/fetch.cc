@@ -23,9 +23,6 @@ constexpr auto connect_patience = std::chrono::seconds(2);
 // How long to wait for an answer. An admin door answers within this time, even if it has to wait
 // for its node's event loops.
 constexpr auto answer_patience = std::chrono::seconds(5);
-// The timeout when many nodes are asked at once. It is shorter than answer_patience, so that one
-// hung node does not hold up the other nodes' results for long.
-constexpr auto answer_patience_of_many = std::chrono::seconds(2);
 // How long to wait for the answer to an order. A node answers within limits::admin_order_patience,
 // which is shorter.
 constexpr auto decision_patience = std::chrono::seconds(20);
@@ -64,7 +61,7 @@ class DoorClient final : public httplib::ClientImpl {
  public:
   DoorClient(const tool::Access& access, const Address& door, Duration wait)
       : ClientImpl(door.host, door.port), tls_(access.public_ports_tls), door_(door), wait_(wait) {
-    set_connection_timeout(connect_patience);
+    set_connection_timeout(std::min<Duration>(connect_patience, wait));
     set_tcp_nodelay(true);
   }
 
@@ -99,9 +96,8 @@ bool is_health_check(const std::string& path) {
 }
 
 /// Sends a GET, or a POST if there is a `document`. A health check carries no password.
-Result<Fetched> send_request(const tool::Access& access, std::chrono::seconds patience,
-                             const Address& door, const std::string& path,
-                             const std::string* document = nullptr) {
+Result<Fetched> send_request(const tool::Access& access, Duration patience, const Address& door,
+                             const std::string& path, const std::string* document = nullptr) {
   try {
     DoorClient http(access, door, patience);
     if (!access.account.user.empty() && !is_health_check(path))
@@ -130,8 +126,7 @@ Result<Fetched> send_request(const tool::Access& access, std::chrono::seconds pa
 }
 
 /// Checks without a password that a node of the cluster answers at this address.
-Result<void> check_node_at(const tool::Access& access, std::chrono::seconds timeout,
-                           const Address& address) {
+Result<void> check_node_at(const tool::Access& access, Duration timeout, const Address& address) {
   // Early releases have no /livez.
   for (const char* path : {"/livez", "/healthz"}) {
     const auto answer = send_request(access, timeout, address, path);
@@ -146,9 +141,8 @@ Result<void> check_node_at(const tool::Access& access, std::chrono::seconds time
               "advertise.admin");
 }
 
-Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds patience,
-                             const Address& door, const std::string& path,
-                             const std::string* document = nullptr) {
+Result<Fetched> fetch_within(const tool::Access& access, Duration patience, const Address& door,
+                             const std::string& path, const std::string* document = nullptr) {
   if (!access.account.user.empty() && !is_health_check(path) && access.advertised.contains(door)) {
     if (auto ours = check_node_at(access, patience, door); !ours)
       return std::unexpected(std::move(ours.error()));
@@ -191,10 +185,10 @@ Result<Fetched> fetch(const tool::Access& access, const Address& door, const std
 }
 
 std::vector<Result<Fetched>> fetch_all(const tool::Access& access,
-                                       const std::vector<Address>& doors, const std::string& path) {
-  return ask_all(doors, [&](const Address& door) {
-    return fetch_within(access, answer_patience_of_many, door, path);
-  });
+                                       const std::vector<Address>& doors, const std::string& path,
+                                       Duration timeout) {
+  return ask_all(doors,
+                 [&](const Address& door) { return fetch_within(access, timeout, door, path); });
 }
 
 std::vector<Result<Fetched>> post_all(const tool::Access& access, const std::vector<Address>& doors,

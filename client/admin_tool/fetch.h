@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -32,10 +33,11 @@ struct Fetched {
                                     const std::string& path);
 
 /// Sends GET `path` to many doors, several at a time. Returns the answers in the order of the
-/// doors.
+/// doors. The timeout is short, so that one hung node does not hold up the other results for long.
 [[nodiscard]] std::vector<Result<Fetched>> fetch_all(const tool::Access& access,
                                                      const std::vector<Address>& doors,
-                                                     const std::string& path);
+                                                     const std::string& path,
+                                                     Duration timeout = std::chrono::seconds(2));
 
 /// POSTs a JSON document to the given admin doors, several in parallel. Returns the responses in
 /// the same order as the doors.

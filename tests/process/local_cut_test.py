@@ -66,6 +66,15 @@ class LocalCut(unittest.TestCase):
         both = self.tool(1, f"get ann --r each --json {east}")[1]
         self.assertTrue("tea" in both and "jam" in both, both)
 
+    def test_a_change_of_buckets_does_not_wait_for_gossip_between_sites(self):
+        self.start("--sites east=3,west=3")
+        # Gossip is sometimes quick by chance, so one command would prove little.
+        for words in ("create pages", "set pages --time-to-live 1h", "delete pages --yes",
+                      *(f"create carts{number}" for number in range(6))):
+            code, _, errors = self.admin(1, "bucket " + words)
+            self.assertEqual((code, errors), (0, ""), words)
+        self.assertEqual(self.tool(6, "put ann tea --bucket carts5 --site west")[0], 0)
+
     def test_cuts_add_up_and_mistakes_change_nothing(self):
         self.start("--nodes 3")
         for words, why in (("cut", "no two sites"), ("cut west", '"west"'), ("cut 4", '"4"'),

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -25,6 +26,8 @@ using Json = nlohmann::ordered_json;
 
 constexpr auto others_patience = std::chrono::seconds(5);
 constexpr auto others_look_again = std::chrono::milliseconds(50);
+/// This is short, because a firewall may hide the other admin ports. Gossip then ends the wait.
+constexpr auto others_timeout = std::chrono::milliseconds(500);
 
 std::string plain(const Json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
@@ -71,6 +74,18 @@ std::string with_sizes(const Options& options, const std::string& document) {
   return read_document<Json>(asked->body, join).value_or(document);
 }
 
+/// Returns the id of the node that has sent this /v1/members document, if that node has `epoch` or
+/// a newer one. Otherwise returns an empty text.
+std::string id_if_current(const std::string& document, EpochNumbers epoch) {
+  const auto read = [epoch](const Json& members) {
+    for (const auto& node : members.at("nodes")) {
+      if (node.at("self").get<bool>() && epoch_of(node) >= epoch) return plain(node.at("id"));
+    }
+    return std::string();
+  };
+  return read_document<Json>(document, read).value_or("");
+}
+
 }  // namespace
 
 void wait_for_others(const Options& options) {
@@ -78,27 +93,40 @@ void wait_for_others(const Options& options) {
   const auto door = Address::parse(options.node);
   while (door) {
     const auto asked = fetch(options.access, *door, "/v1/members");
-    const auto behind = asked ? nodes_behind(asked->body) : Result<std::string>();
+    const auto ask_nodes = [&](const std::vector<Address>& addresses) {
+      return fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses,
+                       "/v1/members", others_timeout);
+    };
+    const auto behind = asked ? nodes_behind(asked->body, ask_nodes) : Result<std::string>();
     if (!behind || behind->empty()) return;
     if (std::chrono::steady_clock::now() >= until) {
       complain(
           options, exit_well,
-          "these nodes do not know the change yet; they will fetch it by themselves: " + *behind);
+          "these nodes may not know the change yet; they will fetch it by themselves: " + *behind);
       return;
     }
     std::this_thread::sleep_for(others_look_again);
   }
 }
 
-Result<std::string> nodes_behind(const std::string& document) {
+Result<std::string> nodes_behind(const std::string& document, const AskNodes& ask_nodes) {
   return read_document<Json>(document, [&](const Json& members) {
     const auto ours = epoch_of(members.at("cluster"));
-    std::string out;
+    std::vector<Json> behind;
+    std::vector<Address> addresses;
     for (const auto& node : members.at("nodes")) {
       const bool counts = node.at("member").get<bool>() && node.at("state") == "alive";
       if (!counts || node.at("epoch").is_null() || epoch_of(node) >= ours) continue;
-      out += (out.empty() ? "" : ", ") + node.at("name").get<std::string>();
+      behind.push_back(node);
+      const auto address = Address::parse(plain(node.at("addresses").at("admin")));
+      if (address) addresses.push_back(*address);
     }
+    for (const auto& answer : ask_nodes(addresses)) {
+      const std::string id = answer ? id_if_current(answer->body, ours) : "";
+      std::erase_if(behind, [&id](const Json& node) { return node.at("id") == id; });
+    }
+    std::string out;
+    for (const auto& node : behind) out += (out.empty() ? "" : ", ") + plain(node.at("name"));
     return out;
   });
 }

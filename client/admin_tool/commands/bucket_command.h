@@ -1,7 +1,10 @@
 #pragma once
 
+#include <functional>
 #include <string>
+#include <vector>
 
+#include "client/admin_tool/fetch.h"
 #include "client/admin_tool/session.h"
 #include "client/admin_tool/views/views.h"
 
@@ -12,9 +15,14 @@ namespace coterie::admin_tool {
 /// malformed.
 [[nodiscard]] Result<Rendered> buckets_view(const std::string& document, bool use_color);
 
+/// Fetches /v1/members from each of these admin addresses.
+using AskNodes = std::function<std::vector<Result<Fetched>>(const std::vector<Address>&)>;
+
 /// Returns a comma-separated list of the live members whose epoch is older than that of the node
 /// that sent `document`. Fails with `corrupt` if `document` is not a /v1/members document.
-[[nodiscard]] Result<std::string> nodes_behind(const std::string& document);
+/// Gossip can take many seconds to report a member's new epoch, so this also asks those members.
+[[nodiscard]] Result<std::string> nodes_behind(const std::string& document,
+                                               const AskNodes& ask_nodes);
 
 /// Waits until all live nodes have the new epoch. Otherwise the user's next request may reach a
 /// node that does not know the bucket yet.

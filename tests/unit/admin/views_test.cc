@@ -150,16 +150,34 @@ default  2  2  eventual  no      commit      siblings          never
 
 TEST_CASE("who is alive and has yet to fetch the asked node's epoch") {
   auto status = status_of();
-  const auto behind = [&status] { return nodes_behind(admin::members_document(status)); };
+  Result<Fetched> answer = fail(ErrorCode::unavailable, "a firewall hides the port");
+  const AskNodes ask_nodes = [&answer](const std::vector<Address>& addresses) {
+    return std::vector(addresses.size(), answer);
+  };
+  const auto behind = [&] { return nodes_behind(admin::members_document(status), ask_nodes); };
   CHECK(behind()->empty());
   auto view = std::make_shared<RingView>(*status.view);
   view->peers[1].epoch = {.lineage = 0, .number = 9};
   view->peers[2].epoch = {};  // node 3 has not told its epoch yet
   status.view = view;
   CHECK(*behind() == "22222222");
+
+  const auto behind_after = [&](std::string body) {
+    answer = Fetched{.status = 200, .body = std::move(body), .at = {}};
+    return *behind();
+  };
+  auto second = status_of();
+  second.node = view->peers[1].node;
+  CHECK(behind_after(admin::members_document(second)).empty());
+  second.view = view;  // the node is really behind
+  CHECK(behind_after(admin::members_document(second)) == "22222222");
+  // The address leads to another node, or to another program.
+  CHECK(behind_after(admin::members_document(status_of())) == "22222222");
+  CHECK(behind_after("<html>") == "22222222");
+
   see(status, 2, wire::Liveness::dead);
   CHECK(behind()->empty());
-  CHECK(nodes_behind("{}").error().code == ErrorCode::corrupt);
+  CHECK(nodes_behind("{}", ask_nodes).error().code == ErrorCode::corrupt);
 }
 
 TEST_CASE("explain as text: copies, dots and who is silent") {
