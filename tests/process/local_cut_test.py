@@ -60,6 +60,7 @@ class LocalCut(unittest.TestCase):
         self.assertIn("cut between the nodes 1 2 | 3 4",
                       run([ADMIN, "local", "status", "--directory", self.directory])[1])
         self.assertIn("local heal", self.local("start --sites east=2,west=3", 1))
+        self.assertIn("4 nodes. Leave out --sites", self.local("start --sites east=2,west=1", 1))
 
         self.assertEqual(self.local("heal")["cut"], [])
         self.assertEqual(len(self.alive_for(1)), 4)

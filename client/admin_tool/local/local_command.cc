@@ -187,9 +187,10 @@ Result<void> start_local_cluster(const Options& options, const LocalOptions& own
                                               : before;
   const std::size_t count = own.count.empty() ? unstated : local_number(own.count);
   if (count < before) {
-    return fail(ErrorCode::refused,
-                cluster.directory().string() + " has " + std::to_string(before) +
-                    " nodes. Leave out --nodes, or begin anew after `cluster-admin local delete`");
+    return fail(ErrorCode::refused, cluster.directory().string() + " has " +
+                                        std::to_string(before) + " nodes. Leave out " +
+                                        (sites.empty() ? "--nodes" : "--sites") +
+                                        ", or begin anew after `cluster-admin local delete`");
   }
   if (count > before && !local_sides(cluster.nodes()).empty()) {
     return fail(ErrorCode::refused,
