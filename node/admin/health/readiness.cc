@@ -65,16 +65,13 @@ bool has_only_damaged_records(const NodeStatus& status) {
   return has_met_damage;
 }
 
-/// Returns a view in which this node's unreadable records are no trouble.
-RingView without_own_damage(const NodeStatus& status) {
-  RingView view = *status.view;
-  std::ranges::find(view.peers, status.node, &PeerView::node)->meta.unsure.clear();
-  return view;
-}
-
 /// A few copies that lack the owners to catch up from are excused. Otherwise one damaged partition
 /// could take all nodes away from their clients.
-bool must_catch_up(const NodeStatus& status, const RingView& view) {
+bool must_catch_up(const NodeStatus& status) {
+  RingView view = *status.view;
+  if (has_only_damaged_records(status)) {
+    std::ranges::find(view.peers, status.node, &PeerView::node)->meta.unsure.clear();
+  }
   std::size_t owned = 0;
   std::size_t stuck = 0;
   for (PartitionId at{0}; at.value < view.epoch->partitions(); ++at.value) {
@@ -105,10 +102,7 @@ std::optional<std::string_view> why_unready(const NodeStatus& status) {
   for (const ShardStatus& shard : status.shards) {
     if (shard.standing != service::Standing::serving) return text_of(shard.standing);
   }
-  const bool is_behind = has_only_damaged_records(status)
-                             ? must_catch_up(status, without_own_damage(status))
-                             : must_catch_up(status, *status.view);
-  if (!is_behind) return std::nullopt;
+  if (!must_catch_up(status)) return std::nullopt;
   return "some copies of this node do not count or vote until they are checked or refilled; see: "
          "cluster-admin status";
 }

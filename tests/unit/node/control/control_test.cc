@@ -65,6 +65,27 @@ TEST_CASE("the others are told which copies here count to no quorum") {
   CHECK(told().empty());
 }
 
+TEST_CASE("copies with unreadable records are not announced if gossip has no room for them") {
+  const std::vector some{PartitionId{3}};
+  const auto announced = [&some](std::size_t build_bytes, const WeakCopies& copies) {
+    World world;
+    world.build.assign(build_bytes, 'b');
+    world.keep_epoch(sample_epoch(1));
+    const auto control = world.control();
+    control->start(world.transport, world.datagrams);
+    control->note_copies(copies, some);
+    return control->look()->peer(node_id(1))->meta;
+  };
+  MemberMeta meta = announced(200, {});
+  CHECK(meta.unsure == mark_partitions(some, sample_epoch()->partitions()));
+  // A longer name of the build leaves one free byte, which is just enough for `all_partitions`.
+  meta.unsure = all_partitions;
+  meta.name.clear();
+  const std::size_t longest = 200 + limits::gossip_meta_bytes - encode_meta(meta).size();
+  CHECK(announced(longest, {}).unsure.empty());
+  CHECK(announced(longest, {.unsure = {PartitionId{4}}}).unsure == all_partitions);
+}
+
 TEST_CASE("clients, and nodes at the gossip door, need not know the cluster") {
   World world;
   world.keep_epoch();

@@ -30,6 +30,7 @@ struct ControlWorld {
   NoDatagrams datagrams;
   NotingTransport transport;
   std::string site;
+  std::string build = "test";
 
   [[nodiscard]] std::unique_ptr<Control> control(bool has_data = false) {
     Config config = sample_config(0);
@@ -40,7 +41,7 @@ struct ControlWorld {
         Control::Options{.config = std::move(config),
                          .identity = {.node = node_id(1), .shards = 1, .incarnation = 1},
                          .run = RunId{9},
-                         .build = "test",
+                         .build = build,
                          .gossip = {},
                          .has_data = has_data,
                          .mark_keepers = 0},
