@@ -186,9 +186,9 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unconfirmed(std::optional<WallTime> since, RiskGaps gaps) {
     gossip_.note_unconfirmed(since, gaps);
   }
-  /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
-  /// asks for a fence for those that do not vote. The node must have an epoch. The copies in
-  /// `damaged` have unreadable records. They are announced as unsure while no owner is lost.
+  /// Announces the copies that do not count towards quorums, and asks for a fence for copies that
+  /// do not vote. `damaged` lists partitions with unreadable records. Each is announced as unsure,
+  /// unless one of its owners is away or has a bad disk. The node must have an epoch.
   void note_copies(const WeakCopies& copies, std::vector<PartitionId> damaged = {});
   /// Says why this node cannot get the fence that lets its copies vote again, if that is so.
   [[nodiscard]] const std::optional<std::string>& fence_obstacle() const {

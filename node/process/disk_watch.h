@@ -11,11 +11,11 @@
 
 namespace coterie {
 
-/// Finds the shards whose disks have failed, hang or are full, and the copies whose records stay
-/// unreadable. It runs on the control loop, because a disk that hangs can also block the loop of
-/// its shard.
+/// Detects failed, hung and full disks. It also detects copies with unreadable records that are not
+/// repaired soon. It runs on the control loop, because a hung disk can block its shard's loop.
 ///
-/// It counts ticks instead of time. So a process that was frozen does not blame its disks.
+/// It counts calls of tick() and reads no clock. Otherwise a pause of the whole process would look
+/// like a hung disk.
 class DiskWatch {
  public:
   /// A disk hangs if no sync has returned for this many ticks. An idle shard begins a sync after

@@ -417,9 +417,10 @@ FolderWatch::FolderWatch(const std::vector<std::filesystem::path>& paths, Timers
 }
 
 bool FolderWatch::Watched::is_lost() const {
-  // stat() needs no descriptor. Other errors, such as a lack of memory, prove no loss.
+  // Unlike open(), stat() works even if the process has run out of file descriptors.
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0) {
+    // Other errors, such as ENOMEM, do not mean that the path is gone.
     return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
   }
   return facts.st_dev != device || facts.st_ino != inode;

@@ -34,7 +34,7 @@ struct ShardPlace {
   /// Notes that the shard's table is beyond repair, so that the next start sets its files aside.
   /// Errors: read_only, io.
   [[nodiscard]] Result<void> give_up() const;
-  /// Returns true from give_up() until set_aside() has succeeded.
+  /// Returns true if give_up() has marked the shard, and set_aside() has not moved its files yet.
   [[nodiscard]] bool is_given_up() const;
   /// Moves the files of a shard that was given up into a subfolder, and returns that.
   /// Errors: refused if that has happened too often; read_only, io.

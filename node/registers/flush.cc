@@ -217,7 +217,7 @@ class HeadSearch {
     }
   }
 
-  /// Starts or ends a range of heads at `key`, unless nothing changes. Call this in key order.
+  /// Notes whether the keys from `key` on are heads. Call this with ascending keys.
   void note(BytesView key, bool are_heads) {
     if (are_heads == std::exchange(is_in_heads_, are_heads)) return;
     if (are_heads) {

@@ -85,8 +85,8 @@ class LogStore final : public Store {
   /// loop turn; otherwise a timer calls it right afterwards.
   void flush();
 
-  /// Stops the store as a failed write would, unless it has stopped already. Calls the progress
-  /// handler. Use this for a loss that writes and syncs do not report.
+  /// Stops the store, and calls the progress handler. Does nothing if the store has stopped
+  /// already. Use this if the files are lost although writes and syncs still succeed.
   void stop(std::string reason);
 
   /// Returns true if the table has lost entries through damage. The store has then stopped. When

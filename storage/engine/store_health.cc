@@ -25,7 +25,7 @@ void StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
   } else if (table_.has_new_losses()) {
     stop("a file of the table was damaged, so the shard has stopped until the node starts again");
   } else if (const auto& full = committer.full()) {
-    // An I/O error or a lack of descriptors can also leave the log without a spare segment.
+    // The log also reports `full` if an I/O error or too many open files prevent a new segment.
     const bool lacks_room = full->code == ErrorCode::read_only;
     enter(
         StoreState::read_only,

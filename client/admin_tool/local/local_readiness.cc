@@ -53,7 +53,7 @@ std::string unready_in(const nlohmann::ordered_json& status, std::span<const Loc
     const auto door = other.at("addresses").at("gossip").get<std::string>();
     const bool runs = runs_with_gossip_door(nodes, door, side);
     if (runs && other.at("state") != "alive") return "it does not see the node at " + door;
-    // Waiting does not help against a failed disk, or against the problems that it causes.
+    // A node with a failed disk counts as stopped, because its problems will not go away.
     do_all_run = do_all_run && runs && !has_failed_disk(other);
   }
   if (!do_all_run) return "";

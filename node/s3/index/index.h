@@ -108,8 +108,8 @@ class Index {
   [[nodiscard]] std::uint64_t confirmed_ms() const {
     return asker_ ? std::min(asker_->confirmed_ms, now_ms()) : 0;
   }
-  /// Returns the time by which lifecycle rules and the collector erase. It is no later than the
-  /// asker's time, if there is one, because this node may not have read enough clocks yet.
+  /// Returns the time that decides what lifecycle rules and the collector may erase. A time that
+  /// the caller has confirmed is the upper limit, because this node's clock may be ahead.
   [[nodiscard]] std::uint64_t passed_ms() const {
     return confirmed_ms() != 0 ? confirmed_ms() : now_ms();
   }

@@ -123,7 +123,7 @@ void Collector::next_bucket() {
   queue_.pop_back();
   Duration wait = parts_.options.garbage_wait;
   if (is_hurried_) wait = std::min<Duration>(wait, limits::s3_garbage_wait_full);
-  // A majority of the clocks has reached this time. Another node may coordinate the call.
+  // Send our verified time, because the call may run on a node whose clock is ahead.
   const Asker asker{.confirmed_ms = whole_ms(parts_.clock.wall_now().time_since_epoch())};
   bucket_->call(Tend{whole_ms(parts_.options.upload_silence), whole_ms(wait)},
                 step([this](Tended tended) {

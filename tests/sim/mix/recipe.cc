@@ -15,7 +15,7 @@ constexpr std::array feature_names = {"records",   "registers", "overwrites", "t
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
 /// Seeds below this one have no autopilot and no bad disks, because those make a run much longer.
-/// Every check runs the low seeds. It tries these two features in tests of their own.
+/// This keeps ./check quick, because it always runs these seeds. Other tests cover both features.
 constexpr std::uint64_t first_with_trials = 100;
 
 SiteScenario site_scenario(std::uint64_t number) {
