@@ -5,9 +5,23 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "base/siphash.h"
 
 namespace coterie::gossip {
+
+/// A secret key of 128 bits.
+struct SipKey {
+  std::uint64_t low = 0;
+  std::uint64_t high = 0;
+
+  bool operator==(const SipKey&) const = default;
+};
+
+/// SipHash-2-4 (Aumasson and Bernstein 2012). Returns a 64-bit tag that cannot be computed without
+/// the key. It provides neither encryption nor replay protection.
+[[nodiscard]] std::uint64_t siphash24(const SipKey& key, BytesView bytes);
+
+/// Makes a key from a configured secret of any length. An empty secret gives the all-zero key.
+[[nodiscard]] SipKey sip_key_from(BytesView secret);
 
 /// Computes and verifies the seal at the end of every gossip packet. A node can hold several keys
 /// at once, so that operators can rotate the secret one node at a time.

@@ -7,7 +7,6 @@
 
 #include "base/hash.h"
 #include "base/host.h"
-#include "base/siphash.h"
 #include "base/wire/error_texts.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/upgrade_hold.h"
@@ -86,7 +85,7 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
 std::unique_ptr<gossip::PacketSeal> seal_of(const Config& config) {
   if (config.cluster.gossip_key.empty()) return std::make_unique<gossip::SipSeal>();
   return std::make_unique<gossip::SipSeal>(std::uint8_t{1},
-                                           sip_key_from(config.cluster.gossip_key));
+                                           gossip::sip_key_from(config.cluster.gossip_key));
 }
 
 /// Returns this node's description of itself: its id, zone, weight and so on. Only the fields that

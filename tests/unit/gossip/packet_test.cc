@@ -19,7 +19,6 @@ using coterie::Bytes;
 using coterie::BytesView;
 using coterie::NodeId;
 using coterie::Random;
-using coterie::SipKey;
 using namespace coterie::gossip;
 namespace limits = coterie::limits;
 

@@ -1,14 +1,10 @@
-#include "base/siphash.h"
+#include "gossip/seal.h"
 
 #include <doctest/doctest.h>
 
 #include <set>
 
-using coterie::Bytes;
-using coterie::sip_key_from;
-using coterie::siphash24;
-using coterie::SipKey;
-
+namespace coterie::gossip::seal_test {
 namespace {
 
 // These are the test vectors of SipHash's authors. The key has the bytes 00 01 .. 0f. A message of
@@ -52,3 +48,5 @@ TEST_CASE("a secret gives a key; no secret gives the zero key") {
   CHECK(sip_key_from("a") != sip_key_from("b"));
   CHECK(sip_key_from("a") != SipKey{});
 }
+
+}  // namespace coterie::gossip::seal_test
