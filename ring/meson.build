@@ -8,7 +8,7 @@ ring_lib = static_library('coterie_ring',
   'paxos/acceptor.cc', 'paxos/acceptor_codec.cc', 'paxos/proposer.cc',
   'plan/balance.cc', 'plan/disk_need.cc', 'plan/members.cc', 'plan/plan.cc', 'plan/quorum_steps.cc',
   'plan/report.cc', 'plan/staged.cc', 'plan/under_way.cc',
-  'transition/configuration.cc', 'transition/entries.cc', 'transition/joint_quorum.cc',
+  'transition/configuration.cc', 'transition/entries.cc', 'transition/place_quorum.cc',
   'transition/resize.cc', 'transition/sources.cc', 'transition/step.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit, dependencies: [base])
 ring = declare_dependency(link_with: ring_lib, include_directories: root, dependencies: [base])

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "ring/bucket_kinds.h"
-#include "ring/transition/joint_quorum.h"
 #include "ring/transition/place_quorum.h"
 #include "ring/transition/resize.h"
 
@@ -185,15 +184,14 @@ void count(StepQuorums& out, const Shape& shape, std::uint32_t partitions,
 
 Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId> lost,
                const MarkedCopies& unsure, const MarkedCopies& without_votes) {
-  const auto configuration = next.at(partition);
-  const Groups groups = transition::groups_of(configuration);
+  const Groups groups = transition::groups_of(next.at(partition));
   Shape out{.old_owners = groups.old_owners,
             .new_owners = groups.new_owners,
             .old_sites = groups.old_sites,
             .new_sites = groups.new_sites};
   const Change* change = next.change(partition);
   if (change != nullptr && change->id != next.number().number) out.other = change->stage;
-  const auto targets = transition::Quorum::of_write(configuration, 1).targets();
+  const auto targets = next.holders(partition);
   for (std::size_t place = 0; place < targets.size(); ++place) {
     const NodeId target = targets[place];
     const bool is_lost = std::ranges::count(lost, target) != 0 ||

@@ -16,8 +16,7 @@
 
 namespace coterie::transition {
 
-/// A set of owners as a bit mask. Bit i stands for the node at index i of Epoch::holders(). For a
-/// write, Quorum::targets() uses the same order.
+/// A set of owners as a bit mask. Bit i stands for the node at index i of Epoch::holders().
 using Places = std::uint32_t;
 
 /// How many of the old and of the new owners must answer, and in which sites these must include a
@@ -102,7 +101,12 @@ struct Groups {
   return static_cast<std::uint32_t>(std::popcount(owners)) / 2 + 1;
 }
 
-/// A faster, copyable variant of `Quorum` that uses bit masks instead of node ids.
+/// Determines which owners must answer a request in a partition's current configuration. Normally
+/// the owners form one group. During a change of owners, a write may need two groups, the old
+/// owners and the new, and enough of each group must answer. An owner in both groups counts for
+/// both. So if the groups differ by one owner, a request needs at most one extra answer. (etcd's
+/// raft counts joint configurations the same way, in quorum/joint.go. Other stores require W plus
+/// the number of pending owners, which rejects some safe writes.)
 class PlaceQuorum {
  public:
   PlaceQuorum() = default;

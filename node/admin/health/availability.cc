@@ -12,7 +12,6 @@
 #include "ring/bucket_kinds.h"
 #include "ring/plan/balance.h"
 #include "ring/transition/entries.h"
-#include "ring/transition/joint_quorum.h"
 #include "ring/transition/place_quorum.h"
 
 namespace coterie::admin {
@@ -53,9 +52,7 @@ class Holders {
   Holders(const Epoch& epoch, PartitionId partition, const Greatest& greatest,
           const std::set<NodeId>& reachable, const RingView* view,
           CopyTrouble excused = CopyTrouble::none)
-      : epoch_(epoch) {
-    const auto configuration = epoch.at(partition);
-    nodes_ = transition::Quorum::of_write(configuration, 1).targets();
+      : epoch_(epoch), nodes_(epoch.holders(partition)) {
     for (std::size_t place = 0; place < nodes_.size(); ++place) {
       const CopyHealth copy = health_among(epoch, reachable, view, nodes_[place], partition);
       const bool is_excused = copy.trouble <= excused;
@@ -64,7 +61,7 @@ class Holders {
       if (copy.can_vote || is_excused) voting_ |= Places{1} << place;
       is_refilling_ = is_refilling_ || copy.trouble == CopyTrouble::refilling;
     }
-    list_needs(transition::groups_of(configuration), greatest);
+    list_needs(transition::groups_of(epoch.at(partition)), greatest);
   }
 
   [[nodiscard]] const std::vector<NodeId>& nodes() const { return nodes_; }

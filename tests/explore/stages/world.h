@@ -9,10 +9,10 @@
 
 #include "base/bytes.h"
 #include "ring/transition/configuration.h"
-#include "ring/transition/joint_quorum.h"
 #include "ring/transition/resize.h"
 #include "ring/transition/sources.h"
 #include "ring/transition/step.h"
+#include "tests/unit/ring/transition/node_quorum.h"
 
 namespace coterie::explore::stages {
 

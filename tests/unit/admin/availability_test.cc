@@ -7,10 +7,10 @@
 #include <map>
 
 #include "base/limits.h"
-#include "ring/transition/joint_quorum.h"
 
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/node/changes.h"
+#include "tests/unit/ring/transition/node_quorum.h"
 
 using namespace coterie;
 using namespace coterie::admin;

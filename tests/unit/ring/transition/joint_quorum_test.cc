@@ -1,9 +1,8 @@
-#include "ring/transition/joint_quorum.h"
-
 #include <doctest/doctest.h>
 
 #include <vector>
 
+#include "tests/unit/ring/transition/node_quorum.h"
 #include "tests/unit/ring/transition/samples.h"
 
 using namespace coterie;

@@ -1,9 +1,8 @@
-#include "ring/transition/joint_quorum.h"
+#include "ring/transition/place_quorum.h"
 
 #include <algorithm>
 #include <array>
 
-#include "base/check.h"
 #include "base/limits.h"
 #include "base/planted.h"
 
@@ -84,39 +83,6 @@ Groups groups_of(const Configuration& configuration, std::string_view own_site) 
       .new_owners = places_of(both.all(), configuration.new_owners),
       .old_sites = site_groups(both, configuration.old_owners, configuration.old_sites, own_site),
       .new_sites = site_groups(both, configuration.new_owners, configuration.new_sites, own_site)};
-}
-
-Quorum Quorum::of_write(const Configuration& configuration, Needed w) {
-  check(w.of_old >= 1 && w.of_old <= configuration.old_owners.size(),
-        "W is from 1 to the number of owners");
-  if (!configuration.is_changing()) return {w, configuration.old_owners, {}};
-  return {w, configuration.old_owners, configuration.new_owners};
-}
-
-Quorum Quorum::of_read(const Configuration& configuration, std::uint32_t r) {
-  const bool is_of_new = configuration.stage == Stage::cut_over;
-  const auto readers = is_of_new ? configuration.new_owners : configuration.old_owners;
-  check(r >= 1 && r <= readers.size(), "R is from 1 to the number of owners");
-  return {{r, r}, readers, {}};
-}
-
-std::vector<NodeId> Quorum::targets() const {
-  const Union both(first_, second_);
-  return {both.all().begin(), both.all().end()};
-}
-
-bool Quorum::is_reached(std::span<const NodeId> answered) const {
-  const Union both(first_, second_);
-  return over(both.all()).is_reached(places_of(both.all(), answered));
-}
-
-bool Quorum::is_reachable_without(std::span<const NodeId> lost) const {
-  const Union both(first_, second_);
-  return over(both.all()).is_reachable_without(places_of(both.all(), lost));
-}
-
-PlaceQuorum Quorum::over(std::span<const NodeId> targets) const {
-  return {needed_, places_of(targets, first_), places_of(targets, second_)};
 }
 
 }  // namespace coterie::transition
