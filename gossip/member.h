@@ -3,7 +3,6 @@
 #include <compare>
 #include <cstdint>
 #include <optional>
-#include <string_view>
 
 #include "base/address.h"
 #include "base/bytes.h"
@@ -15,9 +14,6 @@ namespace coterie::gossip {
 /// The state of a member. If two rumours about a member have the same incarnation, the state with
 /// the higher number wins. The numbers are part of the wire protocol.
 enum class MemberState : std::uint8_t { alive = 1, suspect = 2, dead = 3, left = 4 };
-
-/// Returns the state's name, as used in text and JSON output.
-[[nodiscard]] std::string_view name(MemberState state);
 
 /// The number and the hash of the newest epoch that a node knows. Other nodes see from this whether
 /// their own epoch is outdated.

@@ -1,5 +1,5 @@
 gossip_lib = static_library('coterie_gossip',
-  'claims.cc', 'epoch_watch.cc', 'failure_detector.cc', 'gossip.cc', 'joiner.cc', 'member.cc',
+  'claims.cc', 'epoch_watch.cc', 'failure_detector.cc', 'gossip.cc', 'joiner.cc',
   'member_table.cc', 'packet.cc', 'peer_clocks.cc', 'probe_round.cc', 'refusals.cc',
   'rumour_queue.cc', 'seal.cc', 'sender.cc', 'suspicion.cc',
   'encryption/cipher.cc', 'encryption/encrypted_packet.cc', 'encryption/key_set.cc',

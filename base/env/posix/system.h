@@ -17,16 +17,6 @@ class SystemClock final : public Clock {
 /// Returns 64 unpredictable bits from the kernel, for ids, actors and seeds. Can block only while
 /// the machine is booting.
 [[nodiscard]] std::uint64_t random_bits();
-/// Returns a random 128-bit id that is unpredictable and never zero.
-template <class Id128>
-[[nodiscard]] Id128 random_id() {
-  Id128 id;
-  while (id.is_zero()) {
-    id.high = random_bits();
-    id.low = random_bits();
-  }
-  return id;
-}
 
 /// Returns the kernel's boot id, which changes with every reboot. Empty if it is unavailable.
 [[nodiscard]] std::string boot_id();

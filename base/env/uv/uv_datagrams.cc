@@ -56,18 +56,13 @@ class UvDatagrams::Impl {
     const auto where = socket_address(to);
     uv_buf_t buffer =
         uv_buf_init(const_cast<char*>(packet.data()), static_cast<unsigned>(packet.size()));
-    if (!where || uv_udp_try_send(&socket_->udp, &buffer, 1, uv::generic(*where)) < 0) {
-      ++counters_.sends_failed;
-      return;
-    }
-    ++counters_.packets_out;
-    counters_.bytes_out += packet.size();
+    // A packet that cannot be sent counts as lost on the way.
+    if (where) (void)uv_udp_try_send(&socket_->udp, &buffer, 1, uv::generic(*where));
   }
 
   void doubt(const Address& address) { names_.doubt(address); }
 
   Address address_;
-  DatagramCounters counters_;
   std::shared_ptr<const NetworkCut> cut_;
 
  private:
@@ -95,8 +90,6 @@ class UvDatagrams::Impl {
     // libuv also calls this function when no packet was read, and when the system reports that an
     // earlier packet could not be delivered (ICMP).
     if (size < 0 || from == nullptr || (flags & UV_UDP_PARTIAL) != 0) return;
-    ++self.counters_.packets_in;
-    self.counters_.bytes_in += static_cast<std::uint64_t>(size);
     self.handler_.on_datagram(uv::from_socket_address(from),
                               BytesView(buffer->base, static_cast<std::size_t>(size)));
   }
@@ -131,9 +124,6 @@ void UvDatagrams::obey(std::shared_ptr<const NetworkCut> cut) {
 }
 const Address& UvDatagrams::address() const {
   return impl_->address_;
-}
-const DatagramCounters& UvDatagrams::counters() const {
-  return impl_->counters_;
 }
 
 }  // namespace coterie

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <memory>
 
 #include "base/env/datagrams.h"
@@ -10,16 +9,6 @@
 namespace coterie {
 
 class NetworkCut;
-
-struct DatagramCounters {
-  std::uint64_t packets_in = 0;
-  std::uint64_t packets_out = 0;
-  std::uint64_t bytes_in = 0;
-  std::uint64_t bytes_out = 0;
-  /// The number of packets that could not be sent, because of a full socket buffer, a socket error,
-  /// or a host name that was not resolved yet.
-  std::uint64_t sends_failed = 0;
-};
 
 /// Datagrams over UDP. All methods are called on the loop's thread. The handler must not destroy
 /// this object from within on_datagram().
@@ -41,7 +30,6 @@ class UvDatagrams final : public Datagrams {
   void obey(std::shared_ptr<const NetworkCut> cut);
   /// Returns the bound address, including the port that the system chose if 0 was requested.
   [[nodiscard]] const Address& address() const;
-  [[nodiscard]] const DatagramCounters& counters() const;
 
  private:
   class Impl;

@@ -35,12 +35,6 @@ Purge::~Purge() {
   timers_.cancel(timer_);
 }
 
-PurgeStatus Purge::status() const {
-  PurgeStatus out = status_;
-  out.partitions_left = left_.size();
-  return out;
-}
-
 /// Schedules the next purge pass over all partitions. This cancels any pending step of the current
 /// pass, because both use the same timer.
 void Purge::arm(Duration after) {

@@ -56,8 +56,7 @@ struct PurgeStatus {
   bool is_paused = false;
   bool is_running = false;
   std::uint64_t passes = 0;
-  std::size_t partitions_left = 0;  // partitions that the running purge has yet to visit
-  std::uint64_t rounds = 0;         // how many times a partition was purged completely
+  std::uint64_t rounds = 0;  // how many times a partition was purged completely
   std::uint64_t abandoned = 0;
   /// The number of tombstones and expired values that cannot be purged because an owner is away. If
   /// several owners are away, the records are counted for only one of them.
@@ -104,7 +103,7 @@ class Purge {
   /// While the disk is full, purges follow each other quickly, because they free the space of
   /// expired and deleted records.
   void set_disk_full(bool is_full);
-  [[nodiscard]] PurgeStatus status() const;
+  [[nodiscard]] PurgeStatus status() const { return status_; }
 
  private:
   void arm(Duration after);

@@ -84,7 +84,6 @@ TEST_CASE("system: random bits differ, cores and memory are known") {
   std::set<std::uint64_t> draws;
   for (int i = 0; i < 1000; ++i) draws.insert(random_bits());
   CHECK(draws.size() == 1000);
-  CHECK(random_id<NodeId>() != random_id<NodeId>());
   CHECK(usable_cores() >= 1);
   CHECK(resident_bytes() > (1 << 20));
 }
