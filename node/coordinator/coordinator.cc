@@ -10,13 +10,14 @@ namespace coterie::coordinator {
 namespace {
 
 Applies::Start start_of(const Coordinator::Request& request, BytesView key,
-                        const wire::Apply& apply) {
+                        const wire::Apply& apply, const registers::Function& function) {
   return {.client = request.client,
           .deadline = request.deadline,
           .bucket = request.bucket,
           .partition = request.placement.partition,
           .key = key,
           .apply = apply,
+          .function = function,
           .has_transactions = request.has_transactions,
           .has_large_changes = request.has_large_changes,
           .uses = request.uses};
@@ -70,22 +71,23 @@ void Coordinator::scan(const Request& request, const KeyRange& range, const wire
 }
 
 void Coordinator::apply(const Request& request, BytesView key, const wire::Apply& apply,
-                        const Now& now) {
-  applies_.start(start_of(request, key, apply), now);
+                        const registers::Function& function, const Now& now) {
+  applies_.start(start_of(request, key, apply, function), now);
 }
 
 Result<registers::Call> Coordinator::follower_call(const Request& request, BytesView key,
-                                                   const wire::Apply& apply, const Now& now) {
+                                                   const wire::Apply& apply,
+                                                   const registers::Function& function,
+                                                   const Now& now) {
   ++parts_.counters.applies;
-  const Applies::Start start = start_of(request, key, apply);
-  const auto function = function_of(start, parts_.options);
-  if (!function) return std::unexpected(function.error());
-  return call_of(start, **function, true, now);
+  const Applies::Start start = start_of(request, key, apply, function);
+  if (auto fine = check_call(start); !fine) return std::unexpected(fine.error());
+  return call_of(start, true, now);
 }
 
 void Coordinator::rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                            const registers::StoredRecord& stored, const Now& now) const {
-  applies_.rehearse(start_of(request, key, apply), stored, now);
+  applies_.rehearse(start_of(request, key, apply, describe(apply)), stored, now);
 }
 
 void Coordinator::on_local_durable(Tag tag, const Now& now) {

@@ -63,12 +63,19 @@ class Coordinator {
   /// Serves a scan. `range` holds the stored keys that the scan covers (reads/scan_range.h).
   void scan(const Request& request, const KeyRange& range, const wire::Scan& scan, const Now& now);
 
+  /// Returns the row of the function that a request names. See registers::describe_function().
+  [[nodiscard]] const registers::Function& describe(const wire::Apply& apply) const {
+    return registers::describe_function(apply.function, parts_.options.functions);
+  }
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
-  /// stored key with an empty sort key.
-  void apply(const Request& request, BytesView key, const wire::Apply& apply, const Now& now);
+  /// stored key with an empty sort key, and `function` comes from describe().
+  void apply(const Request& request, BytesView key, const wire::Apply& apply,
+             const registers::Function& function, const Now& now);
   /// Returns the call that apply() would run, for a follower read, which needs no coordinator.
   [[nodiscard]] Result<registers::Call> follower_call(const Request& request, BytesView key,
-                                                      const wire::Apply& apply, const Now& now);
+                                                      const wire::Apply& apply,
+                                                      const registers::Function& function,
+                                                      const Now& now);
   /// Asks `stored` for the records that apply() will read. See registers::rehearse().
   void rehearse(const Request& request, BytesView key, const wire::Apply& apply,
                 const registers::StoredRecord& stored, const Now& now) const;
@@ -147,9 +154,6 @@ class Coordinator {
   /// Returns the time of the oldest answered put that still waits for its first vote from another
   /// site, or Instant::max().
   [[nodiscard]] Instant oldest_unconfirmed() const { return puts_.oldest_unconfirmed(); }
-  [[nodiscard]] const registers::Function& describe(const wire::Apply& apply) const {
-    return registers::describe_function(apply.function, parts_.options.functions);
-  }
 
  private:
   Parts parts_;

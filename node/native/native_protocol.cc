@@ -38,23 +38,35 @@ BucketId bucket_asked(const auto& request) {
   return request.key.bucket;
 }
 
-bool is_for_nodes(const service::Service& service, const wire::Apply& apply) {
-  return service.describe(apply).right == registers::Function::Right::node;
-}
-bool is_for_nodes(const service::Service& /*service*/, const auto& /*request*/) {
-  return false;
+/// Serves what the rules of the file store have left of a client's request.
+template <class Request>
+void serve_for_files(service::Service& service, const service::Service::Call& call,
+                     const std::optional<Request>& taken) {
+  if (taken) return service.serve(call, *taken);
+  service.refuse(call, {.code = ErrorCode::refused,
+                        .message = "this bucket holds files; change them through the S3 port"});
 }
 
-/// Returns a client's request as the file store takes it, or nullopt if the store refuses it.
+/// Serves a request that may write, unless only nodes may send it. `bucket` is null if it is
+/// unknown.
 template <class Request>
-std::optional<Request> for_file_store(const NativeProtocol::Parts& parts, const Request& request) {
+void serve_if_allowed(const NativeProtocol::Parts& parts, const Bucket* bucket,
+                      const service::Service::Call& call, const Request& request) {
   const service::FileRules& rules = parts.file_rules;
+  const auto is_client = [&] { return parts.connections.peer(call.connection) == nullptr; };
+  const bool has_rules = bucket != nullptr && bucket->holds_files() && is_client();
   if constexpr (std::is_same_v<Request, wire::Put>) {
-    return rules.put ? rules.put(request) : std::nullopt;
-  } else if constexpr (std::is_same_v<Request, wire::Apply>) {
-    return rules.apply ? rules.apply(request, parts.service.describe(request)) : std::nullopt;
+    if (!has_rules) return parts.service.serve(call, request);
+    serve_for_files(parts.service, call, rules.put ? rules.put(request) : std::nullopt);
   } else {
-    return request;
+    const registers::Function& function = parts.service.describe(request);
+    if (function.right == registers::Function::Right::node && is_client()) {
+      return parts.service.refuse(
+          call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
+    }
+    if (!has_rules) return parts.service.serve(call, request, &function);
+    serve_for_files(parts.service, call,
+                    rules.apply ? rules.apply(request, function) : std::nullopt);
   }
 }
 
@@ -86,27 +98,18 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       .deadline_ms = header.deadline_ms,
       .bytes = wire::header_bytes + body.size(),
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = parts_.turns.began()}};
-  const auto serve = [&](const auto& request) {
+  const auto serve = [&]<class Request>(const Result<Request>& request) {
     if (!request) return parts_.service.refuse(call, request.error());
     if (system_bucket_ != BucketId{} && bucket_asked(*request) == system_bucket_ &&
         parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
     }
-    if (is_for_nodes(parts_.service, *request) && parts_.connections.peer(connection) == nullptr) {
-      return parts_.service.refuse(
-          call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
+    if constexpr (std::is_same_v<Request, wire::Put> || std::is_same_v<Request, wire::Apply>) {
+      serve_if_allowed(parts_, view_->epoch->bucket(request->key.bucket), call, *request);
+    } else {
+      parts_.service.serve(call, *request);
     }
-    const Bucket* bucket = view_->epoch->bucket(bucket_asked(*request));
-    if (bucket != nullptr && bucket->holds_files() &&
-        parts_.connections.peer(connection) == nullptr) {
-      if (const auto taken = for_file_store(parts_, *request))
-        return parts_.service.serve(call, *taken);
-      return parts_.service.refuse(
-          call, {.code = ErrorCode::refused,
-                 .message = "this bucket holds files; change them through the S3 port"});
-    }
-    parts_.service.serve(call, *request);
   };
   switch (header.kind) {
     case wire::Kind::get:

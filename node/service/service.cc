@@ -124,13 +124,15 @@ void Service::serve(const Call& call, const wire::Put& put) {
 void Service::serve(const Call& call, const wire::Scan& scan) {
   execute(from_here(call), scan);
 }
-void Service::serve(const Call& call, const wire::Apply& apply) {
-  if (!is_write(apply)) return execute(from_here(call), apply);
+void Service::serve(const Call& call, const wire::Apply& apply,
+                    const registers::Function* function) {
+  if (!is_write(apply)) return execute(from_here(call), apply, function);
+  if (function == nullptr) function = &describe(apply);
   Bytes arguments;
   const Bucket* bucket = view_->epoch->bucket(apply.key.bucket);
-  const auto bounded = with_value_limit(apply, describe(apply), parts_.roles, bucket,
-                                        options_.value_bytes, arguments);
-  bounded ? execute(from_here(call), *bounded) : refuse(call, bounded.error());
+  const auto bounded =
+      with_value_limit(apply, *function, parts_.roles, bucket, options_.value_bytes, arguments);
+  bounded ? execute(from_here(call), *bounded, function) : refuse(call, bounded.error());
 }
 void Service::refuse(const Call& call, const Error& error) {
   refuse(from_here(call), error);
@@ -234,7 +236,8 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
       *range, placed, now());
 }
 
-void Service::execute(const Incoming& in, const wire::Apply& apply) {
+void Service::execute(const Incoming& in, const wire::Apply& apply,
+                      const registers::Function* function) {
   const ClampedClock::Hold hold(parts_.clock);
   const auto place = find(apply.key, wire::Sloppy::bucket_default, {}, BucketKind::linearizable);
   if (!place) return refuse(in, place.error());
@@ -244,10 +247,11 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
+  if (function == nullptr) function = &describe(apply);
   using Pacing = registers::Function::Pacing;
-  Evictions* evictions = admission_.evictions_of(*place->bucket);
-  if (evictions != nullptr && describe(apply).pacing == Pacing::unseen) evictions = nullptr;
-  if (evictions != nullptr && is_write(apply) && describe(apply).pacing == Pacing::paced) {
+  Evictions* evictions =
+      function->pacing == Pacing::unseen ? nullptr : admission_.evictions_of(*place->bucket);
+  if (evictions != nullptr && is_write(apply) && function->pacing == Pacing::paced) {
     const auto verdict =
         admission_.on_write(ticket_of(*client), *place->bucket, apply.key.partition_key);
     if (verdict == Admission::Verdict::wait) return delay(in, apply, *client);
@@ -264,8 +268,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
   if (in.call.followers == Followers::none)
-    return parts_.coordinator.apply(request, *key, apply, now());
-  auto call = parts_.coordinator.follower_call(request, *key, apply, now());
+    return parts_.coordinator.apply(request, *key, apply, *function, now());
+  auto call = parts_.coordinator.follower_call(request, *key, apply, *function, now());
   if (!call) return fail(*client, call.error());
   call->request = client->value;
   parts_.read_as_follower({.call = *std::move(call),
@@ -581,6 +585,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     return in.client;
   }
   parts_.coordinator.set_under_pressure(admission_.is_under_pressure(now));
+  // Admission counts every request in the slab against this limit, so a slot is free.
   const std::uint64_t id = clients_.take(options_.admission.requests_a_shard).value();
   Client& client = *clients_.find(id);
   client.from = in.from;

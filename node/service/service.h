@@ -128,7 +128,9 @@ class Service {
   void serve(const Call& call, const wire::Get& get);
   void serve(const Call& call, const wire::Put& put);
   void serve(const Call& call, const wire::Scan& scan);
-  void serve(const Call& call, const wire::Apply& apply);
+  /// If the caller has the result of describe(), `function` saves a second lookup.
+  void serve(const Call& call, const wire::Apply& apply,
+             const registers::Function* function = nullptr);
   /// Replies with an error to a request that could not be parsed.
   void refuse(const Call& call, const Error& error);
   /// Lets the shard report lost links and set its timer. Call this after serve(), unless the shard
@@ -249,7 +251,8 @@ class Service {
   void execute(const Incoming& in, const wire::Get& get);
   void execute(const Incoming& in, const wire::Put& put);
   void execute(const Incoming& in, const wire::Scan& scan);
-  void execute(const Incoming& in, const wire::Apply& apply);
+  void execute(const Incoming& in, const wire::Apply& apply,
+               const registers::Function* function = nullptr);
   /// Executes a request that had to wait for its records, or that another shard passed to this one.
   void execute(const Incoming& in, const OwnedRequest& owned);
 

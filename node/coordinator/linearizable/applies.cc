@@ -32,9 +32,8 @@ void Applies::start(const Start& start, const Now& now) {
   if (start.deadline <= now.time) {
     return refuse({.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
-  const auto function = function_of(start, parts_.options);
-  if (!function) return refuse(function.error());
-  const bool only_reads = (*function)->only_reads(start.apply.arguments);
+  if (auto fine = check_call(start); !fine) return refuse(fine.error());
+  const bool only_reads = start.function.only_reads(start.apply.arguments);
   if (start.apply.until_revision != 0 && (!only_reads || shared_.watches.is_full())) {
     return refuse(only_reads ? Error{.code = ErrorCode::overloaded,
                                      .message = "too many clients wait for changes at this node",
@@ -47,18 +46,17 @@ void Applies::start(const Start& start, const Now& now) {
        .partition = start.partition,
        .deadline = start.deadline,
        .until_revision = start.apply.until_revision,
-       .function = *function,
+       .function = &start.function,
        .arguments = start.apply.until_revision == 0 ? Bytes() : Bytes(start.apply.arguments)},
-      call_of(start, **function, only_reads, now), now);
+      call_of(start, only_reads, now), now);
 }
 
 void Applies::rehearse(const Start& start, const registers::StoredRecord& stored,
                        const Now& now) const {
-  const auto function = function_of(start, parts_.options);
-  if (!function) return;
-  const bool only_reads = (*function)->only_reads(start.apply.arguments);
+  if (!check_call(start)) return;
+  const bool only_reads = start.function.only_reads(start.apply.arguments);
   registers::rehearse(parts_.roles, start.key, start.apply.key.partition_key,
-                      call_of(start, **function, only_reads, now), now.wall, stored);
+                      call_of(start, only_reads, now), now.wall, stored);
 }
 
 /// Gives a request to the register's driver. Makes that driver if there is none.

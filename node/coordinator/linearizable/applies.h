@@ -24,8 +24,9 @@ class Applies {
     PartitionId partition;
     BytesView key;
     const wire::Apply& apply;
-    bool has_transactions = false;   ///< see EpochContents::has_transactions
-    bool has_large_changes = false;  ///< see EpochContents::has_large_changes
+    const registers::Function& function;  ///< has no `run` if this node does not know it
+    bool has_transactions = false;        ///< see EpochContents::has_transactions
+    bool has_large_changes = false;       ///< see EpochContents::has_large_changes
     registers::RecordUses* uses = nullptr;
   };
   void start(const Start& start, const Now& now);

@@ -19,18 +19,17 @@ std::uint64_t milliseconds_of(WallTime time) {
   return static_cast<std::uint64_t>(time.time_since_epoch().count());
 }
 
-Result<const registers::Function*> function_of(const Applies::Start& start,
-                                               const Options& options) {
+Result<void> check_call(const Applies::Start& start) {
   const wire::Apply& apply = start.apply;
-  const auto* function = registers::find_function(apply.function, options.functions);
-  if (function == nullptr) {
+  const registers::Function& function = start.function;
+  if (function.run == nullptr) {
     return fail(ErrorCode::unsupported_version,
                 "this node has no function \"" + Bytes(apply.function) + '"');
   }
-  if (function->is_restore && !start.bucket.is_staging()) {
+  if (function.is_restore && !start.bucket.is_staging()) {
     return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
   }
-  if (function->needs_transactions && !start.has_transactions) {
+  if (function.needs_transactions && !start.has_transactions) {
     return std::unexpected(Error{
         .code = ErrorCode::unavailable,
         .message = "transactions over several partition keys begin when all members are upgraded",
@@ -40,7 +39,7 @@ Result<const registers::Function*> function_of(const Applies::Start& start,
     return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
                                           std::to_string(limits::register_key_bytes) + " bytes");
   }
-  const bool only_reads = function->only_reads(apply.arguments);
+  const bool only_reads = function.only_reads(apply.arguments);
   if (!only_reads && apply.id.is_zero()) {
     return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
   }
@@ -48,12 +47,11 @@ Result<const registers::Function*> function_of(const Applies::Start& start,
     return fail(ErrorCode::unknown_outcome,
                 "the first try is too long ago to say whether it was executed");
   }
-  return function;
+  return {};
 }
 
-registers::Call call_of(const Applies::Start& start, const registers::Function& function,
-                        bool only_reads, const Now& now) {
-  return {.function = &function,
+registers::Call call_of(const Applies::Start& start, bool only_reads, const Now& now) {
+  return {.function = &start.function,
           .arguments = Bytes(start.apply.arguments),
           .id = start.apply.id,
           .answered_through = start.apply.answered_through,

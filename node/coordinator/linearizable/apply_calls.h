@@ -9,12 +9,9 @@ namespace coterie::coordinator {
 
 [[nodiscard]] std::uint64_t milliseconds_of(WallTime time);
 
-/// Checks the request, and returns the function that it names.
-[[nodiscard]] Result<const registers::Function*> function_of(const Applies::Start& start,
-                                                             const Options& options);
-[[nodiscard]] registers::Call call_of(const Applies::Start& start,
-                                      const registers::Function& function, bool only_reads,
-                                      const Now& now);
+/// Checks that the request may run its function.
+[[nodiscard]] Result<void> check_call(const Applies::Start& start);
+[[nodiscard]] registers::Call call_of(const Applies::Start& start, bool only_reads, const Now& now);
 /// Returns the request that repeats a call on the register `key`. It points into both arguments.
 [[nodiscard]] wire::Apply retry_of(const registers::Call& call, BytesView key, const Now& now);
 /// Answers a client with an error, and counts the failure.

@@ -585,7 +585,7 @@ std::uint64_t Cluster::apply(std::size_t at, BytesView partition_key, const wire
         .answered_through = options.answered_through,
         .age_ms = options.age_ms,
         .until_revision = options.until_revision};
-    coordinator.apply(request, key(partition_key), call, now);
+    coordinator.apply(request, key(partition_key), call, coordinator.describe(call), now);
   });
 }
 
