@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
+
 namespace coterie {
 namespace {
 
@@ -22,6 +24,12 @@ Timestamp HybridClock::make_above(WallTime now, Timestamp floor) {
   // future would affect all later timestamps.
   const Timestamp own = make(now);
   return own > floor ? own : Timestamp{floor.value + 1};
+}
+
+bool HybridClock::observe(WallTime now, Timestamp theirs) {
+  if (theirs > at(now + limits::max_clock_skew)) return false;
+  last_ = std::max(last_, theirs);
+  return true;
 }
 
 }  // namespace coterie

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/limits.h"
+
 using coterie::HybridClock;
 using coterie::Timestamp;
 using coterie::WallTime;
@@ -24,4 +26,16 @@ TEST_CASE("a floor is exceeded without dragging the clock along") {
   const Timestamp floor{(9'000'000ULL << 16)};
   CHECK(clock.make_above(now, floor) > floor);
   CHECK(clock.make(now) < floor);
+}
+
+TEST_CASE("a peer's timestamp is adopted up to the skew bound and no further") {
+  HybridClock clock;
+  const WallTime now{100'000ms};
+  const auto at = [](WallTime time) {
+    return Timestamp{static_cast<std::uint64_t>(time.time_since_epoch().count()) << 16};
+  };
+  CHECK(clock.observe(now, at(now + coterie::limits::max_clock_skew)));
+  CHECK(clock.last() == at(now + coterie::limits::max_clock_skew));
+  CHECK_FALSE(clock.observe(now, at(now + coterie::limits::max_clock_skew + 1ms)));
+  CHECK(clock.last() == at(now + coterie::limits::max_clock_skew));
 }
