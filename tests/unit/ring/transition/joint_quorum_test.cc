@@ -18,7 +18,7 @@ using Nodes = std::vector<NodeId>;
 TEST_CASE("a stable partition's quorums are W and R of its owners") {
   const auto stable = at(Stage::stable);
   const auto write = Quorum::of_write(stable, 2);
-  CHECK_FALSE(write.is_joint());
+  CHECK(groups_of(stable).new_owners == 0);
   CHECK(write.targets() == Nodes{c, a, b});
   CHECK(write.is_reached(Nodes{c, b}));
   CHECK_FALSE(write.is_reached(Nodes{c, d}));
@@ -31,8 +31,9 @@ TEST_CASE("while owners change, a write needs W of the old and W of the new ones
   for (const Stage stage : {Stage::open, Stage::cut_over, Stage::aborting}) {
     const auto change = at(stage);
     const auto write = Quorum::of_write(change, 2);
-    CHECK(write.is_joint());
     CHECK(write.targets() == Nodes{c, a, b, d});
+    CHECK(groups_of(change).old_owners == 0b0111);
+    CHECK(groups_of(change).new_owners == 0b1110);
     // Nodes a and b are old and new owners at the same time. Their two answers are enough, as
     // without a change.
     CHECK(write.is_reached(Nodes{a, b}));
@@ -51,7 +52,7 @@ TEST_CASE("reads are of the old owners until the cut-over, then of the new ones"
     CHECK_FALSE(Quorum::of_read(change, 2).is_reached(Nodes{d, a}));
   }
   const auto cut_over = at(Stage::cut_over);
-  CHECK(Quorum::of_read(cut_over, 2).targets() == Nodes{d, a, b});
+  CHECK(groups_of(cut_over).readers() == 0b1110);  // a, b and d
   CHECK(Quorum::of_read(cut_over, 2).is_reached(Nodes{d, a}));
   CHECK_FALSE(Quorum::of_read(cut_over, 2).is_reached(Nodes{c, a}));
 }
