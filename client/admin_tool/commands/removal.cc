@@ -134,11 +134,11 @@ Result<std::string> removal_text(const std::string& status, const std::string& r
     std::string out = "Remove node " + name + " (zone " + zone +
                       ") only if it is dead for good. The cluster then gives up:\n"
                       "  - the node's copies of " +
-                      partitions_text(losses.owned) +
+                      counted(losses.owned, "partition") +
                       "; other nodes get new copies from the owners that are left\n"
                       "  - the hints that the node keeps for others\n";
     if (losses.endangered > 0) {
-      out += "  - acknowledged writes, in up to " + partitions_text(losses.endangered) +
+      out += "  - acknowledged writes, in up to " + counted(losses.endangered, "partition") +
              ": those that no live owner holds in a\n    complete copy (bucket " + buckets +
              ", w=" + std::to_string(smallest_w) + "). They are LOST.\n" +
              lost_site_lines(seen, site);

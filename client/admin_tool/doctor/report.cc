@@ -43,8 +43,7 @@ std::string report_text(const Diagnosis& diagnosis, bool use_color) {
     out += "\n";
   }
   const std::size_t count = diagnosis.findings.size();
-  out += count == 0 ? painted("no findings", Color::good, use_color)
-                    : with_commas(count) + (count == 1 ? " finding" : " findings");
+  out += count == 0 ? painted("no findings", Color::good, use_color) : counted(count, "finding");
   out += "\n";
   // If there are several builds, a finding names them.
   if (diagnosis.builds.size() == 1) {

@@ -5,7 +5,6 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <utility>
 #include <vector>
 
@@ -167,9 +166,8 @@ std::string load_table(const Json& before, const Json& after, bool use_color) {
         row.emplace_back();
         if (loads->is_null() || (field == "requests" && !with_requests)) continue;
         const Json& value = loads->at(i).at(field);
-        std::array<char, 32> text{};
-        (void)std::snprintf(text.data(), text.size(), "%.2f", value.get<double>());
-        row.back().text = field == "disk" ? percent_text(value) : text.data();
+        row.back().text =
+            field == "disk" ? percent_text(value) : with_digits(value.get<double>(), 2);
       }
     }
     row.push_back({before.at(i).at("overloaded") == true ? "overloaded" : "", Color::warning});

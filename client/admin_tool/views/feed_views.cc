@@ -29,7 +29,7 @@ std::string feed_advice(const nlohmann::ordered_json& feed) {
   }
   if (const std::uint64_t dropped = number(feed, "dropped_early"); dropped > 0) {
     out += "feed " + bucket + ": since their start, the nodes have dropped " +
-           with_commas(dropped) + (dropped == 1 ? " note" : " notes") +
+           counted(dropped, "note") +
            " early for lack of room; raise feed.disk_percent, or keep notes for a shorter "
            "time\n";
   }

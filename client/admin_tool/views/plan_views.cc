@@ -1,9 +1,7 @@
 #include "client/admin_tool/views/plan_views.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <cstdio>
 #include <set>
 #include <vector>
 
@@ -22,16 +20,6 @@ using Json = nlohmann::ordered_json;
 constexpr std::size_t pairs_shown = 16;
 constexpr std::size_t id_digits = 32;
 constexpr std::size_t name_digits = 8;
-
-std::string counted(std::uint64_t count, const char* thing) {
-  return with_commas(count) + " " + thing + (count == 1 ? "" : "s");
-}
-
-std::string with_digits(double value, int digits) {
-  std::array<char, 64> text{};
-  (void)std::snprintf(text.data(), text.size(), "%.*f", digits, value);
-  return text.data();
-}
 
 std::string percent(const Json& share) {
   return with_digits(share.get<double>() * 100, 1) + " %";

@@ -30,7 +30,7 @@ Color color_of_state(const std::string& state) {
 std::string any_of(const Json& number, const char* thing) {
   const auto value = number.get<std::uint64_t>();
   if (value == 0) return std::string("no ") + thing;
-  return "any " + with_commas(value) + " " + thing + (value == 1 ? "" : "s");
+  return "any " + counted(value, thing);
 }
 
 std::string headline(const Json& status, bool use_color) {
@@ -73,7 +73,7 @@ std::string thin_lines(const Json& partitions) {
   const auto& spare = thin.at("spare");
   std::vector<std::string> first;
   for (const auto& partition : thin.at("first")) first.push_back(partition.dump());
-  std::string out = "most at risk: " + with_commas(count) + " partition" + (count == 1 ? "" : "s");
+  std::string out = "most at risk: " + counted(count, "partition");
   if (spare.is_null()) {
     out += " without quorum: ";
   } else if (spare == 0) {
@@ -132,7 +132,7 @@ std::string cluster_lines(const Json& status) {
   out += thin_lines(partitions);
   const auto changing = partitions.value("changing", std::uint64_t{0});
   if (changing > 0) {
-    out += "changing: " + with_commas(changing) + " partition" + (changing == 1 ? "" : "s") +
+    out += "changing: " + counted(changing, "partition") +
            " get new owners. To see the progress: cluster-admin transfers\n";
   }
   return out;
@@ -172,7 +172,7 @@ std::string background_lines(const Json& status) {
   }
   if (walks > 0) {
     out += "scrub: " + with_commas(partitions_done) + " of " + with_commas(partitions) +
-           " partitions read on " + with_commas(walks) + " node" + (walks == 1 ? "" : "s") +
+           " partitions read on " + counted(walks, "node") +
            ". To see more: cluster-admin scrub --status\n";
   }
   return out;
@@ -224,7 +224,7 @@ std::string tls_lines(const Json& status) {
   if (by_seconds_left.empty()) return "";
   std::string out = "TLS: ";
   for (const auto& [mode, nodes] : modes) {
-    out += mode + " on " + with_commas(nodes) + (nodes == 1 ? " node; " : " nodes; ");
+    out += mode + " on " + counted(nodes, "node") + "; ";
   }
   const auto& [seconds, holder] = *by_seconds_left.begin();
   out += seconds > 0 ? "the next certificate expires in " +

@@ -237,7 +237,7 @@ std::string change_text(const Json& merged, const Json& change, bool with_all, b
   const bool is_paused = change.at("paused").get<bool>();
   std::string out = "change " + std::to_string(id) + " is " + stage_words(stage) +
                     (is_paused ? ", paused" : "") + ": " + with_commas(number(change, "ready")) +
-                    " of " + partitions_text(number(change, "partitions")) +
+                    " of " + counted(number(change, "partitions"), "partition") +
                     " ready for the next step\n";
   const auto color = is_going_on(merged, id) ? Color::none : Color::warning;
   for (const auto& missing : change.at("missing")) {

@@ -33,16 +33,10 @@ std::size_t width_of(std::string_view text) {
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
 }
 
-std::string fixed(double value, int digits) {
-  std::array<char, 64> text{};
-  (void)std::snprintf(text.data(), text.size(), "%.*f", digits, value);
-  return text.data();
-}
-
 /// Formats a number with up to three significant digits, such as 1.25, 12.5 or 125.
 std::string brief(double value) {
-  if (value < 9.995) return fixed(value, 2);
-  return fixed(value, value < 99.95 ? 1 : 0);
+  if (value < 9.995) return with_digits(value, 2);
+  return with_digits(value, value < 99.95 ? 1 : 0);
 }
 
 }  // namespace
@@ -92,8 +86,14 @@ std::string with_commas(std::uint64_t number) {
   return out;
 }
 
-std::string partitions_text(std::uint64_t count) {
-  return with_commas(count) + " partition" + (count == 1 ? "" : "s");
+std::string counted(std::uint64_t count, const char* thing) {
+  return with_commas(count) + " " + thing + (count == 1 ? "" : "s");
+}
+
+std::string with_digits(double value, int digits) {
+  std::array<char, 64> text{};
+  (void)std::snprintf(text.data(), text.size(), "%.*f", digits, value);
+  return text.data();
 }
 
 std::string bytes_text(std::uint64_t bytes) {

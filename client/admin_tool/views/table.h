@@ -39,7 +39,9 @@ class Table {
 /// Formats a number like "117,659".
 [[nodiscard]] std::string with_commas(std::uint64_t number);
 /// Formats a count, for example as "1 partition" or "1,024 partitions".
-[[nodiscard]] std::string partitions_text(std::uint64_t count);
+[[nodiscard]] std::string counted(std::uint64_t count, const char* thing);
+/// Formats a number with this many digits after the decimal point.
+[[nodiscard]] std::string with_digits(double value, int digits);
 /// Formats a size, for example as "33.6 MB", with at most three digits before the decimal point.
 [[nodiscard]] std::string bytes_text(std::uint64_t bytes);
 /// Formats a duration, for example as "0.42 ms", "13 ms" or "2.1 s".
