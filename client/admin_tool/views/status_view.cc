@@ -22,11 +22,6 @@ Color color_of_level(const std::string& level) {
   return level == "critical" ? Color::bad : Color::warning;
 }
 
-Color color_of_state(const std::string& state) {
-  if (state == "alive") return Color::good;
-  return state == "suspect" ? Color::warning : Color::bad;
-}
-
 std::string any_of(const Json& number, const char* thing) {
   const auto value = number.get<std::uint64_t>();
   if (value == 0) return std::string("no ") + thing;
@@ -233,11 +228,6 @@ std::string tls_lines(const Json& status) {
   return out + " (" + holder + ")\n" + refusals;
 }
 
-Cell state_cell(const Json& node) {
-  const auto state = node.at("state").get<std::string>();
-  return {state == "left" ? "stopped" : state, color_of_state(state)};
-}
-
 /// Shows how the other nodes see a node. "2/2" means that 2 nodes were asked, and that both see it
 /// as alive.
 Cell seen_cell(const Json& node) {
@@ -315,7 +305,7 @@ std::string node_table(const Json& status, bool use_color) {
          {node_name_of(node)},
          {zone_text(node)},
          {client_address(node)},
-         state_cell(node),
+         state_cell(node.at("state").get<std::string>()),
          seen_cell(node),
          {with_epoch ? epoch_text(node) : ""},
          {with_weight ? with_commas(node.at("weight").get<std::uint64_t>()) : ""},

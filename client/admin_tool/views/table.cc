@@ -46,6 +46,12 @@ std::string painted(const std::string& text, Color color, bool use_color) {
   return escape_of(color) + text + "\033[0m";
 }
 
+Cell state_cell(const std::string& state) {
+  if (state == "alive") return {state, Color::good};
+  if (state == "suspect") return {state, Color::warning};
+  return {state == "left" ? "stopped" : state, Color::bad};
+}
+
 std::string Table::text(bool use_color) const {
   std::vector<std::size_t> widths(columns_.size(), 0);
   for (const auto& row : rows_) {

@@ -16,6 +16,9 @@ struct Cell {
   Color color = Color::none;
 };
 
+/// Returns the cell for the gossip state of a node.
+[[nodiscard]] Cell state_cell(const std::string& state);
+
 /// Formats a table with headings. Numbers are aligned to the right, and everything else to the
 /// left.
 class Table {

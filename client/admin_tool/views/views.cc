@@ -51,12 +51,9 @@ std::string members_text(const Json& document, bool use_color) {
                {"build"}});
   for (const auto& node : document.at("nodes")) {
     const auto& addresses = node.at("addresses");
-    const auto state = node.at("state").get<std::string>();
     table.add({{short_id_of(node)},
                {node_name_of(node)},
-               {state == "left" ? "stopped" : state, state == "alive"     ? Color::good
-                                                     : state == "suspect" ? Color::warning
-                                                                          : Color::bad},
+               state_cell(node.at("state").get<std::string>()),
                {node.at("zone").is_string() ? zone_text(node) : "-"},
                {text_or_dash(node.at("weight"))},
                {text_or_dash(node.at("partitions"))},
