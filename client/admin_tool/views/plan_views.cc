@@ -304,24 +304,14 @@ std::string staged_lines(const Json& document) {
   return out;
 }
 
-std::string under_way(const Json& document) {
+/// Returns a line for each change of owners that is already in progress. `remark` follows its
+/// stage.
+std::string under_way(const Json& document, const char* remark = "") {
   std::string out;
   for (const auto& change : document.at("changes")) {
     out += "change " + change.at("change").dump() + " is in progress (" +
-           stage_words(change.at("stage").get<std::string>()) +
-           "). To see it: cluster-admin transfers\n";
-  }
-  return out;
-}
-
-/// Returns a line for each change of owners that is already in progress. The plan assumes that
-/// these changes will succeed.
-std::string beside(const Json& document) {
-  std::string out;
-  for (const auto& change : document.at("changes")) {
-    out += "change " + change.at("change").dump() + " is in progress (" +
-           stage_words(change.at("stage").get<std::string>()) +
-           "); this plan assumes that it ends well. To see it: cluster-admin transfers\n";
+           stage_words(change.at("stage").get<std::string>()) + ")" + remark +
+           ". To see it: cluster-admin transfers\n";
   }
   return out;
 }
@@ -384,7 +374,8 @@ Rendered with_plan(const Json& document, const PlanLook& look) {
               : moves
                   ? "with nothing staged: it moves partitions to the nodes where they belong\n"
                   : "with nothing staged: it gives lost voters that came back their votes again\n";
-  out.text += staged_lines(document) + beside(document) + "\n";
+  out.text +=
+      staged_lines(document) + under_way(document, "; this plan assumes that it ends well") + "\n";
   out.text += nodes_table(plan, look.use_color) + disk_needed(plan) + pairs_table(plan, look) +
               summary(plan) + left_for_later(plan) + balance(plan) + quorums(plan, look.use_color) +
               site_lines(plan) + copies_line(plan, look.use_color) +
