@@ -2,11 +2,11 @@
 
 #include <cstdint>
 #include <cstdio>
-#include <optional>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/text.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
 
@@ -15,26 +15,18 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr std::size_t change_digits_most = 19;
+
 struct ChangeOptions {
   std::string change;  ///< the number of the change; may be empty if only one change is under way
 };
-
-std::optional<std::uint64_t> change_number(const std::string& text) {
-  if (text.empty() || text.size() > 19) return std::nullopt;
-  std::uint64_t out = 0;
-  for (const char c : text) {
-    if (c < '0' || c > '9') return std::nullopt;
-    out = out * 10 + static_cast<std::uint64_t>(c - '0');
-  }
-  return out;
-}
 
 /// Returns the number of the change that the user named. If the user named none, returns the only
 /// change that is under way.
 std::expected<std::uint64_t, int> change_of(const Options& options, const std::string& named) {
   if (!named.empty()) {
-    const auto number = change_number(named);
-    if (number) return *number;
+    const auto number = whole_number(named);
+    if (number && named.size() <= change_digits_most) return *number;
     return std::unexpected(usage_error(
         options, "CHANGE must be the number of a change, which cluster-admin transfers shows"));
   }
