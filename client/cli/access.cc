@@ -40,11 +40,6 @@ std::array<AccessOption, 6> access_options(Access& access) {
         "file with the password, if it is not in COTERIE_PASSWORD", access.password_file}}};
 }
 
-std::string variable_value(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 void warn_of_secret_file(const std::string& path) {
   if (const auto warning = secret_file_warning(path)) {
     std::fprintf(stderr, "warning: %s\n", warning->c_str());
@@ -83,6 +78,11 @@ Result<void> load_tls_files(Access& access) {
 }
 
 }  // namespace
+
+std::string variable_value(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
 
 void add_access_options(CLI::App& command, Access& access) {
   for (const AccessOption& option : access_options(access)) {

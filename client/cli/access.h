@@ -38,6 +38,8 @@ struct Access {
   }
 };
 
+/// Returns the value of an environment variable, or an empty string if it is not set.
+[[nodiscard]] std::string variable_value(const char* name);
 /// Adds the options for TLS and accounts, which are the same in all tools.
 void add_access_options(CLI::App& command, Access& access);
 /// Fills in missing options from environment variables, and reads the TLS and password files. Call

@@ -10,7 +10,6 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -35,11 +34,6 @@ constexpr const char* all_keys =
     "seeds, admin, tls_authority, tls_public_authority, tls_certificate, tls_key, user and "
     "password_file";
 
-std::string variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 std::unexpected<Error> wrong(std::string why) {
   return fail(ErrorCode::invalid_argument, std::move(why));
 }
@@ -61,7 +55,7 @@ Result<AddressTexts> addresses_in(const toml::node& value) {
 
 /// A path in a profile is relative to the profile, so that it works in every directory.
 std::string located(const std::string& text, const fs::path& profile) {
-  if (text.starts_with("~/")) return variable("HOME") + text.substr(1);
+  if (text.starts_with("~/")) return variable_value("HOME") + text.substr(1);
   return profile.parent_path() / text;
 }
 
@@ -107,7 +101,7 @@ bool names_all(const AddressTexts& named, const AddressTexts& wanted) {
 /// named another account or a certificate, only the profile's certificate authority is copied.
 void lend(const Access& stored, Access& access) {
   const auto given = [](const std::string& option, const char* name) {
-    return option.empty() ? variable(name) : option;
+    return option.empty() ? variable_value(name) : option;
   };
   if (given(access.tls.authority, "COTERIE_TLS_AUTHORITY").empty()) {
     access.tls.authority = stored.tls.authority;
@@ -122,7 +116,7 @@ void lend(const Access& stored, Access& access) {
   if (given(access.tls.key, "COTERIE_TLS_KEY").empty()) access.tls.key = stored.tls.key;
   access.account.user = stored.account.user;
   const bool has_password = !given(access.password_file, "COTERIE_PASSWORD_FILE").empty() ||
-                            !variable("COTERIE_PASSWORD").empty();
+                            !variable_value("COTERIE_PASSWORD").empty();
   if (!has_password) access.password_file = stored.password_file;
 }
 
@@ -193,11 +187,11 @@ Result<Profile> read_profile(const std::filesystem::path& path) {
 }
 
 Result<Profile> chosen_profile(const std::string& typed) {
-  using profiles::variable;
-  const std::string named = typed.empty() ? variable("COTERIE_PROFILE") : typed;
+  const std::string named = typed.empty() ? variable_value("COTERIE_PROFILE") : typed;
   if (!named.empty()) return read_profile(named);
-  std::string folder = variable("XDG_CONFIG_HOME");
-  if (folder.empty() && !variable("HOME").empty()) folder = variable("HOME") + "/.config";
+  std::string folder = variable_value("XDG_CONFIG_HOME");
+  if (folder.empty() && !variable_value("HOME").empty())
+    folder = variable_value("HOME") + "/.config";
   const std::string usual = folder + "/coterie/profile.toml";
   std::error_code error;
   if (folder.empty() || !std::filesystem::exists(usual, error)) return Profile();
@@ -221,7 +215,7 @@ Result<AddressTexts> apply_profile(const Profile& profile, NodePort port, const 
   const bool has_settings = profiles::has_settings(profile.access);
   AddressTexts out = typed;
   if (out.empty()) {
-    out = split_seeds(profiles::variable(is_client ? "COTERIE_SEEDS" : "COTERIE_ADMIN"));
+    out = split_seeds(variable_value(is_client ? "COTERIE_SEEDS" : "COTERIE_ADMIN"));
   }
   if (out.empty()) out = named;
   if (out.empty() && (has_settings || !profile.seeds.empty() || !profile.admin.empty())) {
