@@ -1,24 +1,17 @@
 #include "bench/load/driver.h"
 
-#include <ctime>
-
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include "base/env/posix/system.h"
 #include "bench/load/arrival_timer.h"
+#include "bench/machine/process_usage.h"
 
 namespace coterie::bench {
 namespace {
 
 using namespace std::chrono_literals;
-
-double thread_cpu_seconds() {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) * 1e-9;
-}
 
 constexpr std::array reported_counters{
     &client::Counters::calls,        &client::Counters::tries,

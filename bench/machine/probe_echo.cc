@@ -9,6 +9,7 @@
 #include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/system.h"
 #include "bench/machine/probe.h"
+#include "bench/machine/process_usage.h"
 #include "bench/machine/socket_pairs.h"
 
 namespace coterie::bench {

@@ -12,6 +12,7 @@
 #include "base/env/posix/system.h"
 #include "base/random.h"
 #include "bench/machine/probe.h"
+#include "bench/machine/process_usage.h"
 #include "bench/machine/socket_pairs.h"
 
 namespace coterie::bench {

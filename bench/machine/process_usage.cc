@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <charconv>
+#include <ctime>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -96,6 +97,12 @@ Result<ProcessUsage> usage_of(const std::vector<int>& pids) {
     all.add(*usage);
   }
   return all;
+}
+
+double thread_cpu_seconds() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) * 1e-9;
 }
 
 }  // namespace coterie::bench

@@ -36,4 +36,7 @@ struct UsageTexts {
 /// Returns the total resource usage of the processes in `pids`, or an error if one does not exist.
 [[nodiscard]] Result<ProcessUsage> usage_of(const std::vector<int>& pids);
 
+/// Returns the CPU seconds that this thread has used so far.
+[[nodiscard]] double thread_cpu_seconds();
+
 }  // namespace coterie::bench

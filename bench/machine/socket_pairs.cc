@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <ctime>
 #include <utility>
 
 #include "bench/machine/probe.h"
@@ -55,12 +54,6 @@ bool write_all(int socket, const char* data, std::size_t size) {
     size -= static_cast<std::size_t>(sent);
   }
   return true;
-}
-
-double thread_cpu_seconds() {
-  timespec used{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) * 1e-9;
 }
 
 }  // namespace coterie::bench

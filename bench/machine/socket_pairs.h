@@ -20,7 +20,4 @@ struct SocketPair {
 /// Writes all the data to a blocking socket. Returns false if the connection has ended.
 [[nodiscard]] bool write_all(int socket, const char* data, std::size_t size);
 
-/// Returns the CPU seconds that this thread has used so far.
-[[nodiscard]] double thread_cpu_seconds();
-
 }  // namespace coterie::bench
