@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 // CLI11 is slow to compile, so only the files that declare options include it.
 #include <CLI/CLI.hpp>
@@ -231,22 +232,6 @@ void add_reading(CLI::App& command, Arguments& out, Raw& raw, const std::string&
             {.unit = 1s, .most = 24h});
 }
 
-struct Commands {
-  CLI::App* get;
-  CLI::App* put;
-  CLI::App* remove;
-  CLI::App* add;
-  std::vector<CLI::App*> typed;
-  CLI::App* watch;
-  CLI::App* lock;
-  CLI::App* elect;
-  CLI::App* import;
-  CLI::App* export_;
-  CLI::App* compare;
-  CLI::App* changes;
-  CLI::App* analyze;
-};
-
 CLI::App* add_get(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand("get", "Print the value of a key");
   add_common(*command, out, raw, true, false);
@@ -448,38 +433,26 @@ CLI::App* with_common(CLI::App* command, Arguments& out, Raw& raw) {
   return command;
 }
 
-Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
-  return {.get = add_get(app, out, raw),
-          .put = add_put(app, out, raw),
-          .remove = add_delete(app, out, raw),
-          .add = add_add(app, out, raw),
-          .typed = add_typed_commands(app, out, raw),
-          .watch = add_watch(app, out, raw),
-          .lock = add_lock(app, out, raw),
-          .elect = add_elect(app, out, raw),
-          .import = add_import(app, out, raw),
-          .export_ = add_export(app, out, raw),
-          .compare = add_compare(app, out, raw),
-          .changes = with_common(add_changes_command(app, out.feed), out, raw),
-          .analyze = with_common(add_analyze_command(app, out.feed), out, raw)};
-}
+/// The subcommands, in the order of --help, each with the command that it stands for.
+using Commands = std::vector<std::pair<const CLI::App*, Command>>;
 
-Command command_of(const Commands& all) {
-  if (all.put->parsed()) return Command::put;
-  if (all.remove->parsed()) return Command::remove;
-  if (all.add->parsed()) return Command::add;
-  for (const CLI::App* typed : all.typed) {
-    if (typed->parsed()) return Command::typed;
+Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
+  Commands all = {{add_get(app, out, raw), Command::get},
+                  {add_put(app, out, raw), Command::put},
+                  {add_delete(app, out, raw), Command::remove},
+                  {add_add(app, out, raw), Command::add}};
+  for (const CLI::App* typed : add_typed_commands(app, out, raw)) {
+    all.emplace_back(typed, Command::typed);
   }
-  if (all.watch->parsed()) return Command::watch;
-  if (all.lock->parsed()) return Command::lock;
-  if (all.elect->parsed()) return Command::elect;
-  if (all.import->parsed()) return Command::import;
-  if (all.export_->parsed()) return Command::export_;
-  if (all.compare->parsed()) return Command::compare;
-  if (all.changes->parsed()) return Command::changes;
-  if (all.analyze->parsed()) return Command::analyze;
-  return Command::get;
+  all.emplace_back(add_watch(app, out, raw), Command::watch);
+  all.emplace_back(add_lock(app, out, raw), Command::lock);
+  all.emplace_back(add_elect(app, out, raw), Command::elect);
+  all.emplace_back(add_import(app, out, raw), Command::import);
+  all.emplace_back(add_export(app, out, raw), Command::export_);
+  all.emplace_back(add_compare(app, out, raw), Command::compare);
+  all.emplace_back(with_common(add_changes_command(app, out.feed), out, raw), Command::changes);
+  all.emplace_back(with_common(add_analyze_command(app, out.feed), out, raw), Command::analyze);
+  return all;
 }
 
 }  // namespace
@@ -506,8 +479,9 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   const auto words = command_first(app, argc, argv);
   if (complain_of_command(app, words)) return static_cast<int>(Exit::usage);
   if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) {
-    if (out.collecting.follows && all.import->remaining_size() > 0 &&
-        !all.import->remaining().front().starts_with('-')) {
+    const CLI::App* importing = app.get_subcommand("import");
+    if (out.collecting.follows && importing->remaining_size() > 0 &&
+        !importing->remaining().front().starts_with('-')) {
       std::fputs(
           "To follow several files, give one pattern in quotation marks: 'logs/*.log' or "
           "'{a,b}.log'\n",
@@ -515,7 +489,9 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
     }
     return *code;
   }
-  out.command = command_of(all);
+  for (const auto& [subcommand, command] : all) {
+    if (subcommand->parsed()) out.command = command;
+  }
   out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
   if (auto good = interpret(raw, out); !good) {
     std::fprintf(stderr, "coterie: %s\n", good.error().message.c_str());
