@@ -81,97 +81,65 @@ Result<T> Asker::wait_for(const std::shared_ptr<Slot<T>>& slot, Duration patienc
   return fail(ErrorCode::unavailable, "the node's shards did not answer in time; try again");
 }
 
+template <class T, class Send>
+std::shared_ptr<Asker::Slot<T>> Asker::ask(const Send& send) {
+  auto slot = std::make_shared<Slot<T>>(Slot<T>{.waiting = waiting_});
+  auto promise = std::make_shared<typename Slot<T>::Promise>(slot);
+  // If the node refuses the question, it drops the callback, and that wakes the waiting thread.
+  (void)send([promise](T answer) { promise->set(std::move(answer)); });
+  return slot;
+}
+
+template <class T, class Send>
+Result<T> Asker::carry_out(const Send& send) {
+  auto answer = wait_for(ask<Result<T>>(send), limits::admin_order_patience);
+  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+}
+
 Result<NodeStatus> Asker::status() {
-  auto slot = std::make_shared<Slot<NodeStatus>>(Slot<NodeStatus>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<NodeStatus>::Promise>(slot);
-    (void)node_.ask_status([promise](NodeStatus status) { promise->set(std::move(status)); });
-  }
-  return wait_for(slot);
+  return wait_for(ask<NodeStatus>([&](auto reply) { return node_.ask_status(reply); }));
 }
 
 Result<activity::NodeReports> Asker::reports() {
-  using Reports = activity::NodeReports;
-  auto slot = std::make_shared<Slot<Reports>>(Slot<Reports>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Reports>::Promise>(slot);
-    (void)node_.ask_activity([promise](Reports all) { promise->set(std::move(all)); });
-  }
-  return wait_for(slot);
+  return wait_for(
+      ask<activity::NodeReports>([&](auto reply) { return node_.ask_activity(reply); }));
 }
 
 Result<std::vector<Inspection>> Asker::inspect(PartitionId partition, Bytes key) {
-  using Answers = std::vector<Inspection>;
-  auto slot = std::make_shared<Slot<Answers>>(Slot<Answers>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answers>::Promise>(slot);
-    (void)node_.post_to(partition, [promise, key = std::move(key)](Shard& shard) {
-      shard.inspect(key, [promise](Answers answers) { promise->set(std::move(answers)); });
-    });
-  }
-  return wait_for(slot);
+  return wait_for(ask<std::vector<Inspection>>([&](auto reply) {
+    return node_.post_to(
+        partition, [reply, key = std::move(key)](Shard& shard) { shard.inspect(key, reply); });
+  }));
 }
 
 Result<topology::Answer> Asker::order(const topology::Order& what) {
-  using Answer = Result<topology::Answer>;
-  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
-    (void)node_.order(what, [promise](Answer answer) { promise->set(std::move(answer)); });
-  }
-  auto answer = wait_for(slot, limits::admin_order_patience);
-  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+  return carry_out<topology::Answer>([&](auto reply) { return node_.order(what, reply); });
 }
 
 Result<Autopilot::Advice> Asker::advise() {
-  using Answer = Result<Autopilot::Advice>;
-  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
-    (void)node_.advise([promise](Answer answer) { promise->set(std::move(answer)); });
-  }
-  auto answer = wait_for(slot, limits::admin_order_patience);
-  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+  return carry_out<Autopilot::Advice>([&](auto reply) { return node_.advise(reply); });
 }
 
 Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
-  using Counts = std::vector<sizes::BucketCount>;
-  auto slot = std::make_shared<Slot<Counts>>(Slot<Counts>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Counts>::Promise>(slot);
-    (void)node_.post_to(PartitionId{0}, [promise](Shard& shard) {
+  return wait_for(ask<std::vector<sizes::BucketCount>>([&](auto reply) {
+    return node_.post_to(PartitionId{0}, [reply](Shard& shard) {
       std::vector<BucketId> all;
       for (const Bucket& bucket : shard.view().epoch->buckets()) all.push_back(bucket.id);
-      shard.sizes().surveys().ask(all,
-                                  [promise](Counts counts) { promise->set(std::move(counts)); });
+      shard.sizes().surveys().ask(all, reply);
     });
-  }
-  return wait_for(slot);
+  }));
 }
 
 Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) {
-  using Answer = Result<void>;
-  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
-    (void)node_.post_to(PartitionId{0}, [=, reader = reader_](Shard& shard) {
-      limit_files_on_shard(shard, reader, bucket, bytes,
-                           [promise](Answer done) { promise->set(std::move(done)); });
+  return carry_out<void>([&](auto reply) {
+    return node_.post_to(PartitionId{0}, [reply, bucket, bytes, reader = reader_](Shard& shard) {
+      limit_files_on_shard(shard, reader, bucket, bytes, reply);
     });
-  }
-  auto answer = wait_for(slot, limits::admin_order_patience);
-  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+  });
 }
 
 Result<KeyReport> Asker::order_keys(const KeyOrder& what) {
-  using Answer = Result<KeyReport>;
-  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
-    (void)node_.order_keys(what, [promise](Answer answer) { promise->set(std::move(answer)); });
-  }
-  auto answer = wait_for(slot, limits::admin_order_patience);
-  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+  return carry_out<KeyReport>([&](auto reply) { return node_.order_keys(what, reply); });
 }
 
 Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder& task) {
@@ -181,12 +149,12 @@ Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder
   if (known->view == nullptr) return fail(ErrorCode::unavailable, "the cluster is forming");
   std::vector<std::shared_ptr<Slot<Outcome>>> slots;
   for (std::size_t shard = 0; shard < known->shards_total; ++shard) {
-    slots.push_back(std::make_shared<Slot<Outcome>>(Slot<Outcome>{.waiting = waiting_}));
-    auto promise = std::make_shared<Slot<Outcome>::Promise>(slots.back());
     // post_to() takes a partition, not a shard. Partition 0 is on shard 0, partition 1 on shard 1,
     // and so on, so the shard's index can serve as the partition.
-    (void)node_.post_to(PartitionId{static_cast<std::uint32_t>(shard)},
-                        [promise, task](Shard& there) { promise->set(task(there)); });
+    slots.push_back(ask<Outcome>([&](auto reply) {
+      return node_.post_to(PartitionId{static_cast<std::uint32_t>(shard)},
+                           [reply, task](Shard& there) { reply(task(there)); });
+    }));
   }
   std::vector<Outcome> out;
   for (const auto& slot : slots) {
@@ -201,12 +169,12 @@ std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, 
   using Answer = Result<RecordPage>;
   std::vector<std::shared_ptr<Slot<Answer>>> slots;
   for (const PageRead& each : reads) {
-    slots.push_back(std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_}));
-    if (Deadline::clock::now() >= deadline) continue;
-    auto promise = std::make_shared<Slot<Answer>::Promise>(slots.back());
-    (void)node_.post_to(each.partition, [promise, each, reader = reader_](Shard& shard) {
-      read_on_shard(shard, reader, each, [promise](Answer page) { promise->set(std::move(page)); });
-    });
+    slots.push_back(ask<Answer>([&](auto reply) {
+      if (Deadline::clock::now() >= deadline) return;
+      (void)node_.post_to(each.partition, [reply, each, reader = reader_](Shard& shard) {
+        read_on_shard(shard, reader, each, reply);
+      });
+    }));
   }
   std::vector<Answer> out;
   for (const auto& slot : slots) {
@@ -219,14 +187,11 @@ std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, 
 
 Result<std::vector<Unread>> Asker::unread(ShardIndex shard, std::vector<wire::Notes> asked,
                                           Deadline deadline) {
-  using Answers = std::vector<Unread>;
-  auto slot = std::make_shared<Slot<Answers>>(Slot<Answers>{.waiting = waiting_});
-  {
-    auto promise = std::make_shared<Slot<Answers>::Promise>(slot);
-    (void)node_.post_to(PartitionId{shard.value}, [promise, all = std::move(asked)](Shard& there) {
-      unread_on_shard(there, all, [promise](Answers answers) { promise->set(std::move(answers)); });
+  const auto slot = ask<std::vector<Unread>>([&](auto reply) {
+    return node_.post_to(PartitionId{shard.value}, [reply, all = std::move(asked)](Shard& there) {
+      unread_on_shard(there, all, reply);
     });
-  }
+  });
   return wait_for(slot, deadline - Deadline::clock::now());
 }
 

@@ -38,6 +38,12 @@ class Asker {
   template <class T>
   [[nodiscard]] Result<T> wait_for(const std::shared_ptr<Slot<T>>& slot,
                                    Duration patience = limits::admin_patience);
+  /// Calls `send` with a callback for the answer, and returns the slot that this callback fills.
+  template <class T, class Send>
+  [[nodiscard]] std::shared_ptr<Slot<T>> ask(const Send& send);
+  /// Sends an order as ask() does, and waits for its result.
+  template <class T, class Send>
+  [[nodiscard]] Result<T> carry_out(const Send& send);
   [[nodiscard]] Result<NodeStatus> status();
   [[nodiscard]] Result<activity::NodeReports> reports();
   [[nodiscard]] Result<std::vector<Inspection>> inspect(PartitionId partition, Bytes key);
