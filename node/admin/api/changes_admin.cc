@@ -8,12 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
 #include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/change_documents.h"
+#include "node/admin/api/json.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/facts.h"
@@ -22,8 +21,6 @@
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));

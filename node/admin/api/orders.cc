@@ -2,14 +2,11 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "base/text/text.h"
+#include "node/admin/api/json.h"
 
 namespace coterie::admin {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::unexpected<Error> malformed_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
