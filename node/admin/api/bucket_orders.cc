@@ -11,16 +11,13 @@
 #include "base/text/name_rules.h"
 #include "base/text/text.h"
 #include "base/wire/feature_bits.h"
+#include "node/admin/api/orders.h"
 #include "node/common/features.h"
 #include "node/config/settings.h"
 #include "ring/file_store.h"
 
 namespace coterie::admin {
 namespace {
-
-std::unexpected<Error> wrong(std::string words) {
-  return fail(ErrorCode::invalid_argument, std::move(words));
-}
 
 /// Converts the text of a bucket setting to the type that it would have in a configuration file:
 /// boolean, integer or string.
@@ -37,15 +34,15 @@ Result<void> read_redis_settings(const Order& order, Bucket& bucket) {
   if (order.contains("redis_layout")) {
     const std::string layout = field(order, "redis_layout");
     if (layout != "tags" && layout != "atomic") {
-      return wrong("\"redis_layout\" should be tags or atomic");
+      return wrong_order("\"redis_layout\" should be tags or atomic");
     }
     bucket.key_layout = layout == "tags" ? KeyLayout::tags : KeyLayout::atomic;
   }
   if (!order.contains("redis_database") || field(order, "redis_database") == "none") return {};
   const auto number = number_in(order, "redis_database");
   if (!number || *number >= limits::buckets) {
-    return wrong("\"redis_database\" should be a number from 0 to " +
-                 std::to_string(limits::buckets - 1) + ", or none");
+    return wrong_order("\"redis_database\" should be a number from 0 to " +
+                       std::to_string(limits::buckets - 1) + ", or none");
   }
   bucket.database_number = static_cast<std::uint32_t>(*number);
   return {};
@@ -58,15 +55,16 @@ Result<Bucket> bucket_of(const Order& order, std::uint32_t replicas) {
   for (const auto& [key, text] : order) {
     if (key == "action" || key == "redis_layout" || key == "redis_database") continue;
     const auto setting = std::ranges::find(bucket_settings(), key, &BucketSetting::key);
-    if (setting == bucket_settings().end()) return wrong("a bucket has no setting \"" + key + "\"");
+    if (setting == bucket_settings().end())
+      return wrong_order("a bucket has no setting \"" + key + "\"");
     if (const auto fine = setting->set(bucket, value_of(key, text)); !fine) {
-      return wrong("\"" + key + "\" " + fine.error().message);
+      return wrong_order("\"" + key + "\" " + fine.error().message);
     }
   }
   if (field(order, "action") != "set_bucket") {
     complete_quorums(bucket, order.contains("r"), order.contains("w"));
   }
-  if (bucket.name.empty()) return wrong("name the bucket in \"name\"");
+  if (bucket.name.empty()) return wrong_order("name the bucket in \"name\"");
   return bucket;
 }
 
@@ -81,7 +79,7 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
       "redis_database", "compression", "feed_s", "max_bytes", "evict"};
   for (const auto& [key, text] : order) {
     if (std::ranges::find(may_change, key) != may_change.end()) continue;
-    return wrong("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
+    return wrong_order("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
   }
   topology::SetBucket out{.name = bucket->name, .settings = {}};
   if (order.contains("r")) out.settings.r = bucket->r;
@@ -107,7 +105,7 @@ Result<bool> set_s3_bucket(const NodeStatus& status, Order order, const Source& 
       order.size() == 3 && order.contains("max_bytes") && is_s3_bucket_name(name);
   const bool may_be_meant = sets_limit && epoch.bucket(name) == nullptr && file_store_in(epoch);
   if (field(order, "action") != "set_bucket" || (!is_asked && !may_be_meant)) return false;
-  if (!sets_limit) return wrong("name an S3 bucket, and set only its size limit");
+  if (!sets_limit) return wrong_order("name an S3 bucket, and set only its size limit");
   const auto bucket = bucket_of(order, epoch.replicas());
   if (!bucket) return std::unexpected(bucket.error());
   auto done = check_may_use(*status.view, wire::file_versions_feature);
@@ -118,13 +116,13 @@ Result<bool> set_s3_bucket(const NodeStatus& status, Order order, const Source& 
 
 Result<topology::Order> deletion_order(const Order& order) {
   if (field(order, "confirmed") == "true") return topology::DeleteBucket{field(order, "name")};
-  return wrong("this erases all data of the bucket, so \"confirmed\" must be true");
+  return wrong_order("this erases all data of the bucket, so \"confirmed\" must be true");
 }
 
 Result<topology::Order> staging_order(Order order, std::uint32_t replicas) {
   const auto base = number_in(order, "revision_base");
   if (!base) return std::unexpected(base.error());
-  if (*base > limits::revision_base_most) return wrong("\"revision_base\" is too high");
+  if (*base > limits::revision_base_most) return wrong_order("\"revision_base\" is too high");
   order.erase("revision_base");
   auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
@@ -153,7 +151,7 @@ Result<topology::Order> lineage_order(const Order& order) {
     out.lost.push_back(*node);
     rest.remove_prefix(std::min(comma + 1, rest.size()));
   }
-  if (out.lost.empty()) return wrong("name the ids of the lost nodes in \"lost\"");
+  if (out.lost.empty()) return wrong_order("name the ids of the lost nodes in \"lost\"");
   std::ranges::sort(out.lost);
   const auto twice = std::ranges::unique(out.lost);
   out.lost.erase(twice.begin(), twice.end());

@@ -22,10 +22,6 @@
 namespace coterie::admin {
 namespace {
 
-std::unexpected<Error> wrong_order(std::string words) {
-  return fail(ErrorCode::invalid_argument, std::move(words));
-}
-
 std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;
   for (const auto& peer : status.view->peers) {

@@ -6,18 +6,14 @@
 #include "node/admin/api/json.h"
 
 namespace coterie::admin {
-namespace {
-
-std::unexpected<Error> malformed_order(std::string words) {
+std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }
-
-}  // namespace
 
 Result<Order> read_order(const HttpRequest& request) {
   const auto object = Json::parse(request.body, nullptr, false);
   if (object.is_discarded() || !object.is_object())
-    return malformed_order("the body should be a JSON object in UTF-8");
+    return wrong_order("the body should be a JSON object in UTF-8");
   Order out;
   for (const auto& [name, value] : object.items()) {
     if (value.is_null()) continue;
@@ -26,7 +22,7 @@ Result<Order> read_order(const HttpRequest& request) {
     } else if (value.is_number_unsigned() || value.is_boolean()) {
       out[name] = value.dump();
     } else {
-      return malformed_order("\"" + name + "\" should be a text, a whole number, true or false");
+      return wrong_order("\"" + name + "\" should be a text, a whole number, true or false");
     }
   }
   return out;
@@ -40,8 +36,8 @@ std::string field(const Order& order, const std::string& name) {
 Result<NodeId> node_in(const Order& order, const std::string& name) {
   const auto id = hex_to_128(field(order, name));
   if (!id)
-    return malformed_order("\"" + name +
-                           "\" should be the id of a node, which has 32 hexadecimal digits");
+    return wrong_order("\"" + name +
+                       "\" should be the id of a node, which has 32 hexadecimal digits");
   return NodeId{.high = id->first, .low = id->second};
 }
 
@@ -49,12 +45,12 @@ Result<bool> flag_in(const Order& order, const std::string& name) {
   const std::string text = field(order, name);
   if (text == "true") return true;
   if (text.empty() || text == "false") return false;
-  return malformed_order("\"" + name + "\" should be true or false");
+  return wrong_order("\"" + name + "\" should be true or false");
 }
 
 Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
   if (const auto number = whole_number(field(order, name))) return *number;
-  return malformed_order("\"" + name + "\" should be a whole number");
+  return wrong_order("\"" + name + "\" should be a whole number");
 }
 
 Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task) {

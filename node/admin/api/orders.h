@@ -11,6 +11,9 @@
 /// Helpers that parse the JSON body of a POST request to the admin door, and format the response.
 namespace coterie::admin {
 
+/// Returns `invalid_argument` with this message.
+[[nodiscard]] std::unexpected<Error> wrong_order(std::string words);
+
 /// The fields of an order's JSON body, by name. Unsigned integers and booleans are converted to
 /// strings, and null fields are omitted. read_order() rejects all other non-string values with
 /// `invalid_argument`.
