@@ -75,9 +75,7 @@ Result<std::string> act_on_compact(const HttpRequest& request, const Source& sou
   } else {
     return fail(ErrorCode::invalid_argument, "\"action\" should be compact or cancel");
   }
-  const auto count = sum_over_shards(source, std::move(task));
-  if (!count) return std::unexpected(count.error());
-  return done_document(action, "shards", *count);
+  return done_document(action, "shards", sum_over_shards(source, std::move(task)));
 }
 
 }  // namespace coterie::admin

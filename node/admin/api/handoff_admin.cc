@@ -155,15 +155,11 @@ Result<std::string> act_on_handoff(const HttpRequest& request, const Source& sou
   } else if (action == "cancel") {
     const auto target = node_in(*order, "target");
     if (!target) return std::unexpected(target.error());
-    const auto cancelled = cancel(source, *target);
-    if (!cancelled) return std::unexpected(cancelled.error());
-    return done_document(action, "hints", *cancelled);
+    return done_document(action, "hints", cancel(source, *target));
   } else {
     return fail(ErrorCode::invalid_argument, "\"action\" should be pause, resume or cancel");
   }
-  const auto count = sum_over_shards(source, std::move(task));
-  if (!count) return std::unexpected(count.error());
-  return done_document(action, "hints", *count);
+  return done_document(action, "hints", sum_over_shards(source, std::move(task)));
 }
 
 }  // namespace coterie::admin

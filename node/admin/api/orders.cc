@@ -66,8 +66,10 @@ Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task) {
   return sum;
 }
 
-std::string done_document(const std::string& action, const std::string& what, std::uint64_t count) {
-  const Json out = {{"format", 1}, {"action", action}, {what, count}};
+Result<std::string> done_document(const std::string& action, const std::string& what,
+                                  const Result<std::uint64_t>& count) {
+  if (!count) return std::unexpected(count.error());
+  const Json out = {{"format", 1}, {"action", action}, {what, *count}};
   return out.dump(2) + "\n";
 }
 

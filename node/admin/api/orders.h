@@ -35,7 +35,8 @@ using Order = std::map<std::string, std::string>;
 [[nodiscard]] Result<std::uint64_t> sum_over_shards(const Source& source, ShardOrder task);
 
 /// Returns the JSON answer to an order: {"format": 1, "action": ..., `what`: `count`}.
-[[nodiscard]] std::string done_document(const std::string& action, const std::string& what,
-                                        std::uint64_t count);
+/// If `count` is an error, returns that error.
+[[nodiscard]] Result<std::string> done_document(const std::string& action, const std::string& what,
+                                                const Result<std::uint64_t>& count);
 
 }  // namespace coterie::admin

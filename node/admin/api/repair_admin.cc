@@ -226,9 +226,7 @@ Result<std::string> act_on_repair(const NodeStatus& status, const HttpRequest& r
     return fail(ErrorCode::invalid_argument,
                 "\"action\" should be repair, verify, accept_loss, cancel, pause or resume");
   }
-  const auto count = sum_over_shards(source, std::move(task));
-  if (!count) return std::unexpected(count.error());
-  return done_document(action, "partitions", *count);
+  return done_document(action, "partitions", sum_over_shards(source, std::move(task)));
 }
 
 }  // namespace coterie::admin

@@ -120,9 +120,7 @@ Result<std::string> act_on_scrub(const HttpRequest& request, const Source& sourc
   } else {
     return fail(ErrorCode::invalid_argument, "\"action\" should be scrub or cancel");
   }
-  const auto count = sum_over_shards(source, std::move(task));
-  if (!count) return std::unexpected(count.error());
-  return done_document(action, "shards", *count);
+  return done_document(action, "shards", sum_over_shards(source, std::move(task)));
 }
 
 }  // namespace coterie::admin
