@@ -58,12 +58,14 @@ def main():
     lock = only_run()
     tally = Tally(options.strict_skips)
     PROGRAMS.end_on(signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    run = stages.Run(options, tally)
     try:
-        stages.Run(options, tally).all_stages()
+        run.all_stages()
     except Interrupted:
         tally.fail("check", "interrupted")
     finally:
         PROGRAMS.end_all()
+        run.lanes.close()
     seconds.save()
     lock.close()
     tally.print_failures()

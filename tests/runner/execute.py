@@ -48,6 +48,13 @@ class Lanes:
         for future in self.begun:
             future.result()
 
+    def close(self):
+        """Drops the work that has not begun, and waits for the rest. Nothing reports afterwards."""
+        for pool in (self.pool, self.computing):
+            pool.shutdown(wait=False, cancel_futures=True)
+        for pool in (self.pool, self.computing):
+            pool.shutdown()
+
     def compute(self, tests, scale):
         """Runs tests that keep one core busy each. Returns when a core is free for other work."""
         running = {self.computing.submit(self.run, test, scale) for test in in_order(tests)}

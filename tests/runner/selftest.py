@@ -9,6 +9,7 @@ import pathlib
 import shutil
 import sys
 import tempfile
+import threading
 import types
 import unittest
 from unittest import mock
@@ -134,6 +135,16 @@ class Ending(unittest.TestCase):
                 self.assertEqual(os.read(pipe.fileno(), 1), b"")
             with self.assertRaises(Interrupted):
                 programs.run(["true"], os.environ, directory)
+
+    def test_work_that_has_not_begun_is_dropped_at_the_end(self):
+        lanes, may_end, late = Lanes(1, Tally(), None), threading.Event(), mock.Mock()
+        for work in (may_end.wait, may_end.wait, late):  # the pool has two threads
+            lanes.beside(work)
+        lanes.begun[-1].add_done_callback(lambda _: may_end.set())
+        self.addCleanup(may_end.set)
+        lanes.close()
+        self.assertTrue(all(future.done() for future in lanes.begun))
+        late.assert_not_called()
 
     def test_a_program_over_its_limit_is_killed(self):
         output, exit_code, _ = Programs().run(["sleep", "600"], os.environ, ".", 0.01)
