@@ -6,7 +6,7 @@ import os
 import signal
 import sys
 
-from . import seconds, stages
+from . import marks, seconds, stages
 from .programs import PROGRAMS, Interrupted
 from .tally import Tally
 
@@ -32,6 +32,9 @@ def parse():
                         help="run only this stage")
     parser.add_argument("--again", action="store_true",
                         help="also run the deterministic tests that have passed before")
+    parser.add_argument("--analyze", metavar="COMMIT",
+                        help="in the stage house, run the static analyzer on all C++ that changed "
+                        "since this commit, and not only on a sample")
     parser.add_argument("--strict-skips", action="store_true",
                         help="fail on a skip that tests/runner/skips.py does not allow, as CI does")
     parser.add_argument("-j", "--jobs", type=int, default=len(os.sched_getaffinity(0)),
@@ -39,6 +42,10 @@ def parse():
     options = parser.parse_args()
     if options.jobs < 1:
         parser.error("--jobs needs at least 1")
+    if options.analyze and "house" not in stages.chosen_stages(options):
+        parser.error("--analyze needs the stage house")
+    if options.analyze and not marks.is_in_history(options.analyze):
+        parser.error(f"--analyze: {options.analyze} is no commit of this history")
     return options
 
 

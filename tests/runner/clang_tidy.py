@@ -26,12 +26,15 @@ USUAL_HEADERS = ("-include", os.path.join(os.path.dirname(os.path.abspath(__file
 
 
 def check(build, options, tally, changed, commit):
-    """Checks the changed files. Without the commit of a mark, the analyzer checks all of them, too.
-    Returns a text that says what ran, or None if it failed."""
+    """Checks the changed files. Without the commit of a mark, or with --analyze, the analyzer
+    checks all of them, too. Returns a text that says what ran, or None if it failed."""
     sources = compile_commands(build)
     names = lint_mark.sources_for(changed, files(".cc"))
-    analyzed = lint_mark.sample(names, changed, commit) if commit else set(names)
+    is_sampled = commit and not options.analyze
+    analyzed = lint_mark.sample(names, changed, commit) if is_sampled else set(names)
     ran = f"{TIDY[0]} on {len(names)} files, with its analyzer on {len(analyzed)}"
+    if len(analyzed) < len(names):
+        ran += f" (for the others, run ./check --stage house --analyze {commit[:8]})"
     say(f"  running {ran}")
     flags = {name: flags_of(sources[name]) for name in names if name in sources}
     work = [(bundle, TIDY) for bundle in bundles(sorted(analyzed), flags)] + \

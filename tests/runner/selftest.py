@@ -433,9 +433,25 @@ class Marks(InRepository):
             with mock.patch.object(lint, "files_alone", return_value=alone), \
                     mock.patch.object(clang_tidy, "check", return_value=tidy), \
                     contextlib.redirect_stdout(io.StringIO()):
-                stages.check_cpp(None, types.SimpleNamespace(long=False), Tally())
+                stages.check_cpp(None, types.SimpleNamespace(long=False, analyze=None), Tally())
             self.assertEqual(self.changed(), left)
         self.assertIn("ran: x; y\n", marks.read(lint_mark.MARK.path))
+
+    def test_the_mark_names_the_command_that_analyzes_the_files_outside_the_sample(self):
+        def analyzed(since):
+            options = types.SimpleNamespace(long=False, analyze=since, jobs=1)
+            with mock.patch.object(lint, "files_alone", return_value="x"), \
+                    mock.patch.object(clang_tidy, "compile_commands", return_value={}), \
+                    mock.patch.object(clang_tidy, "check_bundle", return_value=[]) as check, \
+                    contextlib.redirect_stdout(io.StringIO()):
+                stages.check_cpp(None, options, Tally())
+            return sum(call.args[2] == clang_tidy.TIDY for call in check.call_args_list)
+
+        count = lint_mark.SAMPLE_FILES + 1
+        self.commit({f"n{at}.cc": f"int n{at};\n" for at in range(count)})
+        self.assertEqual([analyzed(None), analyzed(None)], [count - 1, 0])
+        self.assertIn(f"--analyze {self.first[:8]}", marks.read(lint_mark.MARK.path))
+        self.assertEqual(analyzed(self.first[:8]), count)
 
 
 class Includes(InRepository):

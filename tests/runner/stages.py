@@ -262,6 +262,8 @@ def check_cpp(build, options, tally):
     try:
         commit = None if options.long else mark.commit()
         changed = lint_mark.changed_files(commit) if commit else set(lint.files(".cc", ".h"))
+        if options.analyze:
+            changed |= lint_mark.changed_files(options.analyze)
     except marks.UnusableMark as error:
         tally.fail("house: mark", "it cannot tell what changed", str(error))
         return
