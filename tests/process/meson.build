@@ -83,6 +83,7 @@ foreach name, options : {
   'soak': {'needs': load, 'priority': 50},
   'surroundings': {'needs': coterie_bench},
   'table': {},
+  'threads': {'suites': ['asan', 'tsan']},
   'tls': {'needs': coterie_bench},
   'tools': {'needs': client_example},
   'trouble': {},
