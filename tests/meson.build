@@ -37,6 +37,7 @@ subdir('fuzz')
 #   suites    `asan` and `tsan`: the full check also runs it with that sanitizer; `alone`: nothing runs beside it
 #   priority  a long test has a high one, so that it begins early
 #   sanitize  false if it cannot run with sanitizers
+#   timeout   in seconds, if 600 are too few
 process_tests = []
 subdir('process')
 subdir('clients')
@@ -53,8 +54,8 @@ foreach row : process_tests
     test('process ' + row[0], debian_python, args: ['-B', row[1]],
       env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
       depends: [coterie_node, coterie_tool, cluster_admin, options.get('needs', [])],
-      suite: ['process', options.get('suites', [])], priority: options.get('priority', 0), timeout: 600,
-      is_parallel: options.get('suites', []) not in ['alone'])
+      suite: ['process', options.get('suites', [])], priority: options.get('priority', 0),
+      timeout: options.get('timeout', 600), is_parallel: options.get('suites', []) not in ['alone'])
   endif
 endforeach
 

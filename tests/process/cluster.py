@@ -137,8 +137,8 @@ class Cluster:
         return os.path.join(self.directory, name)
 
 
-def run(command, **options):
+def run(command, timeout=10 * PATIENCE, **options):
     """Runs a command. Returns its exit code, standard output and standard error."""
-    done = subprocess.run(command, text=True, capture_output=True, timeout=10 * PATIENCE,
+    done = subprocess.run(command, text=True, capture_output=True, timeout=timeout,
                           check=False, stdin=subprocess.DEVNULL, **options)
     return done.returncode, done.stdout, done.stderr

@@ -61,7 +61,8 @@ foreach name, options : {
   'field_expiry': {},
   'outages': {},
   'owners': {},
-  'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false},
+  # At the scale `long`, it compiles the product once more, beside all other work.
+  'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false, 'timeout': 3600},
   'redis_large': {},
   'redis_layout': {},
   'redis_merging': {},

@@ -1,5 +1,7 @@
-"""Packs the build into Debian packages, and uses them on a new Debian as the guide
-docs/guides/install.md says."""
+"""Makes the Debian packages, and uses them on a new Debian as docs/guides/install.md says.
+
+With COTERIE_TEST_SCALE=long, the guide's command compiles them from the sources. Otherwise they
+are packed from the finished build."""
 
 import os
 import pathlib
@@ -13,6 +15,9 @@ from debian_machine import SOURCE, DebianMachine, output
 
 INSTALL = "apt-get -qqy --no-install-recommends install "
 MAIN_PROCESS = "systemctl show coterie --property MainPID --value"
+GUIDE = (SOURCE / "docs/guides/install.md").read_text()
+# The guide's first commands make the packages, and install the files that match a pattern.
+MAKE, PATTERN = re.search(r"^    (.+)\n    sudo apt install \./(.+)$", GUIDE, re.MULTILINE).groups()
 scratch = None
 
 
@@ -20,8 +25,29 @@ def setUpModule():
     global scratch
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="coterie-packages-"))
     unittest.addModuleCleanup(shutil.rmtree, scratch)
-    output(SOURCE / "packaging/make_packages", "--build", BUILD, "--output", scratch / "new",
-           env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})
+    if os.environ.get("COTERIE_TEST_SCALE") == "long":
+        make_as_a_user(scratch / "source", scratch / "new")
+    else:
+        output(SOURCE / MAKE, "--build", BUILD, "--output", scratch / "new",
+               env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})
+
+
+def make_as_a_user(tree: pathlib.Path, packages: pathlib.Path) -> None:
+    """Works in a copy of the sources, so that no earlier build is used or overwritten."""
+    names = output("git", "-C", SOURCE, "ls-files", "-z", "--cached", "--others",
+                   "--exclude-standard")
+    for name in names.split("\0"):
+        if (SOURCE / name).is_file():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(SOURCE / name, tree / name)
+    # The check's compiler and flags must not reach this build, and neither must its cache.
+    env = {name: value for name, value in os.environ.items()
+           if not name.startswith(("CC", "CXX", "CFLAGS", "CPPFLAGS", "LDFLAGS"))}
+    # The build yields to the tests beside it, and has only the time limit of the whole test.
+    output("nice", "sh", "-c", MAKE, cwd=tree, env=env | {"CCACHE_DISABLE": "1"}, timeout=None)
+    packages.mkdir()
+    for package in tree.glob(PATTERN):
+        shutil.copy(package, packages)
 
 
 def copy_with_earlier_version(package, directory):
@@ -36,7 +62,7 @@ def copy_with_earlier_version(package, directory):
 
 def steps_for_three_machines():
     """Returns the blocks of commands in that section of the manual."""
-    section = (SOURCE / "docs/guides/install.md").read_text().partition("## Three machines")[2]
+    section = GUIDE.partition("## Three machines")[2]
     return re.findall(r"(?:^    .*\n)+", section.partition("\n## ")[0], re.MULTILINE)
 
 
