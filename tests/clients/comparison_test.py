@@ -1,7 +1,7 @@
 """Sends the same generated commands to Coterie and to another server, and compares the answers.
 
-That server is Debian's redis-server 7.0, the program that COTERIE_CURRENT_REDIS names, and Valkey,
-if valkey-server is on the PATH or COTERIE_VALKEY names it.
+That server is Debian's redis-server 7.0, and a current Redis and Valkey if
+tests/process/current_servers.py finds them.
 COTERIE_SEED chooses other commands, and COTERIE_ROUNDS multiplies their number.
 """
 

@@ -6,9 +6,12 @@ differ, it follows Redis. docs/reference/redis.md has the same list for users.
 
 import os
 import re
-import shutil
+import sys
 
 from generated_commands import ALL_FORMS, NEWER_FORMS, REDIS_FORMS, VALKEY_FORMS, forms_in
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
+from current_servers import CURRENT_REDIS, VALKEY  # noqa: E402
 
 FIELD_COMMANDS = {form.split()[0] for form in forms_in(NEWER_FORMS) if "FIELDS" in form}
 NOT_IN_OLD_SCRIPTS = ("BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX")
@@ -153,7 +156,7 @@ class Current(Server):
 
 
 class CurrentRedis(Current):
-    program = os.environ.get("COTERIE_CURRENT_REDIS")
+    program = CURRENT_REDIS
     forms = ALL_FORMS + forms_in(NEWER_FORMS) + forms_in(REDIS_FORMS)
 
     def skips(self, words, ours=None):
@@ -179,7 +182,7 @@ class CurrentRedis(Current):
 
 
 class Valkey(Current):
-    program = os.environ.get("COTERIE_VALKEY") or shutil.which("valkey-server")
+    program = VALKEY
     # Its XREAD with + finds nothing if the newest entry was deleted.
     forms = ALL_FORMS + [form for form in forms_in(NEWER_FORMS) + forms_in(VALKEY_FORMS)
                          if not form.startswith("XREAD")]

@@ -1,23 +1,20 @@
 """Hash fields that expire, on their way through a cluster and its tools.
 
-The tests with other servers need COTERIE_CURRENT_REDIS, and valkey-server or COTERIE_VALKEY.
+The tests with other servers need the programs that current_servers.py finds.
 """
 
 import json
-import os
 import pathlib
-import shutil
 import subprocess
 import tempfile
 import unittest
 
 import redis
 from cluster import ADMIN, COTERIE, PATIENCE, wait_until
+from current_servers import CURRENT_REDIS, VALKEY
 from ports import free_ports
 from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, answers_ping, with_merging
 
-CURRENT_REDIS = os.environ.get("COTERIE_CURRENT_REDIS")
-VALKEY = os.environ.get("COTERIE_VALKEY") or shutil.which("valkey-server")
 LATER = 4_000_000_000_000  # in milliseconds
 KEYS = ("mixed", "ending", "large")
 

@@ -18,7 +18,7 @@ from tests import demo  # noqa: E402
 from tests.runner.build import Build  # noqa: E402
 
 PROGRAMS = ("bash env dirname grep awk tail mktemp rm mkdir touch nproc c++ as ld meson ninja "
-            "pkg-config python3 flatc")
+            "pkg-config python3 flatc timeout")
 
 
 class OtherSystems(unittest.TestCase):
@@ -89,6 +89,27 @@ class OtherSystems(unittest.TestCase):
         self.add_apt("git", user=1000)
         self.assertEqual(self.setup()[:2], (0, []))
         self.assertFalse((self.bin / "calls").exists())
+
+    def test_current_servers_are_installed_once_and_a_failure_stops_nothing(self) -> None:
+        self.add_apt("git")
+        self.replace("dpkg-query", 'shift 2; printf "ii %s\\n" "$@"')
+        # It installs Redis, and fails halfway through Valkey.
+        self.replace("micromamba", f"""echo "$*" >> {self.bin}/calls
+            mkdir -p "$5/bin"; [ "${{9%=*}}" = redis-server ] || exit 1
+            echo "echo Redis server v=${{9#*=}}.0" > "$5/bin/redis-server"
+            /bin/chmod +x "$5/bin/redis-server" """)
+        env = {"PATH": str(self.bin), "XDG_CACHE_HOME": str(self.bin)}
+        for purpose in ("check", "full", "full"):
+            code, _, errors = run([SOURCE / "tests/setup", purpose], env=env)
+            self.assertEqual(code, 0, errors)
+        self.assertIn("cannot install valkey-server", errors)
+        self.assertEqual(re.findall(r"--override-channels --channel conda-forge (\w+)",
+                                    (self.bin / "calls").read_text()),
+                         ["redis", "valkey", "valkey"])
+        self.assertEqual(os.listdir(self.bin / "coterie/servers"), ["redis-server"])
+        found = run([sys.executable, "-Bc", "import current_servers as s; print(s.CURRENT_REDIS)"],
+                    cwd=SOURCE / "tests/process", env=env)[1]
+        self.assertEqual(found, f"{self.bin}/coterie/servers/redis-server/bin/redis-server\n")
 
     def test_setup_looks_for_every_library_of_the_build(self):
         for name in ("pkg-config", "c++"):
