@@ -193,7 +193,7 @@ def release_build(options):
 
 
 def sanitizers(run):
-    """ASan and UBSan: unit tests, S3 and Redis, fuzzing, short simulations"""
+    """ASan and UBSan: unit tests, some process tests, fuzzing, short simulations"""
     is_long = run.options.long
     build = Build("sanitizers", "clang++-19",
                   [*(COARSE + ASAN if is_long else ASAN_FASTER), "-Dfuzz=true", PLANTED],
@@ -207,7 +207,8 @@ def sanitizers(run):
         return test.kind != "process" and "planted" not in test.suites and test.name != "unit bench"
 
     tests = run.choose(build, is_chosen,
-                       ["unit", "fuzz", "sim", "process s3", "process redis_port"])
+                       ["unit", "fuzz", "sim", "process s3", "process redis_port",
+                        "process threads"])
     fuzzers = [test for test in tests if test.kind == "fuzz"]
     run.test(build, [test for test in tests if test not in fuzzers],
              "normal" if is_long else "small")
@@ -216,7 +217,7 @@ def sanitizers(run):
 
 
 def tsan(run):
-    """TSan: unit tests that have threads, S3 and Redis"""
+    """TSan: unit tests that have threads, some process tests"""
     is_long = run.options.long
     # With so few tests, optimizing would take longer than it saves.
     speed = COARSE if is_long else ["-Doptimization=0", "-Ddebug=false"]
@@ -227,7 +228,7 @@ def tsan(run):
         return "tsan" in test.suites or (is_long and test.kind in ("unit", "process"))
 
     required = ["unit base", "unit env", "unit admin", "unit storage threads", "unit node threads",
-                "unit client threads", "process s3", "process redis_port"]
+                "unit client threads", "process s3", "process redis_port", "process threads"]
     run.test(build, run.choose(build, is_chosen, required), "normal" if is_long else "small")
 
 
