@@ -4,27 +4,12 @@
 #include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/json.h"
+#include "client/tool/files/tsv.h"
 
 namespace coterie::tool {
 namespace {
 
 using client::FeedEvent;
-
-/// Returns the escape that JSON and TSV have in common for this byte, or null.
-const char* short_escape(char byte) {
-  switch (byte) {
-    case '\t':
-      return "\\t";
-    case '\n':
-      return "\\n";
-    case '\r':
-      return "\\r";
-    case '\\':
-      return "\\\\";
-    default:
-      return nullptr;
-  }
-}
 
 void append_value_members(std::string& out, const FeedEvent& event, const client::Sibling& one) {
   if (one.is_collection()) {
@@ -104,13 +89,7 @@ void append_json_member(std::string& out, std::string_view name, BytesView bytes
 
 void append_readable(std::string& out, BytesView bytes) {
   std::string field;
-  for (const char next : bytes) {
-    if (const char* escape = short_escape(next)) {
-      field += escape;
-    } else {
-      field += next;
-    }
-  }
+  append_escaped(field, bytes);
   out += printable(field);
 }
 

@@ -6,30 +6,16 @@
 #include "client/tool/files/json.h"
 
 namespace coterie::tool {
-namespace {
 
 void append_escaped(std::string& out, BytesView field) {
-  for (const char byte : field) {
-    switch (byte) {
-      case '\t':
-        out += "\\t";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      default:
-        out.push_back(byte);
+  for (const char next : field) {
+    if (const char* escape = short_escape(next)) {
+      out += escape;
+    } else {
+      out += next;
     }
   }
 }
-
-}  // namespace
 
 std::string to_tsv(const FileRecord& record) {
   std::string line;
