@@ -1,10 +1,10 @@
 #include "client/tool/feed_options.h"
 
-#include <charconv>
 #include <chrono>
 
 #include <CLI/CLI.hpp>
 
+#include "base/text/text.h"
 #include "client/cli/command_line.h"
 
 namespace coterie::tool {
@@ -14,11 +14,10 @@ using namespace std::chrono_literals;
 
 /// Stores a part such as 1/4. Returns false if `text` is none.
 bool take_part(const std::string& text, FeedChoice& out) {
-  const char* end = text.data() + text.size();
-  const auto first = std::from_chars(text.data(), end, out.part);
-  if (first.ec != std::errc() || *first.ptr != '/') return false;
-  const auto second = std::from_chars(first.ptr + 1, end, out.parts);
-  return second.ec == std::errc() && second.ptr == end && out.part >= 1 && out.part <= out.parts;
+  const auto [part, parts] = cut_at(text, '/');
+  out.part = whole_number<std::uint32_t>(part).value_or(0);
+  out.parts = whole_number<std::uint32_t>(parts).value_or(0);
+  return out.part >= 1 && out.part <= out.parts;
 }
 
 /// Adds an option that refuses an empty text, which usually comes from an unset shell variable.
