@@ -34,6 +34,8 @@ namespace coterie::tool {
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);
 
+[[nodiscard]] client::Key key_of(const Arguments& arguments);
+
 /// Prints an error on standard error. With --json, also prints it as JSON on standard output.
 /// Returns the exit code for this error.
 Exit complain(const Arguments& arguments, const Error& error);

@@ -14,11 +14,6 @@
 namespace coterie::tool {
 namespace {
 
-client::Key key_of(const Arguments& arguments) {
-  return {
-      .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key = arguments.sort_key};
-}
-
 client::PutOptions put_options(const Arguments& arguments) {
   return {.w = arguments.w,
           .sloppy = arguments.sloppy,
@@ -110,6 +105,11 @@ client::ValueChange change_of(const Arguments& arguments) {
 }
 
 }  // namespace
+
+client::Key key_of(const Arguments& arguments) {
+  return {
+      .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key = arguments.sort_key};
+}
 
 Exit complain(const Arguments& arguments, const Error& error) {
   std::fprintf(stderr, "coterie: %s\n", error.message.c_str());

@@ -19,11 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-client::Key changed_key(const Arguments& arguments) {
-  return {
-      .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key = arguments.sort_key};
-}
-
 client::Batch batch_of(const Arguments& arguments, client::Change step) {
   client::Batch batch{.bucket = arguments.bucket, .partition_key = arguments.key};
   batch.steps.push_back(std::move(step));
@@ -44,14 +39,14 @@ Exit complain_of_condition(const Arguments& arguments, const client::Found& now)
   const Error error{.code = ErrorCode::condition_failed,
                     .message = "nothing was written: " + description(now)};
   std::fprintf(stderr, "coterie: %s\n", error.message.c_str());
-  if (arguments.json) std::printf("%s\n", to_json(error, changed_key(arguments), now).c_str());
+  if (arguments.json) std::printf("%s\n", to_json(error, key_of(arguments), now).c_str());
   return exit_of(error);
 }
 
 /// Returns the line for standard output. Without --json, it tells of a missing value on standard
 /// error instead.
 std::string report_state(const Arguments& arguments, const client::Found& now) {
-  if (arguments.json) return to_json(changed_key(arguments), now) + '\n';
+  if (arguments.json) return to_json(key_of(arguments), now) + '\n';
   if (now.is_present) return now.value + '\n';
   std::fprintf(stderr, "coterie: not found\n");
   return {};
@@ -71,7 +66,7 @@ Exit run_conditional_put(const Arguments& arguments, client::Client& client, Byt
   client::Found now = done->records.front();
   if (!done->is_applied) return complain_of_condition(arguments, now);
   now.value = std::move(value);
-  if (arguments.json) std::printf("%s\n", to_json(changed_key(arguments), now).c_str());
+  if (arguments.json) std::printf("%s\n", to_json(key_of(arguments), now).c_str());
   return Exit::success;
 }
 
