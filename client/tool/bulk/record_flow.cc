@@ -43,8 +43,7 @@ Result<void> RecordFlow::step() {
 }
 
 void RecordFlow::begin(FileRecord record) {
-  ++tally_.read;
-  const std::uint64_t id = ++last_id_;
+  const std::uint64_t id = ++tally_.read;
   Job& made = jobs_[id];
   made.id = id;
   made.record = std::move(record);

@@ -103,7 +103,7 @@ class RecordFlow {
   /// Returns how many consecutive records from the start of the input are finished. A rerun of the
   /// command can skip them.
   [[nodiscard]] std::uint64_t settled_records() const {
-    return first_given_up_.value_or(last_id_ + 1) - 1;
+    return first_given_up_.value_or(tally_.read + 1) - 1;
   }
   [[nodiscard]] const Tally& tally() const { return tally_; }
 
@@ -127,7 +127,6 @@ class RecordFlow {
   Tally tally_;
   bool is_at_end_ = false;
   std::optional<Error> fatal_;  // an error that every further record would get, too
-  std::uint64_t last_id_ = 0;
   std::unordered_map<std::uint64_t, Job> jobs_;
   std::multimap<Instant, std::uint64_t> later_;
   /// The ids of the unfinished jobs for each key, in input order. Only the first job of each queue

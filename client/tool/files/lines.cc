@@ -1,13 +1,11 @@
 #include "client/tool/files/lines.h"
 
-#include <utility>
-
 #include "client/tool/files/sizes.h"
 
 namespace coterie::tool {
 
 Result<std::optional<Lines::Line>> Lines::next() {
-  if (std::exchange(is_handed_out_, false)) begun_.clear();
+  begun_.clear();
   for (;;) {
     const std::size_t end = piece_.find(end_);
     if (end_ != '\0' && end != std::string_view::npos) return cut(end + 1);
@@ -32,7 +30,6 @@ std::optional<Lines::Line> Lines::cut(std::size_t size) {
   if (!begun_.empty()) {
     begun_.append(whole);
     whole = begun_;
-    is_handed_out_ = true;
   }
   piece_.remove_prefix(size);
   std::string_view text = whole;

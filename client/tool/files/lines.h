@@ -35,8 +35,7 @@ class Lines {
   Text& text_;
   std::string_view piece_;  // the unread part of the current chunk of input
   std::string begun_;       // the start of a line that continues in the next chunk of input
-  bool is_handed_out_ = false;
-  char end_;  // the character that ends a line; '\0' until it is known
+  char end_;                // the character that ends a line; '\0' until it is known
   std::uint64_t number_;
 };
 
