@@ -229,12 +229,6 @@ RecordFile::RecordFile(RecordFile&& other) noexcept = default;
 RecordFile& RecordFile::operator=(RecordFile&& other) noexcept = default;
 RecordFile::~RecordFile() = default;
 
-Result<RecordFile> RecordFile::open(FileChoice choice) {
-  auto source = ByteSource::open(choice.path);
-  if (!source) return std::unexpected(source.error());
-  return open(std::move(choice), *std::move(source));
-}
-
 Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
   auto text = Text::open(std::move(source), choice.encoding);
   if (!text) return std::unexpected(text.error());

@@ -24,11 +24,9 @@ struct Problems {
 /// Reads records from a file.
 class RecordFile {
  public:
-  /// Opens a file, detects its format, and checks all its records. Look at problems() before using
-  /// any record. Errors: `io`, or `invalid_argument` if the file is rejected (the message says why
-  /// and suggests an option).
-  [[nodiscard]] static Result<RecordFile> open(FileChoice choice);
-  /// Does the same with a file that is already open.
+  /// Detects the format of a file, and checks all its records. Look at problems() before using any
+  /// record. Errors: `io`, or `invalid_argument` if the file is rejected (the message says why and
+  /// suggests an option).
   [[nodiscard]] static Result<RecordFile> open(FileChoice choice, ByteSource source);
   RecordFile(RecordFile&& other) noexcept;
   RecordFile& operator=(RecordFile&& other) noexcept;

@@ -6,9 +6,11 @@
 #include <fstream>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
+#include "client/tool/files/byte_source.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/record_file.h"
 #include "client/tool/files/text.h"
@@ -51,7 +53,9 @@ Outcome read(const std::string& name, std::string_view content, FileChoice choic
   const Folder folder;
   Outcome out;
   choice.path = folder.file(name, content);
-  auto file = RecordFile::open(choice);
+  auto source = ByteSource::open(choice.path);
+  if (!source) return {.refusal = source.error().message};
+  auto file = RecordFile::open(choice, *std::move(source));
   if (!file) return {.refusal = file.error().message};
   for (const auto& problem : file->problems().first) out.refusal += problem + "\n";
   for (const auto& note : file->notes()) out.notes += note + "\n";
