@@ -82,6 +82,10 @@ Result<void> print_now(std::string_view text, const Patience& patience) {
   return printed;
 }
 
+void tell(const std::string& text) {
+  std::fprintf(stderr, "coterie: %s\n", text.c_str());
+}
+
 bool is_reader_gone() {
   pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
   return ::poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;

@@ -8,6 +8,9 @@
 
 namespace coterie::tool {
 
+/// Prints "coterie: " and the text as a line on standard error.
+void tell(const std::string& text);
+
 /// Returns true if the program that reads standard output has ended, as `head` does in `coterie
 /// export | head`.
 [[nodiscard]] bool is_reader_gone();

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 

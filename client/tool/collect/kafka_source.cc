@@ -7,6 +7,7 @@
 #include "client/tool/files/json_record.h"
 #include "client/tool/kafka/record_names.h"
 #include "client/tool/kafka/topic_reader.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cinttypes>
+#include <cstdio>
 #include <span>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "client/tool/files/json_record.h"
 #include "client/tool/files/title_line.h"
 #include "client/tool/files/tsv.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "client/tool/collect/limits.h"
 #include "client/tool/collect/rotation_scheme.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {

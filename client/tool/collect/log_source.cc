@@ -14,6 +14,7 @@
 #include "client/tool/collect/rotation_scheme.h"
 #include "client/tool/collect/sources.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {

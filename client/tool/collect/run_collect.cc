@@ -1,6 +1,7 @@
 // The commands `import --follow` and `import kafka://`.
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 
 #include "base/env/posix/system.h"
@@ -13,6 +14,7 @@
 #include "client/tool/files/system_calls.h"
 #include "client/tool/interruption.h"
 #include "client/tool/kafka/kafka_options.h"
+#include "client/tool/output.h"
 #include "client/tool/redis_keys.h"
 
 namespace coterie::tool {

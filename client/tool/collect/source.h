@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,10 +42,5 @@ class Source {
   /// holds. The other inputs return nullopt.
   [[nodiscard]] virtual std::optional<std::vector<Item>> abandon() { return std::nullopt; }
 };
-
-/// Prints a message for the user on standard error.
-inline void tell(const std::string& text) {
-  std::fprintf(stderr, "coterie: %s\n", text.c_str());
-}
 
 }  // namespace coterie::tool

@@ -17,6 +17,7 @@
 #include "client/tool/moving/report.h"
 #include "client/tool/moving/server_keys.h"
 #include "client/tool/moving/snapshot_keys.h"
+#include "client/tool/output.h"
 #include "redis_formats/dump/packed_lists.h"
 
 namespace coterie::tool {

@@ -5,12 +5,9 @@
 #include <cstdio>
 
 #include "client/tool/files/text.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
-
-void tell(const std::string& text) {
-  std::fprintf(stderr, "coterie: %s\n", text.c_str());
-}
 
 std::string counted(std::uint64_t count, const char* one, const char* several) {
   return grouped(count) + " " + (count == 1 ? one : several);

@@ -10,8 +10,6 @@
 
 namespace coterie::tool {
 
-/// Prints a line on standard error.
-void tell(const std::string& text);
 /// Returns a text such as "1,200 keys".
 [[nodiscard]] std::string counted(std::uint64_t count, const char* one, const char* several);
 

@@ -20,6 +20,7 @@
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/report.h"
 #include "client/tool/moving/server_keys.h"
+#include "client/tool/output.h"
 
 namespace coterie::tool {
 namespace {
