@@ -9,13 +9,6 @@
 namespace coterie {
 namespace {
 
-const NodeFacts* answer_of(NodeId node, const FactsByAddress& answers) {
-  for (const auto& [address, facts] : answers) {
-    if (facts && facts->node == node) return &*facts;
-  }
-  return nullptr;
-}
-
 const wire::NodeAbsence* current_absence(NodeId node, const NodeFacts& reporter) {
   const auto found = std::ranges::find(reporter.absences, node, &wire::NodeAbsence::node);
   return found == reporter.absences.end() || found->is_over ? nullptr : &*found;
@@ -42,7 +35,7 @@ const Member* only_namesake(const NodeFacts& empty, const Epoch& epoch, const No
 std::string objection_of(const Member& other, NodeId empty, NodeId lost, const Epoch& epoch,
                          const FactsByAddress& answers) {
   const std::string who = "node " + short_name(other.id);
-  const NodeFacts* facts = answer_of(other.id, answers);
+  const NodeFacts* facts = answer_from(answers, other.id);
   // Acknowledged writes may lie only on the disks of these two members.
   if (facts == nullptr || facts->cluster != epoch.cluster()) return who + " is away, too";
   if (facts->epoch != epoch.number()) return who + " has another epoch";
@@ -69,7 +62,7 @@ const Member* lost_member_of(const NodeFacts& empty, const Epoch& epoch, const N
   const Member* out = at_address == members.end() ? nullptr : &*at_address;
   if (out == nullptr && !empty.is_spare) out = only_namesake(empty, epoch, names);
   if (out == nullptr || epoch.is_leaving(out->id)) return nullptr;
-  return answer_of(out->id, answers) == nullptr ? out : nullptr;
+  return answer_from(answers, out->id) == nullptr ? out : nullptr;
 }
 
 std::string obstacle_to_recovery(const NodeFacts& empty, const Member& lost, const Epoch& epoch,

@@ -10,6 +10,13 @@
 
 namespace coterie {
 
+const NodeFacts* answer_from(const FactsByAddress& answers, NodeId node) {
+  for (const auto& [address, facts] : answers) {
+    if (facts && facts->node == node) return &*facts;
+  }
+  return nullptr;
+}
+
 RingView versions_in(const FactsByAddress& answers) {
   RingView out;
   for (const auto& [address, facts] : answers) {

@@ -23,6 +23,8 @@ namespace coterie {
 /// What each node has reported about itself, or the error if it gave no report. The keys are the
 /// nodes' addresses.
 using FactsByAddress = std::map<std::string, Result<NodeFacts>>;
+/// Returns what the node has reported, or null if it has not answered.
+[[nodiscard]] const NodeFacts* answer_from(const FactsByAddress& answers, NodeId node);
 /// Returns a view with only the versions of the nodes that have answered, for check_members_know().
 [[nodiscard]] RingView versions_in(const FactsByAddress& answers);
 

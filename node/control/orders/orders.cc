@@ -345,10 +345,7 @@ void Orders::carry_out(const topology::StageBalance& order, Answered done) {
 Result<autopilot::Balancing> Orders::stage_balance(const FactsByAddress& answers) {
   const Epoch& epoch = *epochs_.newest();
   for (const Member& member : epoch.members()) {
-    const auto is_its = [&member](const auto& answer) {
-      return answer.second && answer.second->node == member.id;
-    };
-    if (std::ranges::any_of(answers, is_its)) continue;
+    if (answer_from(answers, member.id) != nullptr) continue;
     return fail(ErrorCode::refused, "balancing needs the load of all members, but node " +
                                         to_hex(member.id) + " does not answer; start or remove it");
   }

@@ -26,18 +26,13 @@ const Member* newcomer_of(const StagedChange& change) {
   return nullptr;
 }
 
-bool has_answered(const FactsByAddress& answers, NodeId node) {
-  return std::ranges::any_of(
-      answers, [node](const auto& entry) { return entry.second && entry.second->node == node; });
-}
-
 /// If too many voters are unreachable for an epoch to be decided, returns a message that lists
 /// them. Otherwise returns an empty string.
 std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& answers) {
   std::size_t away = 0;
   std::string names;
   for (const NodeId voter : voters) {
-    if (has_answered(answers, voter)) continue;
+    if (answer_from(answers, voter) != nullptr) continue;
     names += (++away == 1 ? "" : ", ") + to_hex(voter);
   }
   if (2 * away < voters.size()) return {};
@@ -49,8 +44,9 @@ std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& 
 /// the planned voters is unreachable.
 bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
   return plan.staged.empty() && plan.handovers.empty() &&
-         !std::ranges::all_of(plan.next.voters(),
-                              [&answers](NodeId voter) { return has_answered(answers, voter); });
+         !std::ranges::all_of(plan.next.voters(), [&answers](NodeId voter) {
+           return answer_from(answers, voter) != nullptr;
+         });
 }
 
 /// Refuses a resize, or the first use of sites or tilts, unless all members run a version that
@@ -154,7 +150,7 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
   plan::PlanFacts facts = facts_in(answers);
   std::vector<std::string> troubles;
   for (const Member& member : plan.next.members()) {
-    if (has_answered(answers, member.id)) continue;
+    if (answer_from(answers, member.id) != nullptr) continue;
     facts.unreachable.push_back(member.id);
     if (base.member(member.id) == nullptr) {
       troubles.push_back("node " + to_hex(member.id) + " at " + member.address +

@@ -88,10 +88,8 @@ void StageOrders::remove(const plan::Remove& order, Done done) {
   if (const auto address = seams_.members.address_of(order.node)) whom.push_back(*address);
   auto ended = std::make_shared<Done>(std::move(done));
   seams_.survey.ask(whom, false, [this, order, ended](const FactsByAddress& facts) {
-    for (const auto& [at, answer] : facts) {
-      if (answer && answer->node == order.node && !seams_.members.has_bad_disk(order.node)) {
-        return (*ended)(fail(ErrorCode::refused, still_answers(order.node)));
-      }
+    if (answer_from(facts, order.node) != nullptr && !seams_.members.has_bad_disk(order.node)) {
+      return (*ended)(fail(ErrorCode::refused, still_answers(order.node)));
     }
     EpochContents next = seams_.epochs.newest()->contents();
     if (!transition::remove_from_changes(next, order.node)) {
