@@ -30,15 +30,14 @@ Proposal::~Proposal() {
 }
 
 void Proposal::start() {
-  deadline_ = env_.timers.start(limits::epoch_decision_most, [this] { give_up(); });
+  deadline_ = env_.timers.start(limits::epoch_decision_most, [this] {
+    end({.decided = nullptr, .result = std::unexpected(why_undecided())});
+  });
   begin_round();
 }
 
 void Proposal::begin_round() {
-  ask_promises(proposer_.begin());
-}
-
-void Proposal::ask_promises(const paxos::Prepare& message) {
+  const paxos::Prepare message = proposer_.begin();
   const auto ballot = message.ballot;
   for (const NodeId voter : proposer_.voters()) {
     if (voter == options_.self) continue;
@@ -159,10 +158,6 @@ void Proposal::pause() {
     pause_timer_ = {};
     if (!is_over() && proposer_.phase() == paxos::Proposer::Phase::idle) begin_round();
   });
-}
-
-void Proposal::give_up() {
-  end({.decided = nullptr, .result = std::unexpected(why_undecided())});
 }
 
 void Proposal::end(Outcome outcome) {

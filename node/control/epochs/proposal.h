@@ -56,7 +56,6 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
 
  private:
   void begin_round();
-  void ask_promises(const paxos::Prepare& message);
   void ask_acceptances(const paxos::Accept& message);
   /// Records whether the voter answered. If the proposal fails, its error message lists the voters
   /// that did not.
@@ -68,7 +67,6 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
            std::move_only_function<void(Result<paxos::Vote>)> then);
   void further();
   void pause();
-  void give_up();
   void end(Outcome outcome);
   [[nodiscard]] Result<void> judge(const Epoch& decided) const;
   [[nodiscard]] Error why_undecided() const;
