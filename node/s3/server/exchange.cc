@@ -253,7 +253,7 @@ void Exchange::repeat(std::function<void()> step) {
 }
 
 void Exchange::advance() {
-  if (is_over_) return;
+  if (lifeline_.is_cut()) return;
   if (pump_ != nullptr) return pump_->advance();
   if (viewer_ != nullptr) return viewer_->advance();
   // The step may replace itself.
@@ -304,7 +304,7 @@ void Exchange::begin_answer(Response response, std::optional<std::uint64_t> leng
 }
 
 void Exchange::respond(Response response) {
-  if (is_over_) return;
+  if (lifeline_.is_cut()) return;
   const int status = response.status;
   const std::size_t length = response.body.size();
   if (!connection_.has_begun_answer()) {
@@ -362,7 +362,6 @@ void Exchange::end(int status) {
 }
 
 void Exchange::cancel() {
-  is_over_ = true;
   lifeline_.cut();
   if (pump_ != nullptr) pump_->stop();
   if (viewer_ != nullptr) viewer_->stop();

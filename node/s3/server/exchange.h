@@ -139,7 +139,6 @@ class Exchange {
   Asker asker_;
   bool is_allowed_page_ = false;
   bool is_health_check_ = false;
-  bool is_over_ = false;
   Pairs headers_;
   std::optional<BucketClient> bucket_;
   Element document_;
