@@ -73,14 +73,6 @@ void show_buckets(Exchange& exchange, const Catalog& catalog, std::uint32_t most
   exchange.respond(xml);
 }
 
-/// Answers once it is known that the bucket exists.
-void respond_if_bucket(Exchange& exchange, Response response) {
-  exchange.call(ReadBucket{},
-                [&exchange, kept = std::move(response)](const auto& /*bucket*/) mutable {
-                  exchange.respond(std::move(kept));
-                });
-}
-
 }  // namespace
 
 void list_buckets(Exchange& exchange) {
@@ -167,8 +159,10 @@ void delete_bucket(Exchange& exchange) {
 }
 
 void get_location(Exchange& exchange) {
-  respond_if_bucket(exchange, {.headers = {{"Content-Type", "application/xml"}},
-                               .body = XmlWriter("LocationConstraint").finish()});
+  exchange.call(ReadBucket{}, [&exchange](const auto& /*bucket*/) {
+    XmlWriter xml("LocationConstraint");
+    exchange.respond(xml);
+  });
 }
 
 void get_absent(Exchange& exchange, Fault fault) {

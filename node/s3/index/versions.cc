@@ -41,13 +41,6 @@ void release_data(Index& index, const Object& object) {
   if (object.is_inline || object.stamp.parts != 0) index.remove(Kind::contents, object.upload);
 }
 
-/// Gives a version another Version::replaced_ms.
-void restamp(Index& index, BytesView name, Object object, std::uint64_t replaced_ms) {
-  unlink_version(index, name, object);
-  object.version.replaced_ms = replaced_ms;
-  link_version(index, name, object);
-}
-
 }  // namespace
 
 Bytes version_name(BytesView name, std::uint64_t number) {
@@ -99,8 +92,11 @@ void unlink_version(Index& index, BytesView name, const Object& object) {
 }
 
 void promote_version(Index& index, BytesView name) {
-  const auto newest = index.has(Kind::object, name) ? std::nullopt : newest_old(index, name);
-  if (newest && newest->version.replaced_ms != 0) restamp(index, name, *newest, 0);
+  auto newest = index.has(Kind::object, name) ? std::nullopt : newest_old(index, name);
+  if (!newest || newest->version.replaced_ms == 0) return;
+  unlink_version(index, name, *newest);
+  newest->version.replaced_ms = 0;
+  link_version(index, name, *newest);
 }
 
 void erase_version(Index& index, BytesView name, const Object& object) {

@@ -74,24 +74,22 @@ void Exchange::start() {
     const bool creates = request_.method == "PUT" && target_.name.empty();
     return refuse({creates ? Fault::invalid_bucket_name : Fault::no_such_bucket});
   }
-  is_console ? authorize() : look_at_cors([this] { authorize(); });
+  is_console ? authorize() : look_at_cors();
 }
 
-void Exchange::look_at_cors(std::move_only_function<void()> then) {
+void Exchange::look_at_cors() {
   const bool has_origin = request_.has_header("origin") && !target_.bucket.empty();
   const auto ids = has_origin ? context_.opener.ids() : std::nullopt;
-  if (!ids) return then();
+  if (!ids) return authorize();
   BucketClient(context_.store, *ids, target_.bucket)
-      .call(ReadBucket{Setting::cors},
-            lifeline_.guard([this, kept = std::move(then)](const auto& reply) mutable {
-              if (!reply && reply.error().fault != Fault::no_such_bucket)
-                return refuse(reply.error());
-              if (reply && !reply->second.empty()) {
-                headers_ = cors_headers(parse_xml(reply->second).value_or(Element()), request_);
-                is_allowed_page_ = !headers_.empty();
-              }
-              kept();
-            }));
+      .call(ReadBucket{Setting::cors}, lifeline_.guard([this](const auto& reply) {
+        if (!reply && reply.error().fault != Fault::no_such_bucket) return refuse(reply.error());
+        if (reply && !reply->second.empty()) {
+          headers_ = cors_headers(parse_xml(reply->second).value_or(Element()), request_);
+          is_allowed_page_ = !headers_.empty();
+        }
+        authorize();
+      }));
 }
 
 /// Returns true if accounts are off and the request comes from a web page that no CORS rule allows.

@@ -120,7 +120,7 @@ class Exchange {
   void audit(int status) const;
 
  private:
-  void look_at_cors(std::move_only_function<void()> then);
+  void look_at_cors();
   void authorize();
   [[nodiscard]] bool accepts_claim(const std::optional<Claim>& claim);
   [[nodiscard]] bool is_from_unnamed_page() const;
