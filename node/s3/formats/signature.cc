@@ -226,11 +226,6 @@ Outcome<Claim> url_claim_2(const Request& request, std::string_view bucket, std:
                texts_2(request, bucket, request.parameter("Expires"))};
 }
 
-Outcome<std::optional<Claim>> present(Outcome<Claim> claim) {
-  if (!claim) return std::unexpected(claim.error());
-  return *std::move(claim);
-}
-
 }  // namespace
 
 bool ChunkSigner::accepts(std::string_view kind, BytesView digest, std::string_view signature) {
@@ -259,10 +254,10 @@ Outcome<std::optional<Claim>> claim_of(const Request& request, std::string_view 
   if (int{is_url_4} + int{is_url_2} + int{!scheme.empty()} > 1) {
     return refusal(Fault::invalid_argument, "a request may have only one signature");
   }
-  if (is_url_4) return present(url_claim_4(request, now_ms));
-  if (is_url_2) return present(url_claim_2(request, host_bucket, now_ms));
-  if (scheme == version_4) return present(header_claim_4(request, rest, now_ms));
-  if (scheme == "AWS") return present(header_claim_2(request, host_bucket, rest, now_ms));
+  if (is_url_4) return url_claim_4(request, now_ms);
+  if (is_url_2) return url_claim_2(request, host_bucket, now_ms);
+  if (scheme == version_4) return header_claim_4(request, rest, now_ms);
+  if (scheme == "AWS") return header_claim_2(request, host_bucket, rest, now_ms);
   if (scheme.empty()) return std::nullopt;
   return refusal(Fault::invalid_argument, "sign the request with AWS4-HMAC-SHA256");
 }
