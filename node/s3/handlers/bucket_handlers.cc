@@ -6,6 +6,7 @@
 #include "node/s3/documents/cors.h"
 #include "node/s3/handlers/handlers.h"
 #include "node/s3/index/lifecycle_rules.h"
+#include "node/s3/rights/decision.h"
 
 namespace coterie::s3 {
 namespace {
@@ -137,9 +138,8 @@ void head_bucket(Exchange& exchange) {
       const Head& head = bucket.first;
       // Any grant for the bucket is enough, unless a statement denies the listing.
       const auto answer = [&exchange](const auto& allowed) {
-        const bool only_lacks_grant = !allowed && allowed.error().fault == Fault::access_denied &&
-                                      allowed.error().message.empty();
-        const bool sees = only_lacks_grant && exchange.caller().sees(exchange.bucket_name());
+        const bool sees = !allowed && lacks_only_grant(allowed.error()) &&
+                          exchange.caller().sees(exchange.bucket_name());
         if (sees || exchange.accepts(allowed)) exchange.respond({});
       };
       if (!head.features.has_policy) {

@@ -21,7 +21,7 @@ bool is_held(Index& catalog) {
 }  // namespace
 
 Outcome<Done> serve(Index& index, const CreateBucket& call) {
-  if (index.stored_head() && index.head().is_open) return refusal(Fault::bucket_exists);
+  if (index.is_open()) return refusal(Fault::bucket_exists);
   Index catalog(index.draft().other(catalog_key));
   const std::size_t buckets = catalog.seek(Kind::entry, "\xff") - catalog.seek(Kind::entry);
   if (buckets >= limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
@@ -60,7 +60,7 @@ Outcome<bool> serve(Index& catalog, const CreateFirstBuckets& call) {
 }
 
 Outcome<bool> serve(Index& index, const DeleteBucket& call) {
-  if (!index.stored_head() || !index.head().is_open) return refusal(Fault::no_such_bucket);
+  if (!index.is_open()) return refusal(Fault::no_such_bucket);
   if (index.has_any(Kind::object)) return refusal(Fault::bucket_not_empty);
   if (index.has_any(Kind::version)) {
     return refusal(Fault::bucket_not_empty,

@@ -15,8 +15,7 @@ constexpr bool is_among = (std::is_same_v<Call, Others> || ...);
 
 template <class Call>
 Outcome<void> check_call(Index& index, const Call& call) {
-  const bool is_open = index.stored_head() && index.head().is_open;
-  if (Call::Is::reach == Reach::bucket && !is_open) return refusal(Fault::no_such_bucket);
+  if (Call::Is::reach == Reach::bucket && !index.is_open()) return refusal(Fault::no_such_bucket);
   // An earlier release says in the call that its client has no grant.
   if constexpr (requires { call.needs_public; }) {
     if (!index.asker() && call.needs_public) {
@@ -26,7 +25,7 @@ Outcome<void> check_call(Index& index, const Call& call) {
     }
   }
   // Read and Delete check the rights themselves, for each object.
-  if (!is_open || is_among<Call, Read, Delete>) return {};
+  if (!index.is_open() || is_among<Call, Read, Delete>) return {};
   if (const auto& asker = index.asker()) {
     return asker->action == Action::none ? Outcome<void>()
                                          : index.permit({asker->action, asker->name});

@@ -90,6 +90,7 @@ class Index {
   /// Returns nullopt if the register has no head. Call finish() to store a change of the head.
   [[nodiscard]] std::optional<Head>& stored_head() { return head_; }
   [[nodiscard]] Head& head() { return head_ ? *head_ : head_.emplace(); }
+  [[nodiscard]] bool is_open() const { return head_ && head_->is_open; }
   /// Stores the head. Errors: corrupt.
   [[nodiscard]] Result<void> finish();
 

@@ -42,7 +42,7 @@ class RestoreStep {
 
   Result<Bytes> run() {
     const bool is_new = request_.step == Step::begin && state_.run != request_.run;
-    if (!is_new && !(state_.run == request_.run && state_.is_running && is_open())) {
+    if (!is_new && !(state_.run == request_.run && state_.is_running && index_.is_open())) {
       if (request_.step == Step::end) return Bytes();
       return fail(ErrorCode::refused,
                   "the restore was given up, because it stood still for too long, another restore "
@@ -55,8 +55,6 @@ class RestoreStep {
   }
 
  private:
-  bool is_open() { return index_.stored_head() && index_.head().is_open; }
-
   Result<Bytes> go_on() {
     switch (request_.step) {
       case Step::stage:
@@ -87,7 +85,7 @@ class RestoreStep {
               .half_installed = state_.half_installed};
     if (auto fine = check_empty(); !fine) return std::unexpected(fine.error());
     drop_staged(index_);
-    if (is_open()) return Bytes();
+    if (index_.is_open()) return Bytes();
     const auto made = serve(index_, CreateBucket{.bucket = Bytes(request_.data)});
     if (!made) return fail(ErrorCode::refused, Bytes(message_of(made.error())));
     return Bytes();
@@ -107,7 +105,7 @@ class RestoreStep {
   }
 
   Result<void> check_empty() {
-    if (request_.replaces && is_open()) return check_unlocked();
+    if (request_.replaces && index_.is_open()) return check_unlocked();
     if (resumes() || is_empty()) return {};
     return fail(ErrorCode::refused, "the S3 bucket has objects. To erase them, add --replace");
   }

@@ -91,9 +91,7 @@ Outcome<Done> serve(Index& index, const SetLocking& call) {
 }
 
 Result<Bytes> serve_limit(Index& index, BytesView arguments) {
-  if (!index.stored_head() || !index.head().is_open) {
-    return fail(ErrorCode::not_found, "the S3 bucket does not exist");
-  }
+  if (!index.is_open()) return fail(ErrorCode::not_found, "the S3 bucket does not exist");
   index.head().features.max_bytes = ByteReader(arguments).varint();
   if (index.head().features.max_bytes != 0) (void)index.upgrade();
   return Bytes();
