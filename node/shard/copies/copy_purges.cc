@@ -144,7 +144,6 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
     ++(is_erased ? out.purged : out.trimmed);
   }
   counters_.purged_records += out.purged;
-  counters_.trimmed_records += out.trimmed;
   out.rests = rests_on(copy, store_.last());
   return out;
 }

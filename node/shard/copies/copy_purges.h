@@ -23,7 +23,6 @@ class CopyPurges {
  public:
   struct Counters {
     std::uint64_t purged_records = 0;
-    std::uint64_t trimmed_records = 0;
   };
 
   CopyPurges(HeldCopies& held, LocalCopies& records, Store& store)

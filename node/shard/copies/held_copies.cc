@@ -253,7 +253,6 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   (void)pause_votes(copy);
   // The sources of a new copy have the current configuration.
   (void)votes_.note_caught_up(copy);
-  ++counters_.gained_copies;
   const bool is_cut_over = change.stage == Stage::cut_over;
   fence.is_filling = !is_cut_over;
   began_empty_.insert(partition);

@@ -34,7 +34,6 @@ class HeldCopies {
     std::uint64_t actors_redrawn = 0;
     // copies that were emptied because they were lost or had missed a purge
     std::uint64_t destroyed_copies = 0;
-    std::uint64_t gained_copies = 0;
     // Copies that were erased because other nodes own the partition now.
     std::uint64_t dropped_copies = 0;
   };
