@@ -13,15 +13,6 @@ using transfer::ScrubFindings;
 using transfer::ScrubPass;
 using transfer::ScrubStatus;
 
-void add(ScrubFindings& all, const ScrubFindings& more) {
-  all.records += more.records;
-  all.bytes += more.bytes;
-  all.damaged += more.damaged;
-  all.leaves_wrong += more.leaves_wrong;
-  all.leaves_busy += more.leaves_busy;
-  all.unreadable += more.unreadable;
-}
-
 void add(std::optional<ScrubStatus::Walk>& all, const ScrubStatus::Walk& more) {
   if (!all) {
     all = more;

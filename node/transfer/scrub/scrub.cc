@@ -19,15 +19,6 @@ using namespace std::chrono_literals;
 
 constexpr Duration sync_pause = 20ms;
 
-void add(ScrubFindings& all, const ScrubFindings& more) {
-  all.records += more.records;
-  all.bytes += more.bytes;
-  all.damaged += more.damaged;
-  all.leaves_wrong += more.leaves_wrong;
-  all.leaves_busy += more.leaves_busy;
-  all.unreadable += more.unreadable;
-}
-
 bool is_clean(const ScrubFindings& found) {
   return found.damaged == 0 && found.leaves_wrong == 0 && found.unreadable == 0;
 }

@@ -36,6 +36,15 @@ ScrubFindings read_findings(ByteReader& reader) {
 
 }  // namespace
 
+void add(ScrubFindings& all, const ScrubFindings& more) {
+  all.records += more.records;
+  all.bytes += more.bytes;
+  all.damaged += more.damaged;
+  all.leaves_wrong += more.leaves_wrong;
+  all.leaves_busy += more.leaves_busy;
+  all.unreadable += more.unreadable;
+}
+
 Bytes scrub_state_key() {
   return "s";
 }

@@ -22,6 +22,8 @@ struct ScrubFindings {
   bool operator==(const ScrubFindings&) const = default;
 };
 
+void add(ScrubFindings& all, const ScrubFindings& more);
+
 /// The result of a completed scrub.
 struct ScrubPass {
   WallTime began;
