@@ -22,6 +22,14 @@ class RepairedCopies {
   /// Returns this shard's copy of the partition, or null if there is none. The pointer is valid
   /// until the next epoch.
   [[nodiscard]] virtual const replica::PartitionCopy* copy(PartitionId partition) const = 0;
+  /// Returns the scope for a request about this shard's copy of the partition.
+  [[nodiscard]] wire::ReplicaScope scope_of(PartitionId partition) const {
+    const auto* own = copy(partition);
+    if (own == nullptr) return {.partition = partition};
+    return {.partition = partition,
+            .configuration = own->configuration(),
+            .generation = own->generation()};
+  }
   /// Returns the number of partitions of the ring.
   [[nodiscard]] virtual std::uint32_t partitions() const = 0;
   [[nodiscard]] virtual Resolver resolver_of(BytesView key) const = 0;

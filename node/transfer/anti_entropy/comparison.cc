@@ -53,14 +53,6 @@ Comparison::Comparison(const Environment& environment, NodeId other,
   for (const auto partition : partitions_) open_.try_emplace(partition, Open{.items = 1});
 }
 
-wire::ReplicaScope Comparison::scope_of(PartitionId partition) const {
-  const auto* copy = env_.copies.copy(partition);
-  if (copy == nullptr) return {.partition = partition};
-  return {.partition = partition,
-          .configuration = copy->configuration(),
-          .generation = copy->generation()};
-}
-
 bool Comparison::step() {
   if (!has_asked_roots_) {
     has_asked_roots_ = true;
@@ -100,11 +92,11 @@ void Comparison::ask(PartitionId partition, const Message& message, Take take) {
 
 void Comparison::ask_roots() {
   if (partitions_.empty()) return;
-  wire::TreeRoots message{.scope = scope_of(partitions_.front()), .salt = salt_};
+  wire::TreeRoots message{.scope = env_.copies.scope_of(partitions_.front()), .salt = salt_};
   for (const auto partition : partitions_) {
     const auto* tree = env_.store.tree(partition);
     message.roots.push_back({.partition = partition,
-                             .configuration = scope_of(partition).configuration,
+                             .configuration = env_.copies.scope_of(partition).configuration,
                              .hash = tree == nullptr ? 0 : tree->root().hash});
   }
   const auto fail_all = [this](const Error& error) {
@@ -204,7 +196,7 @@ void Comparison::add_leaf(PartitionId partition, unsigned level, std::size_t cel
 }
 
 void Comparison::ask(PartitionId partition, const Cells& cells) {
-  const wire::TreeCells message{.scope = scope_of(partition),
+  const wire::TreeCells message{.scope = env_.copies.scope_of(partition),
                                 .salt = salt_,
                                 .level = static_cast<std::uint8_t>(cells.level),
                                 .parents = cells.parents};
@@ -249,7 +241,7 @@ void Comparison::ask_digests(PartitionId partition, KeyRange keys) {
     env_.copies.note_damaged(partition, key);
   }
   wire::RangeDigests message{
-      .scope = scope_of(partition), .salt = salt_, .from = keys.from, .to = keys.to};
+      .scope = env_.copies.scope_of(partition), .salt = salt_, .from = keys.from, .to = keys.to};
   const bool is_short = !is_wide_ && ours->entries.size() <= limits::range_hashes_few;
   for (const auto& entry : ours->entries) {
     if (is_short) {
@@ -297,7 +289,8 @@ void Comparison::take_digests(PartitionId partition, const KeyRange& keys,
 }
 
 void Comparison::ask_pieces(PartitionId partition, const KeyRange& keys) {
-  const wire::RangePieces message{.scope = scope_of(partition), .from = keys.from, .to = keys.to};
+  const wire::RangePieces message{
+      .scope = env_.copies.scope_of(partition), .from = keys.from, .to = keys.to};
   ask<wire::RangePiecesReply>(partition, message,
                               [this, partition, keys](const wire::RangePiecesReply& reply) {
                                 take_pieces(partition, keys, reply);

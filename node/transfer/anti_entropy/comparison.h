@@ -105,7 +105,6 @@ class Comparison {
   template <class Reply, class Message, class Take>
   void ask(PartitionId partition, const Message& message, Take take);
 
-  [[nodiscard]] wire::ReplicaScope scope_of(PartitionId partition) const;
   [[nodiscard]] unsigned common_depth(PartitionId partition, unsigned theirs) const;
   void add(PartitionId partition, std::variant<Cells, Range> what);
   void add_leaf(PartitionId partition, unsigned level, std::size_t cell);

@@ -44,9 +44,7 @@ bool DamagedRecords::step(Instant now) {
     gathered_->configuration = copy->configuration();
     gathered_->generation = copy->generation();
     gathered_->quorum = env_.quorum(next->first);
-    const wire::ReplicaRecords message{.scope = {.partition = next->first,
-                                                 .configuration = copy->configuration(),
-                                                 .generation = copy->generation()},
+    const wire::ReplicaRecords message{.scope = env_.copies.scope_of(next->first),
                                        .wanted = {{.key = gathered_->key.second}}};
     for (const auto node : env_.owners(next->first)) {
       const bool is_asked = env_.others.ask(

@@ -32,14 +32,6 @@ Instant RecordRepair::due() const {
   return waiting_.empty() ? Instant::max() : waiting_.front().due;
 }
 
-wire::ReplicaScope RecordRepair::scope_of(PartitionId partition) const {
-  const auto* copy = env_.copies.copy(partition);
-  if (copy == nullptr) return {.partition = partition};
-  return {.partition = partition,
-          .configuration = copy->configuration(),
-          .generation = copy->generation()};
-}
-
 Result<std::uint64_t> RecordRepair::digest_here(BytesView key) const {
   const auto stored = env_.store.get(Space::records, key);
   if (!stored) return std::unexpected(stored.error());
@@ -73,7 +65,7 @@ bool RecordRepair::step(Instant now) {
 }
 
 void RecordRepair::ask(std::vector<Suspect> suspects) {
-  wire::ReplicaRecords message{.scope = scope_of(suspects.front().partition)};
+  wire::ReplicaRecords message{.scope = env_.copies.scope_of(suspects.front().partition)};
   std::vector<Suspect> asked;
   for (auto& suspect : suspects) {
     const auto digest = digest_here(suspect.key);
@@ -165,7 +157,7 @@ void RecordRepair::push(const Push& push) {
   if (!*stored) {
     return finish(push.suspect, RepairedKey::Outcome::repaired, push.is_pulled, false);
   }
-  wire::ReplicaWrite message{.scope = scope_of(push.suspect.partition),
+  wire::ReplicaWrite message{.scope = env_.copies.scope_of(push.suspect.partition),
                              .key = push.suspect.key,
                              .record = **stored,
                              // One owner's record is not enough to replace a damaged record.

@@ -93,7 +93,6 @@ class RecordRepair {
   /// Returns the digest of the local record, or 0 if there is none. Errors: corrupt, or any store
   /// error.
   [[nodiscard]] Result<std::uint64_t> digest_here(BytesView key) const;
-  [[nodiscard]] wire::ReplicaScope scope_of(PartitionId partition) const;
 
   Environment env_;
   NodeId other_;
