@@ -81,8 +81,7 @@ Result<const replica::PartitionCopy*> ComparisonAnswers::copy_of(
 }
 
 /// Returns the part of the requested range that lies in the partition.
-Result<KeyRange> ComparisonAnswers::range_of(PartitionId partition, BytesView from,
-                                             BytesView to) const {
+KeyRange ComparisonAnswers::range_of(PartitionId partition, BytesView from, BytesView to) const {
   const auto* tree = store_.tree(partition);
   if (tree == nullptr) return KeyRange{};
   KeyRange range = tree->range_of(0, 0);
@@ -131,9 +130,8 @@ template <class Message>
 Result<RangeContents> ComparisonAnswers::contents_of(const Message& message) {
   if (const auto copy = copy_of(message.scope); !copy) return std::unexpected(copy.error());
   const auto range = range_of(message.scope.partition, message.from, message.to);
-  if (!range) return std::unexpected(range.error());
-  if (range->from.empty()) return RangeContents{};
-  auto contents = read_range(store_, *range, RangeBounds{});
+  if (range.from.empty()) return RangeContents{};
+  auto contents = read_range(store_, range, RangeBounds{});
   if (!contents) return contents;
   for (const auto& key : contents->damaged) copies_.note_damaged(message.scope.partition, key);
   return contents;

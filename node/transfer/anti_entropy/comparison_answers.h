@@ -34,8 +34,7 @@ class ComparisonAnswers {
   [[nodiscard]] Result<Bytes> answer(const wire::ReplicaRecords& message, const wire::Envelope& to);
   [[nodiscard]] Result<const replica::PartitionCopy*> copy_of(
       const wire::ReplicaScope& scope) const;
-  [[nodiscard]] Result<KeyRange> range_of(PartitionId partition, BytesView from,
-                                          BytesView to) const;
+  [[nodiscard]] KeyRange range_of(PartitionId partition, BytesView from, BytesView to) const;
   /// Reads the range of keys that a message asks for, and reports damaged records in it.
   template <class Message>
   [[nodiscard]] Result<RangeContents> contents_of(const Message& message);

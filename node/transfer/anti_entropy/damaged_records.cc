@@ -28,7 +28,6 @@ void DamagedRecords::add(PartitionId partition, BytesView key) {
 }
 
 bool DamagedRecords::step(Instant now) {
-  now_ = now;
   if (gathered_ != nullptr || keys_.empty() || now < retry_at_) return false;
   auto next = keys_.upper_bound(last_);
   if (next == keys_.end()) {
@@ -50,12 +49,12 @@ bool DamagedRecords::step(Instant now) {
       const bool is_asked = env_.others.ask(
           node, message, lifeline_.guard([this, node](Result<wire::ReplicaRecordsReply> reply) {
             if (reply) take(node, *reply);
-            if (--gathered_->unanswered == 0) conclude(now_);
+            if (--gathered_->unanswered == 0) conclude();
           }));
       if (is_asked) ++gathered_->unanswered;
     }
   }
-  if (gathered_->unanswered == 0) conclude(now);
+  if (gathered_->unanswered == 0) conclude();
   return true;
 }
 
@@ -89,7 +88,7 @@ void DamagedRecords::take(NodeId from, const wire::ReplicaRecordsReply& reply) {
   if (answer.state == wire::RecordState::differing) gathered_->records.emplace_back(answer.record);
 }
 
-void DamagedRecords::conclude(Instant /*now*/) {
+void DamagedRecords::conclude() {
   const auto* copy = env_.copies.copy(gathered_->key.first);
   // Answers from an earlier configuration may lack a change that was chosen in it afterwards.
   const bool is_current = copy != nullptr && copy->configuration() == gathered_->configuration;

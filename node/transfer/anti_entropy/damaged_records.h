@@ -82,7 +82,7 @@ class DamagedRecords {
   };
 
   void take(NodeId from, const wire::ReplicaRecordsReply& reply);
-  void conclude(Instant now);
+  void conclude();
   [[nodiscard]] bool replace();
 
   Environment env_;
@@ -90,7 +90,6 @@ class DamagedRecords {
   /// The key of the most recent repair attempt. Keys are repaired in ascending order.
   Key last_;
   Instant retry_at_;
-  Instant now_;
   std::uint64_t refilled_ = 0;
   std::unique_ptr<Gathered> gathered_;
   Lifeline lifeline_;

@@ -143,23 +143,23 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
 /// Hints that contain records were counted towards W, so they are never dropped here. If their
 /// target is no longer an owner, they are readdressed to a current owner.
 void Handoff::forget_moved(const Epoch* before) {
-  if (epoch_ != nullptr) pass_on_missed_writes(book_, before, *epoch_, options_.self);
+  if (epoch_ == nullptr) return;
+  pass_on_missed_writes(book_, before, *epoch_, options_.self);
   for (const auto& [target, groups] : book_.counts().targets()) {
     for (const auto& [partition, tally] : groups) {
-      if (epoch_ == nullptr || are_owners(target, partition)) continue;
+      if (are_owners(target, partition)) continue;
       counts_.forgotten += tally.hints;
       book_.forget(target, partition);
     }
   }
   for (const auto& [target, groups] : env_.records.counts().targets()) {
     for (const auto& [partition, tally] : groups) {
-      if (epoch_ == nullptr || epoch_->holds(target, partition)) continue;
+      if (epoch_->holds(target, partition)) continue;
       if (const auto other = successor(partition, before)) {
         env_.records.move(target, partition, *other);
       }
     }
   }
-  if (epoch_ == nullptr) return;
   for (const auto& mark : book_.marks().list()) {
     if (!are_owners(mark.target, mark.partition)) book_.marks().clear(mark);
   }

@@ -141,7 +141,6 @@ class Streams {
                                   const wire::StreamBatchReply& reply);
   void report(PartitionId partition, Incoming& incoming);
   void on_durable(PartitionId partition, NodeId source, ConfigurationNumber opened);
-  void fill(PartitionId partition, Incoming& incoming);
   void on_failed(Incoming& incoming, const Error& error);
   void hold_here(Incoming& incoming, const Error& error);
   [[nodiscard]] Result<void> save(PartitionId partition, NodeId source, const StreamState& state);
