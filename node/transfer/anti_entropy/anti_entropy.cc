@@ -71,10 +71,6 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
   (void)verified_.load();
 }
 
-AntiEntropy::~AntiEntropy() {
-  env_.timers.cancel(timer_);
-}
-
 void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive) {
   const Instant now = env_.clock.now();
   if (epoch_ != epoch) {
@@ -213,7 +209,7 @@ void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
   } else {
     damaged_.add(partition, key);
   }
-  wake_at(now + yield_pause, now);
+  alarm_.set(now + yield_pause);
 }
 
 void AntiEntropy::look_at_marks() {
@@ -221,7 +217,7 @@ void AntiEntropy::look_at_marks() {
   const Instant now = env_.clock.now();
   const bool were_read = marks_.read_at != Instant::min();
   marks_.due = were_read ? std::max(now, marks_.read_at + marks_pause) : now;
-  if (!is_paused_) wake_at(std::max(marks_.due, now + yield_pause), now);
+  if (!is_paused_) alarm_.set(std::max(marks_.due, now + yield_pause));
 }
 
 void AntiEntropy::resume() {
@@ -254,11 +250,11 @@ void AntiEntropy::pump() {
   cpu_.take(end, static_cast<std::uint64_t>((end - now).count()));
   is_pumping_ = false;
   if (held) {
-    wake_at(*held, end);
+    alarm_.set(*held);
   } else if (goes_on) {
-    wake_at(end, end);
-  } else if (const Instant due = next_due(); due > now) {
-    wake_at(due, end);
+    alarm_.set(end);
+  } else if (const Instant due = next_due(); due > now && due != Instant::max()) {
+    alarm_.set(due);
   }
 }
 
@@ -304,16 +300,6 @@ Instant AntiEntropy::next_due() const {
     if (peer.is_alive && !peer.shared.empty()) due = std::min(due, peer.due);
   }
   return due;
-}
-
-void AntiEntropy::wake_at(Instant when, Instant now) {
-  if (when == Instant::max() || (wake_at_ && *wake_at_ <= when)) return;
-  env_.timers.cancel(timer_);
-  wake_at_ = when;
-  timer_ = env_.timers.start(std::max(Duration::zero(), when - now), [this] {
-    wake_at_.reset();
-    pump();
-  });
 }
 
 // The functions below choose which copies to compare next.

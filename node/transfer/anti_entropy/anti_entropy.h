@@ -13,6 +13,7 @@
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/random.h"
+#include "node/common/alarm.h"
 #include "node/transfer/anti_entropy/anti_entropy_port.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "node/transfer/anti_entropy/damaged_records.h"
@@ -66,7 +67,6 @@ class AntiEntropy {
   AntiEntropy(const Environment& environment, const Options& options, Random random);
   AntiEntropy(const AntiEntropy&) = delete;
   AntiEntropy& operator=(const AntiEntropy&) = delete;
-  ~AntiEntropy();
 
   /// Updates the peers with which this shard compares its copies. Call this when the ring has
   /// changed, or when nodes have died or come back. `alive` lists the live nodes. The shard's
@@ -164,7 +164,6 @@ class AntiEntropy {
   bool step(Instant now);
   [[nodiscard]] std::optional<Instant> held_until(Instant now);
   [[nodiscard]] Instant next_due() const;
-  void wake_at(Instant when, Instant now);
 
   bool begin_job(Instant now);
   void add_refills(Instant now);
@@ -222,8 +221,7 @@ class AntiEntropy {
   // before the next marked copy, so that marks cannot delay it forever.
   bool was_marked_ = false;
   AntiEntropyStatus counts_;
-  TimerId timer_;
-  std::optional<Instant> wake_at_;
+  Alarm alarm_{env_.clock, env_.timers, [this] { pump(); }};
 };
 
 }  // namespace coterie::transfer

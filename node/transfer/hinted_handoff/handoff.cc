@@ -58,23 +58,12 @@ Handoff::Handoff(const Environment& environment, const Options& options, Random 
       age_checked_at_(env_.clock.now()) {
   const auto paused = env_.store.get(Space::meta, pause_key());
   is_paused_ = paused && *paused;
-  env_.records.on_kept([this] { wake_at(env_.clock.now() + first_wait); });
-  wake_at(env_.clock.now());
+  env_.records.on_kept([this] { alarm_.set(env_.clock.now() + first_wait); });
+  alarm_.set(env_.clock.now());
 }
 
 Handoff::~Handoff() {
   env_.records.on_kept({});
-  env_.timers.cancel(timer_);
-}
-
-void Handoff::wake_at(Instant when) {
-  if (wake_at_ && *wake_at_ <= when) return;
-  env_.timers.cancel(timer_);
-  wake_at_ = when;
-  timer_ = env_.timers.start(std::max(Duration{0}, when - env_.clock.now()), [this] {
-    wake_at_.reset();
-    run();
-  });
 }
 
 void Handoff::charge(Instant now, std::size_t bytes) {
@@ -86,13 +75,13 @@ void Handoff::run() {
   if (book_.has_work()) {
     const bool was_counted = book_.is_counted();
     const auto worked = book_.work();
-    wake_at(worked ? now : now + store_wait);
+    alarm_.set(worked ? now : now + store_wait);
     if (!was_counted && book_.is_counted() && env_.records.is_counted()) forget_moved(nullptr);
   }
   if (env_.records.has_work()) {
     const bool was_counted = env_.records.is_counted();
     const auto worked = env_.records.work(env_.clock.wall_now());
-    wake_at(worked ? now : now + store_wait);
+    alarm_.set(worked ? now : now + store_wait);
     if (!was_counted && env_.records.is_counted() && book_.is_counted()) forget_moved(nullptr);
   }
   if (!book_.is_counted() || !env_.records.is_counted()) return;
@@ -120,7 +109,7 @@ void Handoff::run() {
     if (is_done) streams_.erase(at);
     at = next;
   }
-  if (!streams_.empty()) wake_at(now + limits::hint_age_check);
+  if (!streams_.empty()) alarm_.set(now + limits::hint_age_check);
 }
 
 bool Handoff::has_hints(NodeId target) const {
@@ -133,7 +122,7 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
   const bool is_new = epoch_ != before;
   book_.let_marks_keep_age(epoch_ != nullptr && epoch_->sites().size() > 1);
   if (is_new && book_.is_counted() && env_.records.is_counted()) forget_moved(before.get());
-  wake_at(env_.clock.now());
+  alarm_.set(env_.clock.now());
 }
 
 /// Drops a hint or mark if this node or the target (the node that missed the writes) no longer owns
@@ -199,7 +188,7 @@ void Handoff::tell_of_marks() {
 void Handoff::mark(PartitionId partition, NodeId target, std::optional<Duration> age) {
   const auto back = std::chrono::ceil<std::chrono::milliseconds>(age.value_or(Duration()));
   book_.marks().add(partition, target, env_.clock.wall_now() - back, age.has_value());
-  wake_at(env_.clock.now());
+  alarm_.set(env_.clock.now());
 }
 
 void Handoff::leave(PartitionId partition, BytesView key, NodeId target, Duration age) {
@@ -216,7 +205,7 @@ void Handoff::leave(PartitionId partition, BytesView key, NodeId target, Duratio
   }
   book_.leave(target, partition, key,
               env_.clock.wall_now() - std::chrono::ceil<std::chrono::milliseconds>(age));
-  wake_at(env_.clock.now() + first_wait);
+  alarm_.set(env_.clock.now() + first_wait);
 }
 
 void Handoff::pause() {
@@ -227,7 +216,7 @@ void Handoff::pause() {
 void Handoff::resume() {
   is_paused_ = false;
   keep_pause({});
-  wake_at(env_.clock.now());
+  alarm_.set(env_.clock.now());
 }
 
 void Handoff::keep_pause(std::optional<Bytes> since) {
@@ -248,7 +237,7 @@ std::uint64_t Handoff::cancel(NodeId target) {
   for (const auto& [partition, tally] : groups->second) {
     book_.give_up(target, partition, env_.clock.wall_now());
   }
-  wake_at(env_.clock.now());
+  alarm_.set(env_.clock.now());
   return hints;
 }
 
@@ -355,11 +344,11 @@ void Handoff::replay(NodeId target, Stream& stream, Instant now) {
       std::max<std::size_t>(1, env_.port.is_busy() ? most / yield_factor : most);
   for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
     if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
-    if (step == hints_a_turn) return wake_at(now);
-    if (const Instant ready = throttle_.ready(now); ready > now) return wake_at(ready);
+    if (step == hints_a_turn) return alarm_.set(now);
+    if (const Instant ready = throttle_.ready(now); ready > now) return alarm_.set(ready);
     if (stream.queue.empty() && !fill(target, stream)) return end_pass(target, stream, now);
     send_next(target, stream, now);
-    if (stream.retry_at > now) return wake_at(stream.retry_at);
+    if (stream.retry_at > now) return alarm_.set(stream.retry_at);
   }
 }
 
@@ -381,14 +370,14 @@ bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
     begin_pass(stream);
   }
   if (!is_ready && !env_.records.counts().targets().contains(target)) {
-    if (reach == HandoffPort::Reach::unreachable) wake_at(now + reach_wait);
+    if (reach == HandoffPort::Reach::unreachable) alarm_.set(now + reach_wait);
     return true;
   }
   // The target's reachability has changed, but records sent earlier are still in flight. Handoff
   // continues when the last of them has been answered.
   if (is_ready == stream.is_detour) return true;
   if (now >= stream.retry_at) return false;
-  wake_at(stream.retry_at);
+  alarm_.set(stream.retry_at);
   return true;
 }
 
@@ -434,7 +423,7 @@ void Handoff::end_pass(NodeId target, Stream& stream, Instant now) {
   const bool has_failed = std::exchange(stream.has_failed, false);
   if (!has_hints(target)) return;
   if (has_failed) return back_off(stream, now);
-  wake_at(now + pass_wait);
+  alarm_.set(now + pass_wait);
   stream.retry_at = now + pass_wait;
 }
 
@@ -542,7 +531,7 @@ void Handoff::back_off(Stream& stream, Instant now) {
   ++stream.failures;
   const auto half = static_cast<std::uint64_t>(most.count() / 2);
   stream.retry_at = now + Duration{static_cast<std::int64_t>(half + random_.below(half))};
-  wake_at(stream.retry_at);
+  alarm_.set(stream.retry_at);
 }
 
 void Handoff::erase(const Bytes& hint) {

@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
 #include "node/transfer/hinted_handoff/handoff_stream.h"
 #include "node/transfer/hinted_handoff/hint_book.h"
@@ -156,7 +157,6 @@ class Handoff {
   void run();
   [[nodiscard]] bool has_hints(NodeId target) const;
   [[nodiscard]] HandoffStatus::Target status_of(NodeId target, HintKind kind, Instant now) const;
-  void wake_at(Instant when);
   /// Charges sent bytes against the rate limit, which may delay later records.
   void charge(Instant now, std::size_t bytes);
   void forget_moved(const Epoch* before);
@@ -202,8 +202,7 @@ class Handoff {
   std::size_t far_window_ = 0;  // how many records may be in flight to a target in another site
   bool is_paused_ = false;
   HandoffStatus counts_;
-  TimerId timer_;
-  std::optional<Instant> wake_at_;
+  Alarm alarm_{env_.clock, env_.timers, [this] { run(); }};
   Instant age_checked_at_;
   std::size_t marks_told_ = 0;
   std::uint64_t last_mark_told_ = 0;

@@ -35,10 +35,6 @@ Streams::Streams(const Environment& environment, const Options& options, Random 
   load();
 }
 
-Streams::~Streams() {
-  env_.timers.cancel(timer_);
-}
-
 void Streams::set_rate(std::uint64_t bytes_a_second) {
   options_.bytes_a_second = bytes_a_second;
   throttle_ = throttle_of(bytes_a_second);
@@ -157,14 +153,14 @@ void Streams::run() {
   }
   is_running_ = false;
   if (active > 0) pace_.wait(now);
-  if (held) return wake_at(*held);
+  if (held) return alarm_.set(*held);
   Instant next = Instant::max();
   for (const auto& [partition, incoming] : incoming_) {
     if (incoming.asked != 0 || incoming.is_paused || incoming.is_filled) continue;
     const Instant due = due_of(incoming);
     if (due > now) next = std::min(next, due);
   }
-  wake_at(next);
+  if (next != Instant::max()) alarm_.set(next);
 }
 
 std::optional<Instant> Streams::held_until(Instant now) {
@@ -175,16 +171,6 @@ std::optional<Instant> Streams::held_until(Instant now) {
   yielding_since_.reset();
   const Instant ready = throttle_.ready(now);
   return ready > now ? std::optional(ready) : std::nullopt;
-}
-
-void Streams::wake_at(Instant when) {
-  if (when == Instant::max() || (wake_at_ && *wake_at_ <= when)) return;
-  env_.timers.cancel(timer_);
-  wake_at_ = when;
-  timer_ = env_.timers.start(std::max(Duration::zero(), when - env_.clock.now()), [this] {
-    wake_at_.reset();
-    run();
-  });
 }
 
 bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {

@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/common/alarm.h"
 #include "node/transfer/hinted_handoff/handoff_stream.h"
 #include "node/transfer/stream/stream_pace.h"
 #include "node/transfer/stream/stream_port.h"
@@ -64,7 +65,6 @@ class Streams {
   Streams(const Environment& environment, const Options& options, Random random);
   Streams(const Streams&) = delete;
   Streams& operator=(const Streams&) = delete;
-  ~Streams();
 
   /// Starts, pauses and ends incoming streams to match the epoch's changes of owners. Call this
   /// when the ring has changed, or when nodes have died or come back. Give the new epoch to the
@@ -116,7 +116,6 @@ class Streams {
 
   void run();
   [[nodiscard]] std::optional<Instant> held_until(Instant now);
-  void wake_at(Instant when);
   /// Sends the partition's next stream request to a source, if possible. Returns true if a request
   /// is now in flight.
   bool further(PartitionId partition, Incoming& incoming, Instant now);
@@ -161,8 +160,7 @@ class Streams {
   std::optional<Instant> yielding_since_;
   bool is_running_ = false;
   StreamsStatus counts_;
-  TimerId timer_;
-  std::optional<Instant> wake_at_;
+  Alarm alarm_{env_.clock, env_.timers, [this] { run(); }};
 };
 
 }  // namespace coterie::transfer
