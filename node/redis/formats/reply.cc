@@ -62,4 +62,10 @@ void Reply::line(char type, BytesView text) {
   out_ += "\r\n";
 }
 
+Bytes error_reply(BytesView text) {
+  Reply reply(Version::resp2);
+  reply.error(text);
+  return reply.take();
+}
+
 }  // namespace coterie::redis

@@ -61,4 +61,7 @@ class Reply {
   Bytes out_;
 };
 
+/// Encodes an error, which is the same in RESP2 and RESP3.
+[[nodiscard]] Bytes error_reply(BytesView text);
+
 }  // namespace coterie::redis

@@ -120,12 +120,6 @@ std::vector<std::string> Context::database_names() const {
   return out;
 }
 
-Bytes error_reply(BytesView text) {
-  Reply reply(Version::resp2);
-  reply.error(text);
-  return reply.take();
-}
-
 bool is_outage(BytesView reply) {
   if (!reply.starts_with('-')) return false;
   reply.remove_prefix(1);

@@ -20,6 +20,7 @@
 #include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/formats/reply.h"
 #include "node/redis/keyless/order_flush.h"
 #include "node/redis/server/pipeline_width.h"
 #include "node/redis/server/shared_homes.h"
@@ -186,8 +187,7 @@ struct Context {
   [[nodiscard]] std::vector<std::string> database_names() const;
 };
 
-/// These functions encode an error in RESP.
-[[nodiscard]] Bytes error_reply(BytesView text);
+/// Encodes an error in RESP, with the code that Redis clients expect.
 [[nodiscard]] Bytes error_reply(const Error& error);
 /// Returns true if a reply has one of the codes which say that the cluster could not serve a
 /// command. The reply must not come from a script, which may return any code.
