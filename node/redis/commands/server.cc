@@ -102,23 +102,14 @@ void if_whole_database(Invocation& call) {
       "(a new bucket with --redis-layout atomic, or in redis.atomic)");
 }
 
-/// Removes the first line of a reply, and returns it without its end.
-BytesView take_line(BytesView& reply) {
-  const BytesView line = reply.substr(0, reply.find("\r\n"));
-  reply.remove_prefix(std::min(line.size() + 2, reply.size()));
-  return line;
-}
-
 /// Answers with the keys of `listed`, an answer of KEYS from before the request. The keys that the
 /// request has written since count as they are now.
 void write_listing(Invocation& call, const KeySearch& search, BytesView listed) {
   const auto& written = call.effects->written_keys;
   if (written.empty() || !listed.starts_with('*')) return call.reply.append(listed);
   KeyPage page;
-  for (take_line(listed); listed.starts_with('$'); take_line(listed)) {
-    const std::size_t size = whole_number(take_line(listed).substr(1)).value_or(0);
-    const BytesView key = listed.substr(0, size);
-    listed.remove_prefix(key.size());
+  for (take_head(listed); listed.starts_with('$');) {
+    const BytesView key = take_bulk(listed);
     if (!written.contains(key)) page.found.emplace_back(key);
   }
   for (const Bytes& key : written) {

@@ -68,4 +68,19 @@ Bytes error_reply(BytesView text) {
   return reply.take();
 }
 
+BytesView take_line(BytesView& reply, std::size_t size) {
+  const BytesView line = reply.substr(0, size);
+  reply.remove_prefix(std::min(line.size() + 2, reply.size()));
+  return line;
+}
+
+std::size_t take_head(BytesView& reply) {
+  const BytesView line = take_line(reply, reply.find('\r'));
+  return line.empty() ? 0 : static_cast<std::size_t>(read_integer(line.substr(1)).value_or(0));
+}
+
+BytesView take_bulk(BytesView& reply) {
+  return take_line(reply, take_head(reply));
+}
+
 }  // namespace coterie::redis

@@ -64,4 +64,12 @@ class Reply {
 /// Encodes an error, which is the same in RESP2 and RESP3.
 [[nodiscard]] Bytes error_reply(BytesView text);
 
+// These functions remove a part, and the CRLF after it, from the front of an encoded reply.
+
+/// Returns the first `size` bytes.
+BytesView take_line(BytesView& reply, std::size_t size);
+/// Returns the number in a line such as "*2" or ":7".
+std::size_t take_head(BytesView& reply);
+BytesView take_bulk(BytesView& reply);
+
 }  // namespace coterie::redis

@@ -16,21 +16,6 @@
 namespace coterie::redis {
 namespace {
 
-/// Consumes a line such as "*2" or ":7" from the front of `reply`, and returns the number in that
-/// line.
-std::size_t take_head(BytesView& reply) {
-  const BytesView line = reply.substr(0, reply.find('\r'));
-  reply.remove_prefix(std::min(line.size() + 2, reply.size()));
-  return line.empty() ? 0 : static_cast<std::size_t>(read_integer(line.substr(1)).value_or(0));
-}
-
-BytesView take_bulk(BytesView& reply) {
-  const std::size_t size = take_head(reply);
-  const BytesView text = reply.substr(0, size);
-  reply.remove_prefix(std::min(text.size() + 2, reply.size()));
-  return text;
-}
-
 std::uint64_t stretch_of(Token token) {
   return token.value >> (64 - stretch_bits);
 }

@@ -1,6 +1,5 @@
 #include "node/redis/lua/values.h"
 
-#include <algorithm>
 #include <limits>
 #include <lua.hpp>
 
@@ -11,14 +10,6 @@ namespace coterie::redis::lua {
 namespace {
 
 constexpr std::uint64_t steps_a_value = 16;
-
-/// Removes `size` bytes and the following CRLF from the front of `written`, an encoded Redis reply.
-/// Returns those bytes without the CRLF.
-BytesView take_line(BytesView& written, std::size_t size) {
-  const BytesView line = written.substr(0, size);
-  written.remove_prefix(std::min(line.size() + 2, written.size()));
-  return line;
-}
 
 void push_collection(lua_State* state, char type, std::int64_t size, BytesView& written) {
   lua_newtable(state);
