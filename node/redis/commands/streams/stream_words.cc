@@ -23,8 +23,8 @@ std::optional<StreamId> parse_id(BytesView word, std::uint64_t sequence) {
   return ms && number ? std::optional(StreamId{*ms, *number}) : std::nullopt;
 }
 
-StreamId id_argument(Invocation& call, BytesView word) {
-  const auto id = parse_id(word);
+StreamId id_argument(Invocation& call, BytesView word, std::uint64_t sequence) {
+  const auto id = parse_id(word, sequence);
   if (!id) call.fail(bad_stream_id);
   return id.value_or(StreamId{});
 }
@@ -32,9 +32,7 @@ StreamId id_argument(Invocation& call, BytesView word) {
 StreamId id_or_end(Invocation& call, BytesView word, std::uint64_t sequence) {
   if (word == "-") return {};
   if (word == "+") return StreamId::max();
-  const auto id = parse_id(word, sequence);
-  if (!id) call.fail(bad_stream_id);
-  return id.value_or(StreamId{});
+  return id_argument(call, word, sequence);
 }
 
 IdRange range_argument(Invocation& call, BytesView first, BytesView last) {

@@ -14,7 +14,7 @@ inline constexpr BytesView bad_stream_id =
 
 /// Parses an id such as "5-1". An id without a sequence number, such as "5", gets `sequence`.
 [[nodiscard]] std::optional<StreamId> parse_id(BytesView word, std::uint64_t sequence = 0);
-StreamId id_argument(Invocation& call, BytesView word);
+StreamId id_argument(Invocation& call, BytesView word, std::uint64_t sequence = 0);
 /// Like id_argument(), but also takes "-" and "+" for the lowest and the highest id.
 StreamId id_or_end(Invocation& call, BytesView word, std::uint64_t sequence = 0);
 /// Parses two ends of a range. "(" before an id excludes it.
