@@ -6,6 +6,7 @@
 #include "base/random.h"
 #include "node/redis/commands/command.h"
 #include "node/registers/draft.h"
+#include "redis_formats/record_roles.h"
 
 namespace coterie::redis {
 
@@ -13,7 +14,7 @@ namespace coterie::redis {
 class Scratch {
  public:
   explicit Scratch(WallTime now, std::uint64_t seed = 0)
-      : draft_({}, {.now = now, .key = "scratch"}), random_(seed) {}
+      : draft_({}, {.roles = record_roles, .now = now, .key = "scratch"}), random_(seed) {}
 
   [[nodiscard]] Keyspace& data() { return data_; }
   [[nodiscard]] Invocation call(Words words, Reply& reply) {
