@@ -153,7 +153,7 @@ std::optional<std::uint64_t> Cache::key_bytes_in(BytesView stored_key) const {
 
 /// Adds a victim to the removal for its record. Returns the bytes that this will free.
 std::uint64_t Cache::choose(const Recency::Victim& victim, Removals& removals) {
-  const KeyName name = name_in(victim.key);
+  const wire::Key name = name_in(victim.key);
   const BytesView sort_key = bucket_.is_linearizable() ? name.sort_key : BytesView();
   const Bytes stored_key = victim.key.substr(0, victim.key.size() - sort_key.size());
   auto found = removals.find(stored_key);

@@ -158,7 +158,7 @@ bool Cleanup::enter(PartitionId partition) {
 }
 
 bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) {
-  const KeyName name = name_in(key);
+  const wire::Key name = name_in(key);
   const auto found = buckets_.find(name.bucket);
   if (found == buckets_.end() || !found->second.is_visited) return true;
   // The root of a register knows the first expiry in its pages.

@@ -84,7 +84,7 @@ void Evictor::stir() {
 void Evictor::note(const registers::RecordUse& use) {
   using Kind = registers::RecordUse::Kind;
   if (shard_.view().epoch != epoch_) follow_view();
-  const KeyName name = name_in(use.stored_key);
+  const wire::Key name = name_in(use.stored_key);
   const auto found = caches_.find(name.bucket);
   if (found == caches_.end() || is_stopped_) return;
   Cache& cache = *found->second;

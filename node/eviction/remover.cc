@@ -120,11 +120,8 @@ void Remover::send_delete(const Running& removal, const Bucket& bucket, BytesVie
 /// record.
 void Remover::delete_siblings(const Running& removal, const VersionVector& expired) {
   if (expired.is_empty()) return finish(*removal, {});
-  const KeyName name = name_in(removal->stored_key);
   const Bytes context = encode_context(removal->stored_key, {.seen = expired, .greatest = {}});
-  requests_->put({.key = {.bucket = removal->bucket,
-                          .partition_key = name.partition_key,
-                          .sort_key = name.sort_key},
+  requests_->put({.key = name_in(removal->stored_key),
                   .context = context,
                   .is_delete = true,
                   .w = {1},
@@ -134,15 +131,11 @@ void Remover::delete_siblings(const Running& removal, const VersionVector& expir
 
 /// Another owner may know a later expiry of a merging key. So a quorum must find the key expired.
 void Remover::read_and_delete(const Running& removal, const Bucket& bucket) {
-  const KeyName name = name_in(removal->stored_key);
   const Epoch& epoch = *shard_.view().epoch;
   const wire::Quorum r = r_meeting_writes(bucket, epoch.replicas(), epoch.is_resizing());
   // The delete must not need more owners than the read.
   const wire::Quorum w = r.count < bucket.w ? r : wire::Quorum{};
-  requests_->get({.key = {.bucket = removal->bucket,
-                          .partition_key = name.partition_key,
-                          .sort_key = name.sort_key},
-                  .r = r},
+  requests_->get({.key = name_in(removal->stored_key), .r = r},
                  [this, removal, r, w](const Result<wire::GetReply>& reply) {
                    if (!reply || !reply->siblings.empty()) return finish(*removal, {});
                    delete_seen(removal, reply->context, Fate::absent,
@@ -152,18 +145,12 @@ void Remover::read_and_delete(const Running& removal, const Bucket& bucket) {
 
 void Remover::delete_seen(const Running& removal, BytesView context, Fate fate, wire::Quorum r,
                           wire::Quorum w) {
-  const KeyName name = name_in(removal->stored_key);
   const Bytes exact = Bytes(wire::exact_context_mark).append(context);
-  requests_->put({.key = {.bucket = removal->bucket,
-                          .partition_key = name.partition_key,
-                          .sort_key = name.sort_key},
-                  .context = exact,
-                  .is_delete = true,
-                  .w = w,
-                  .r = r},
-                 [this, removal, fate](const Result<wire::PutReply>& reply) {
-                   finish(*removal, reply ? all_with(fate, *removal) : Bytes());
-                 });
+  requests_->put(
+      {.key = name_in(removal->stored_key), .context = exact, .is_delete = true, .w = w, .r = r},
+      [this, removal, fate](const Result<wire::PutReply>& reply) {
+        finish(*removal, reply ? all_with(fate, *removal) : Bytes());
+      });
 }
 
 void Remover::finish(const Removal& removal, BytesView fates) {
@@ -187,7 +174,7 @@ void Remover::announce(const Removal& removal, BytesView fates) {
     if (fates[i] != std::to_underlying(Fate::evicted)) continue;
     if (has_redis_heads(*bucket)) {
       keys.push_back(BytesView(removal.sort_keys[i]).substr(redis::head_prefix_bytes));
-    } else if (const KeyName name = name_in(removal.stored_key); name.sort_key.empty()) {
+    } else if (const wire::Key name = name_in(removal.stored_key); name.sort_key.empty()) {
       keys.push_back(name.partition_key);
     }
   }

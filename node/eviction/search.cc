@@ -53,7 +53,7 @@ bool Search::enter(PartitionId partition) {
 }
 
 bool Search::visit(PartitionId /*partition*/, BytesView key, BytesView record) {
-  const KeyName name = name_in(key);
+  const wire::Key name = name_in(key);
   if (name.bucket != bucket_.id || (bucket_.is_linearizable() && !name.sort_key.empty())) {
     return true;
   }

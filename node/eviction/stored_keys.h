@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 #include "base/ids.h"
+#include "base/wire/messages.h"
 #include "redis_formats/partition_key.h"
 #include "redis_formats/records.h"
 #include "ring/bucket.h"
@@ -19,13 +20,8 @@ namespace coterie::eviction {
   return Token{ByteReader(key).u64_sorted()};
 }
 
-struct KeyName {
-  BucketId bucket;
-  BytesView partition_key;
-  BytesView sort_key;
-};
 /// Unlike decode_key(), this takes sort keys of any length. Malformed bytes give empty parts.
-[[nodiscard]] inline KeyName name_in(BytesView key) {
+[[nodiscard]] inline wire::Key name_in(BytesView key) {
   ByteReader reader(key);
   (void)reader.u64_sorted();
   return {.bucket = BucketId{reader.u32_sorted()},
