@@ -141,13 +141,11 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
                         .expires_ms = origin->expires_ms,
                         .value = request.value};
   const Record after = sync(*before, put({}, {}, sibling, request.resolver), request.resolver);
-  return Minted{.record = encode_record(key, after),
-                .dot = sibling.dot,
-                .timestamp = sibling.timestamp,
-                .digest = digest(after),
-                .old_leaf_hash = local ? leaf_hash(key, digest(*before)) : 0,
-                .new_leaf_hash = leaf_hash(key, digest(after)),
-                .siblings = count_of(after)};
+  return with_hashes(Minted{.record = encode_record(key, after),
+                            .dot = sibling.dot,
+                            .timestamp = sibling.timestamp,
+                            .siblings = count_of(after)},
+                     key, local);
 }
 
 }  // namespace
