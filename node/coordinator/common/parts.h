@@ -199,6 +199,14 @@ struct Owners {
   /// Returns true if this node is an owner or a fallback. It is neither if it has stopped owning
   /// the partition since the request began.
   [[nodiscard]] bool has_self() const { return self < total; }
+  /// Returns the places of the owners and fallbacks for which `matches` is true.
+  [[nodiscard]] transition::Places places_where(const auto& matches) const {
+    transition::Places out = 0;
+    for (std::size_t place = 0; place < total; ++place) {
+      if (matches(place)) out |= transition::Places{1} << place;
+    }
+    return out;
+  }
 
   /// Records the time up to `now` as spent waiting for nodes[place].
   void waited_for(std::size_t place, Waits& waits, Instant now) const {

@@ -58,21 +58,15 @@ bool Gets::Operation::holds_result(std::size_t owner) const {
 }
 
 transition::Places Gets::Operation::settled() const {
-  transition::Places out = 0;
-  transition::Places bit = 1;
-  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
-    if (answers[place].read == Read::answered && answers[place].is_settled) out |= bit;
-  }
-  return out;
+  return owners.places_where([this](std::size_t place) {
+    return answers[place].read == Read::answered && answers[place].is_settled;
+  });
 }
 
 transition::Places Gets::Operation::hoped_for() const {
-  transition::Places out = 0;
-  transition::Places bit = 1;
-  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
-    if (answers[place].read != Read::idle && answers[place].read != Read::failed) out |= bit;
-  }
-  return out;
+  return owners.places_where([this](std::size_t place) {
+    return answers[place].read != Read::idle && answers[place].read != Read::failed;
+  });
 }
 
 void Gets::start(const Start& start, const Now& now) {

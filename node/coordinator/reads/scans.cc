@@ -74,21 +74,14 @@ void Scans::Operation::reset() {
 }
 
 transition::Places Scans::Operation::answered() const {
-  transition::Places out = 0;
-  transition::Places bit = 1;
-  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
-    if (pages[place].read == Read::answered) out |= bit;
-  }
-  return out;
+  return owners.places_where(
+      [this](std::size_t place) { return pages[place].read == Read::answered; });
 }
 
 transition::Places Scans::Operation::hoped_for() const {
-  transition::Places out = 0;
-  transition::Places bit = 1;
-  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
-    if (pages[place].read != Read::idle && pages[place].read != Read::failed) out |= bit;
-  }
-  return out;
+  return owners.places_where([this](std::size_t place) {
+    return pages[place].read != Read::idle && pages[place].read != Read::failed;
+  });
 }
 
 void Scans::Operation::note_silence(Instant now) {

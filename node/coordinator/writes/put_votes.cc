@@ -35,9 +35,7 @@ void PutVotes::ask_stand_in(std::uint8_t place, std::uint8_t owner) {
 }
 
 void PutVotes::note_late() {
-  for (std::size_t place = 0; place < owners.total; ++place) {
-    if (votes[place] == Vote::waiting) late |= transition::Places{1} << place;
-  }
+  late |= owners.places_where([this](std::size_t place) { return votes[place] == Vote::waiting; });
 }
 
 bool PutVotes::is_waiting() const {
@@ -52,11 +50,8 @@ std::uint8_t PutVotes::stand_ins() const {
 }
 
 transition::Places PutVotes::hoped_for(bool with_late) const {
-  auto out = yes;
-  transition::Places bit = 1;
-  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
-    if (votes[place] == Vote::waiting) out |= bit;
-  }
+  const auto out = yes | owners.places_where(
+                             [this](std::size_t place) { return votes[place] == Vote::waiting; });
   return with_late ? out : out & ~(late & ~yes);
 }
 
