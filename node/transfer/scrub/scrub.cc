@@ -260,6 +260,7 @@ bool Scrub::find_partition() {
   while (next < env_.copies.partitions() && env_.copies.copy(PartitionId{next}) == nullptr) ++next;
   if (next >= env_.copies.partitions()) return false;
   leaf_ = Leaf{};
+  tries_.clear();  // the previous leaf may have been given up while it was read again
   begin_leaf(PartitionId{next});
   return true;
 }

@@ -201,6 +201,38 @@ TEST_CASE("a leaf of several turns is compared soundly while writes go on") {
   }
 }
 
+TEST_CASE("a reading of a cancelled scrub does not count for the next scrub") {
+  RepairWorld world;
+  // The records must be in the first leaf of the first partition, so their token must be low.
+  std::string name;
+  for (unsigned i = 0; name.empty() || decode_key(world.key(0, name))->token.value >> 52 != 0; ++i)
+    name = std::to_string(i);
+  for (std::uint64_t i = 0; i < 200; ++i) world.put(0, world.key(i, name), 1);
+  Scrubbed scrubbed(world, {.interval = 24h, .bytes_a_second = 10'000});
+  scrubbed.falsify(world.key(0, name));
+  Scrub& scrub = *scrubbed.scrub;
+  // The count of records falls when the scrub begins to read the leaf again.
+  const auto reads_again = [&] {
+    std::uint64_t records = 0;
+    for (int step = 0; step < 1000; ++step) {
+      world.run(20ms);
+      const auto walk = scrub.status().walk;
+      if (!walk) return false;
+      if (walk->found.records < records) return true;
+      records = walk->found.records;
+    }
+    return false;
+  };
+  REQUIRE(scrub.start());
+  REQUIRE(reads_again());
+  REQUIRE(scrub.cancel());
+  REQUIRE(scrub.start());
+  CHECK(reads_again());
+  world.run(20s);
+  REQUIRE(scrub.status().last);
+  CHECK(scrub.status().last->found.leaves_wrong == 1);
+}
+
 TEST_CASE("it keeps to its rate, and waits while clients do") {
   LongLeaf leaf;
   Scrubbed scrubbed(leaf.world, {.interval = 24h, .bytes_a_second = 200'000});
