@@ -88,6 +88,11 @@ std::optional<Error> not_ready(const NodeStatus& status) {
   return std::nullopt;
 }
 
+HttpAnswer answer_of(Result<std::string> document) {
+  if (!document) return refusal(document.error());
+  return {.body = *std::move(document)};
+}
+
 HttpAnswer health(const NodeStatus& status, const HttpRequest&, const Source&) {
   if (const auto error = not_ready(status)) return refusal(*error);
   return {.body = health_document(status)};
@@ -150,9 +155,7 @@ HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
 
 HttpAnswer explain(const NodeStatus& status, const HttpRequest& request, const Source& source) {
   if (status.view == nullptr) return refusal(forming(status));
-  auto document = explain_key(status, request, source, wall_now());
-  if (!document) return refusal(document.error());
-  return {.body = *std::move(document)};
+  return answer_of(explain_key(status, request, source, wall_now()));
 }
 
 HttpAnswer all_activity(const NodeStatus& status, const HttpRequest& request,
@@ -173,11 +176,6 @@ HttpAnswer all_activity(const NodeStatus& status, const HttpRequest& request,
 
 HttpAnswer handoff(const NodeStatus& status, const HttpRequest&, const Source&) {
   return {.body = handoff_document(status, wall_now())};
-}
-
-HttpAnswer answer_of(Result<std::string> document) {
-  if (!document) return refusal(document.error());
-  return {.body = *std::move(document)};
 }
 
 HttpAnswer records(const NodeStatus& status, const HttpRequest& request, const Source& source) {
@@ -251,11 +249,14 @@ HttpAnswer order_autopilot(const NodeStatus& status, const HttpRequest& request,
   return answer_of(set_autopilot(status, request, source, wall_now()));
 }
 
+HttpAnswer accepts_only(const std::string& path, const char* method) {
+  const Error error{.code = ErrorCode::invalid_argument,
+                    .message = path + " accepts only " + method};
+  return {.status = 405, .body = error_document(error)};
+}
+
 HttpAnswer no_get(const NodeStatus&, const HttpRequest& request, const Source&) {
-  auto answer = refusal(
-      {.code = ErrorCode::invalid_argument, .message = request.path + " accepts only POST"});
-  answer.status = 405;
-  return answer;
+  return accepts_only(request.path, "POST");
 }
 
 HttpAnswer order_drain(const NodeStatus& status, const HttpRequest& request, const Source& source) {
@@ -334,13 +335,6 @@ HttpAnswer not_found(const std::string& path) {
       {.code = ErrorCode::not_found, .message = path + " does not exist; the paths are: " + there});
 }
 
-HttpAnswer get_only(const std::string& path) {
-  auto answer =
-      refusal({.code = ErrorCode::invalid_argument, .message = path + " accepts only GET"});
-  answer.status = 405;
-  return answer;
-}
-
 /// Returns an error if a parameter is not valid UTF-8. Only record keys may contain arbitrary
 /// bytes.
 std::optional<Error> bad_parameter(const HttpRequest& request) {
@@ -369,7 +363,7 @@ HttpRequest guarding_redis_keys(HttpRequest request, const NodeStatus& status) {
 HttpAnswer respond(const Source& source, const HttpRequest& request) {
   for (const auto& route : all_routes) {
     if (route.path != request.path) continue;
-    if (request.is_post && route.act == nullptr) return get_only(request.path);
+    if (request.is_post && route.act == nullptr) return accepts_only(request.path, "GET");
     if (const auto wrong = bad_post(request); request.is_post && wrong) return refusal(*wrong);
     if (const auto wrong = bad_parameter(request)) return refusal(*wrong);
     const auto known = source.status();
