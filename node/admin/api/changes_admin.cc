@@ -265,15 +265,9 @@ Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
     return topology::Stage{
         plan::StagedChange{plan::Resite{.node = *node, .site = field(order, "site")}}};
   }
-  if (what == "remove") {
-    if (const auto fine = check_dead(status, *node); !fine) return std::unexpected(fine.error());
-  }
-  if (const auto fine = what == "leave" ? check_can_leave(status, *node) : Result<void>(); !fine) {
-    return std::unexpected(fine.error());
-  }
-  if (const auto fine = check_needed(status, order, *node); !fine) {
-    return std::unexpected(fine.error());
-  }
+  auto fine = what == "leave" ? check_can_leave(status, *node) : check_dead(status, *node);
+  if (fine) fine = check_needed(status, order, *node);
+  if (!fine) return std::unexpected(fine.error());
   if (what == "leave") return topology::Stage{plan::StagedChange{plan::Leave{.node = *node}}};
   return topology::Stage{plan::StagedChange{plan::Remove{.node = *node}}};
 }
