@@ -75,7 +75,7 @@ ClientCore::ClientCore(const Environment& environment, Options options, std::vec
                .counters = counters_,
                .site = options_.site},
               std::move(seeds), options_.ring_refresh, random.fork(),
-              {.on_ring = [this](const Ring& before) { on_ring(before); },
+              {.on_ring = [this] { on_ring(); },
                .on_unreachable = [this](const Error& why) { on_unreachable(why); }}),
       links_({.clock = env_.clock, .timers = env_.timers, .counters = counters_, .user = *this},
              random.fork()),
@@ -288,7 +288,7 @@ void ClientCore::settle() {
   if (calls_.empty() && !idle_.empty()) call_idle();
 }
 
-void ClientCore::on_ring(const Ring& /*before*/) {
+void ClientCore::on_ring() {
   const Event event(*this);
   links_.set_ring(source_.ring());
 }

@@ -132,7 +132,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void settle();
   [[nodiscard]] bool may_start() const;
   void start_queued();
-  void on_ring(const Ring& before);
+  void on_ring();
   void on_unreachable(const Error& why);
   void on_timer(CallId id);
   void arm(Call& call, Instant at, Instant now);

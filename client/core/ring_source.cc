@@ -44,11 +44,7 @@ void RingSource::stop() {
 
 void RingSource::refresh() {
   if (transport_ == nullptr || state_ == State::dialling || state_ == State::asking) return;
-  if (is_open_) {
-    ask();
-  } else {
-    begin_round();
-  }
+  ask_or_dial();
 }
 
 void RingSource::seek(EpochNumber wanted) {
@@ -155,14 +151,14 @@ void RingSource::take(BytesView body) {
   ring->told_by = address_->text();
   ring->clock = WallTime(std::chrono::milliseconds(reply->clock_ms));
   ring->received = env_.clock.now();
-  const Ring before = std::exchange(ring_, std::move(*ring));
-  if (before.epoch != ring_.epoch) {
+  if (ring->epoch != ring_.epoch) {
     ++env_.counters.ring_changes;
     behind_since_.reset();
   }
+  ring_ = *std::move(ring);
   state_ = State::resting;
   rounds_failed_ = 0;
-  arm(refresh_ - refresh_ / 8 + jitter(random_, refresh_ / 4), &RingSource::on_rested);
+  arm(refresh_ - refresh_ / 8 + jitter(random_, refresh_ / 4), &RingSource::ask_or_dial);
   // A node that hears no other one may be the one that is cut off. Ask the others first next time.
   const auto is_alive = [](const auto& node) { return node.liveness == wire::Liveness::alive; };
   if (ring_.nodes.size() > 1 && std::ranges::count_if(ring_.nodes, is_alive) <= 1) {
@@ -170,7 +166,7 @@ void RingSource::take(BytesView body) {
     is_leaving_ = true;
   }
   part();
-  events_.on_ring(before);
+  events_.on_ring();
 }
 
 /// Closes the connection if the node is shutting down, because the node waits for its clients to
@@ -209,7 +205,7 @@ void RingSource::try_next(const std::string& why, ErrorCode code) {
 void RingSource::end_round() {
   state_ = State::resting;
   ++rounds_failed_;
-  arm(round_backoff.pause(rounds_failed_, random_), &RingSource::on_rested);
+  arm(round_backoff.pause(rounds_failed_, random_), &RingSource::ask_or_dial);
   if (denial_) return events_.on_unreachable(Error(*denial_));
   std::string all;
   for (const auto& failure : failures_) all += (all.empty() ? "" : "; ") + failure;
@@ -224,7 +220,7 @@ void RingSource::on_silence() {
   try_next("no answer in time");
 }
 
-void RingSource::on_rested() {
+void RingSource::ask_or_dial() {
   if (is_open_) {
     ask();
   } else {

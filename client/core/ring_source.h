@@ -28,7 +28,7 @@ class RingSource {
     std::string site = {};  ///< the client's site, whose nodes are asked first
   };
   struct Events {
-    std::function<void(const Ring& before)> on_ring;
+    std::function<void()> on_ring;
     /// Called when the ring could not be fetched from any known address. The addresses are retried
     /// after a pause.
     std::function<void(const Error& why)> on_unreachable;
@@ -82,7 +82,7 @@ class RingSource {
   void end_round();
   void arm(Duration after, void (RingSource::*call)());
   void on_silence();
-  void on_rested();
+  void ask_or_dial();
   void hang_up();
   void part();
 
