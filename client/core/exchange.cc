@@ -43,6 +43,11 @@ Result<void> validate(Quorum quorum) {
                   ", or Quorum::quorum, all, local or each, not " + std::to_string(count));
 }
 
+Result<void> validate(const GetCall& get) {
+  if (auto fine = validate(get.options.r); !fine) return fine;
+  return validate(get.key);
+}
+
 Result<void> validate_change(const WriteCall& call) {
   const auto change = merging::decode_change(call.write.value);
   if (!change) return std::unexpected(change.error());
@@ -58,6 +63,7 @@ Result<void> validate_change(const WriteCall& call) {
 }
 
 Result<void> validate(const WriteCall& call) {
+  if (auto fine = validate(call.options.w); !fine) return fine;
   const Write& write = call.write;
   if (write.value.size() > limits::value_bytes_most) {
     return fail(ErrorCode::too_large,
@@ -77,6 +83,7 @@ Result<void> validate(const WriteCall& call) {
 }
 
 Result<void> validate(const ScanCall& scan) {
+  if (auto fine = validate(scan.options.r); !fine) return fine;
   const Range& range = scan.range;
   const bool has_sort_keys = !range.sort_key_from.empty() || !range.sort_key_to.empty();
   if (range.partition_key.empty() && has_sort_keys) {
@@ -387,15 +394,7 @@ std::size_t bytes_of(const Call::Request& request) {
 
 Result<void> validate(const Call::Request& request) {
   if (is_goodbye(request)) return {};
-  const auto quorum =
-      std::visit(Visitor{[](const WriteCall& write) { return validate(write.options.w); },
-                         [](const ApplyCall&) { return Result<void>(); },
-                         [](const BackupCall&) { return Result<void>(); },
-                         [](const FrameCall&) { return Result<void>(); },
-                         [](const auto& read) { return validate(read.options.r); }},
-                 request);
-  if (!quorum) return quorum;
-  return std::visit(Visitor{[](const GetCall& get) { return validate(get.key); },
+  return std::visit(Visitor{[](const GetCall& get) { return validate(get); },
                             [](const WriteCall& write) { return validate(write); },
                             [](const ScanCall& scan) { return validate(scan); },
                             [](const BackupCall&) { return Result<void>(); },
