@@ -24,10 +24,9 @@ std::string first_that_serves(const tool::AddressTexts& addresses, const tool::A
   return answering.value_or(addresses.front());
 }
 
-/// Returns the id of the node that answers at this address, or an empty string.
-std::string id_answering_at(const std::string& text, const tool::Access& access) {
-  const auto address = Address::parse(text);
-  const auto members = address ? fetch(access, *address, "/v1/members") : Fetched();
+/// Returns the id of the node that answers at `options.node`, or an empty string.
+std::string id_answering_at(const Options& options) {
+  const auto members = ask_quietly(options, "/v1/members");
   if (!members || members->status != 200) return "";
   const auto document = nlohmann::ordered_json::parse(members->body);
   for (const auto& node : document.at("nodes")) {
@@ -38,8 +37,7 @@ std::string id_answering_at(const std::string& text, const tool::Access& access)
 
 /// Asks the cluster for the admin address of the node with this name or id, and turns to it.
 int turn_to_named(Options& options, const std::string& text) {
-  const auto usual = Address::parse(options.node);
-  const auto members = usual ? fetch(options.access, *usual, "/v1/members") : Fetched();
+  const auto members = ask_quietly(options, "/v1/members");
   if (!members || members->status != 200) {
     return usage_error(options, "--node: " + Address::parse(text).error().message +
                                     "\nA name needs an answer from " + options.node);
@@ -54,7 +52,7 @@ int turn_to_named(Options& options, const std::string& text) {
     options.access = with_advertised_nodes(options.access, options.node, members->body);
     options.node = address.get<std::string>();
     // The address may be a loopback address of another machine, or a new node may have taken it.
-    const std::string there = id_answering_at(options.node, options.access);
+    const std::string there = id_answering_at(options);
     if (there.empty() || there == *id) return exit_well;
     return complain(options, exit_unreachable,
                     "node " + text + " has announced the admin address " + options.node +

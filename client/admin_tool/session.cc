@@ -135,6 +135,11 @@ std::expected<Fetched, int> ask(const Options& options, const std::string& path)
   return std::unexpected(complain(options, exit_unreachable, *error));
 }
 
+Result<Fetched> ask_quietly(const Options& options, const std::string& path) {
+  const auto address = Address::parse(options.node);
+  return address ? fetch(options.access, *address, path) : std::unexpected(address.error());
+}
+
 std::string again(const Options& options) {
   return options.profile_option +
          (options.node == options.usual_node ? "" : " --node " + options.node);
@@ -178,9 +183,7 @@ int show_done(const Options& options, const Done& done, const std::string& words
 }
 
 NodeNames ask_names(const Options& options) {
-  const auto door = Address::parse(options.node);
-  if (!door) return {};
-  const auto members = fetch(options.access, *door, "/v1/members");
+  const auto members = ask_quietly(options, "/v1/members");
   return members ? names_in(members->body) : NodeNames();
 }
 

@@ -54,6 +54,8 @@ int not_understood(const Options& options, const std::string& why);
 /// Sends GET `path` to the node that --node names, and returns its answer. If that fails, prints
 /// the error and returns the exit code.
 [[nodiscard]] std::expected<Fetched, int> ask(const Options& options, const std::string& path);
+/// Sends a GET to the same node as ask(), but prints nothing and accepts any answer.
+[[nodiscard]] Result<Fetched> ask_quietly(const Options& options, const std::string& path);
 /// Returns " --node HOST:PORT" for the current node, or an empty string if it is the default node.
 /// Append this to commands suggested to the user, so that they go to the same node.
 [[nodiscard]] std::string again(const Options& options);

@@ -173,7 +173,7 @@ std::unexpected<Error> new_lineage() {
 /// Returns the cluster's identity and buckets. Waits for a node that is restarting.
 Result<Json> fetch_ring(const Options& options) {
   return backup::patiently([&]() -> Result<Json> {
-    const auto asked = fetch(options.access, *Address::parse(options.node), buckets_path);
+    const auto asked = ask_quietly(options, buckets_path);
     if (!asked) return std::unexpected(asked.error());
     if (asked->status == 200) return Json::parse(asked->body);
     return fail(asked->status < 500 ? ErrorCode::refused : ErrorCode::unavailable, asked->body);

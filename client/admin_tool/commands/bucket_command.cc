@@ -58,9 +58,7 @@ std::string limit_cell(const Json& bucket) {
 
 /// Adds the keys and bytes of each bucket to the document of the ring, if the node can tell them.
 std::string with_sizes(const Options& options, const std::string& document) {
-  const auto door = Address::parse(options.node);
-  if (!door) return document;
-  const auto asked = fetch(options.access, *door, "/v1/buckets");
+  const auto asked = ask_quietly(options, "/v1/buckets");
   if (!asked) return document;
   const auto join = [&document](const Json& sizes) {
     Json ring = Json::parse(document);
@@ -90,9 +88,8 @@ std::string id_if_current(const std::string& document, EpochNumbers epoch) {
 
 void wait_for_others(const Options& options) {
   const auto until = std::chrono::steady_clock::now() + others_patience;
-  const auto door = Address::parse(options.node);
-  while (door) {
-    const auto asked = fetch(options.access, *door, "/v1/members");
+  while (true) {
+    const auto asked = ask_quietly(options, "/v1/members");
     const auto ask_nodes = [&](const std::vector<Address>& addresses) {
       return fetch_all(with_advertised_nodes(options.access, options.node, asked->body), addresses,
                        "/v1/members", others_timeout);
@@ -231,9 +228,7 @@ int write_bucket(const Options& options, const BucketOptions& own) {
 
 /// Returns a line of warning if the bucket may hold the Redis catalog, or else an empty text.
 std::string catalog_warning(const Options& options, const std::string& name) {
-  const auto door = Address::parse(options.node);
-  if (!door) return {};
-  const auto asked = fetch(options.access, *door, "/v1/ring?partition=0");
+  const auto asked = ask_quietly(options, "/v1/ring?partition=0");
   if (!asked) return {};
   const auto look = [&name](const Json& ring) -> std::string {
     for (const auto& bucket : ring.at("buckets")) {

@@ -45,9 +45,7 @@ std::expected<Json, int> stage_order(const Options& options, const std::string& 
 /// The ring may have changed since the plan in `known` was made. If the same staged change has a
 /// new plan without problems, this prints it, updates `known`, and returns its hash.
 std::optional<std::string> plan_again(const Options& options, const PlanLook& look, Json& known) {
-  const auto door = Address::parse(options.node);
-  if (!door) return std::nullopt;
-  const auto fetched = fetch(options.access, *door, changes_path);
+  const auto fetched = ask_quietly(options, changes_path);
   if (!fetched || fetched->status != 200) return std::nullopt;
   const auto view = plan_view(for_people(options, fetched->body), look);
   if (!view || !view->is_well) return std::nullopt;

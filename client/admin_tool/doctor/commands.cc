@@ -54,7 +54,7 @@ std::expected<doctor::Documents, int> observe(const Options& options, const Doct
   auto status = status_of_all(options);
   if (!status) return std::unexpected(status.error());
   const auto get = [&options](const char* path) {
-    return body_of(fetch(options.access, *Address::parse(options.node), path)).value_or("");
+    return body_of(ask_quietly(options, path)).value_or("");
   };
   doctor::Documents out{.status = *std::move(status),
                         .ring = get("/v1/ring"),
