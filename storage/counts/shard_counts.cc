@@ -1,7 +1,6 @@
 #include "storage/counts/shard_counts.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/codec.h"
@@ -109,14 +108,8 @@ void ShardCounts::end_expiry_search(PartitionId partition, BucketId bucket,
   }
 }
 
-PartitionId ShardCounts::partition_of(BytesView key) const {
-  const int bits = std::countr_zero(partitions_.size());
-  const std::uint64_t token = ByteReader(key).u64_sorted();
-  return PartitionId{bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits))};
-}
-
 void ShardCounts::change(BytesView key, const Weight& before, const Weight& after) {
-  const PartitionId partition = partition_of(key);
+  const PartitionId partition = partition_of_key(key, partitions_.size());
   const BucketId bucket = bucket_in_key(key);
   Partition& own = partitions_[partition.value];
   own.is_changed = true;

@@ -52,7 +52,6 @@ class ShardCounts {
 
   /// Notes that the weight of the record at `key` has changed. Call this for each new version.
   void change(BytesView key, const Weight& before, const Weight& after);
-  [[nodiscard]] PartitionId partition_of(BytesView key) const;
   /// Has the partition counted anew.
   void distrust(PartitionId partition);
 

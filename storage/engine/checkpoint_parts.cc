@@ -1,15 +1,14 @@
 #include "storage/engine/checkpoint_parts.h"
 
 #include <algorithm>
-#include <bit>
 #include <map>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "storage/counts/shard_counts.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 
@@ -34,13 +33,6 @@ std::vector<StoredLeaf> sorted(std::vector<StoredLeaf> leaves) {
 }
 
 }  // namespace
-
-std::uint32_t CheckpointParts::partition_of(BytesView key) const {
-  ByteReader reader(key);
-  const auto token = reader.u64_sorted();
-  const auto bits = std::countr_zero(options_.partitions);
-  return bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits));
-}
 
 void CheckpointParts::begin() {
   has_begun_ = true;
@@ -94,7 +86,8 @@ bool CheckpointParts::is_full(const Part& part) const {
 void CheckpointParts::add_partition(Part& part) {
   part.pieces += 1;
   auto partition = options_.partitions;
-  if (const auto* next = next_.record.entry()) partition = partition_of(next->key());
+  if (const auto* next = next_.record.entry())
+    partition = partition_of_key(next->key(), options_.partitions).value;
   if (next_.leaf < leaves_.size())
     partition = std::min(partition, leaves_[next_.leaf].partition.value);
   if (next_.counts != frozen_->counts.end() && next_.counts->first.value <= partition) {
@@ -103,7 +96,7 @@ void CheckpointParts::add_partition(Part& part) {
     ++next_.counts;
   }
   for (; const auto* entry = next_.record.entry(); next_.record.advance()) {
-    if (partition_of(entry->key()) != partition) break;
+    if (partition_of_key(entry->key(), options_.partitions).value != partition) break;
     add(part, {.space = Space::records, .key = entry->key(), .value = entry->value()});
   }
   for (; next_.leaf < leaves_.size() && leaves_[next_.leaf].partition.value == partition;

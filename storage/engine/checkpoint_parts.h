@@ -86,7 +86,6 @@ class CheckpointParts {
   [[nodiscard]] bool is_full(const Part& part) const;
   void add_partition(Part& part);
   void add_others(Part& part);
-  [[nodiscard]] std::uint32_t partition_of(BytesView key) const;
 
   std::shared_ptr<const Frozen> frozen_;
   std::shared_ptr<ValueFiles> values_;

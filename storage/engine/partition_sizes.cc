@@ -6,7 +6,6 @@
 #include <span>
 #include <utility>
 
-#include "base/codec.h"
 #include "base/limits.h"
 #include "storage/engine/size_limits.h"
 #include "storage/runs/run_file.h"
@@ -50,8 +49,7 @@ bool PartitionSizes::is_large(BytesView stored) const {
 
 void PartitionSizes::on_write(const Write& write) {
   if (write.space != Space::records) return;
-  Tally& tally =
-      tallies_[data_.trees().partition_of(Token{ByteReader(write.key).u64_sorted()}).value];
+  Tally& tally = tallies_[data_.trees().partition_of(write.key).value];
   if (tally.overlay_value_bytes != 0) {
     const OverlayEntry* old = data_.active().find(Space::records, write.key);
     const BytesView replaced = old != nullptr ? old->value().value_or("") : "";

@@ -139,7 +139,7 @@ void ShardData::count(const Write& write, bool is_packed) {
                       : weigh(roles_, write.key, *write.value);
   }
   if (before && after) return counts_.change(write.key, *before, *after);
-  counts_.distrust(counts_.partition_of(write.key));
+  counts_.distrust(trees_.partition_of(write.key));
 }
 
 void ShardData::apply(LogPosition position, Write& write) {

@@ -91,11 +91,6 @@ void ShardTrees::restore(const StoredLeaf& stored) {
   if (wanted_depth(tree.root().records) > tree.depth()) shallow_.insert(stored.partition);
 }
 
-PartitionId ShardTrees::partition_of(Token token) const {
-  const auto bits = std::countr_zero(partitions_);
-  return PartitionId{bits == 0 ? 0 : static_cast<std::uint32_t>(token.value >> (64 - bits))};
-}
-
 PartitionTree& ShardTrees::tree_for(PartitionId partition, unsigned depth) {
   auto& known = by_partition_[partition.value];
   if (known == nullptr) {
@@ -107,7 +102,7 @@ PartitionTree& ShardTrees::tree_for(PartitionId partition, unsigned depth) {
 void ShardTrees::change(BytesView key, std::uint64_t old_hash, std::uint64_t new_hash) {
   if (old_hash == new_hash) return;
   const auto token = token_of(key);
-  const auto partition = partition_of(token);
+  const auto partition = partition_of(key);
   auto& tree = tree_for(partition, wanted_depth(0));
   tree.change(token, old_hash, new_hash);
   changed_[partition.value] = true;
@@ -121,7 +116,7 @@ void ShardTrees::change(BytesView key, std::uint64_t old_hash, std::uint64_t new
 
 Result<void> ShardTrees::recount(BytesView key, const Scan& scan) {
   const auto token = token_of(key);
-  const auto partition = partition_of(token);
+  const auto partition = partition_of(key);
   auto& tree = tree_for(partition, wanted_depth(0));
   const auto index = tree.leaf_of(token);
   const auto range = tree.range_of(tree.depth(), index);

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "storage/records/key.h"
 #include "storage/records/merkle_tree.h"
 #include "storage/store.h"
 #include "storage/table/table.h"
@@ -52,7 +53,9 @@ class ShardTrees {
   /// deepen(). Errors: those of `scan`.
   [[nodiscard]] Result<void> recount_range(PartitionId partition, const KeyRange& range,
                                            const Scan& scan);
-  [[nodiscard]] PartitionId partition_of(Token token) const;
+  [[nodiscard]] PartitionId partition_of(BytesView key) const {
+    return partition_of_key(key, partitions_);
+  }
   /// Overwrites a leaf with `cell`, which the caller has computed from all of the leaf's records.
   /// Returns false and changes nothing if the tree's depth is not `depth`.
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,

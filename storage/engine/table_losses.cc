@@ -17,9 +17,9 @@ namespace {
 std::vector<PartitionId> partitions_in(const Table::Loss& loss, const ShardTrees& trees,
                                        const LogStoreOptions& options) {
   const auto partition_at = [&](BytesView key) {
-    ByteReader reader(key);
-    return loss.space == Space::trees ? std::min(reader.u32_sorted(), options.partitions - 1)
-                                      : trees.partition_of(Token{reader.u64_sorted()}).value;
+    return loss.space == Space::trees
+               ? std::min(ByteReader(key).u32_sorted(), options.partitions - 1)
+               : trees.partition_of(key).value;
   };
   std::vector<PartitionId> out;
   for (auto at = partition_at(loss.from), last = partition_at(loss.to); at <= last; ++at) {

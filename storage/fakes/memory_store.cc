@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
 #include "storage/key_check.h"
 #include "storage/store_snapshot.h"
 
@@ -144,7 +143,7 @@ std::vector<PartitionBytes> MemoryStore::partition_bytes() {
   std::vector<PartitionBytes> out;
   for (const auto& [key, entry] : maps_[Space::records]) {
     if (!entry.value) continue;
-    const PartitionId partition = trees_.partition_of(Token{ByteReader(key).u64_sorted()});
+    const PartitionId partition = trees_.partition_of(key);
     if (out.empty() || out.back().partition != partition) out.push_back({partition});
     out.back().bytes += key.size() + entry.value->size();
   }

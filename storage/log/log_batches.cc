@@ -1,10 +1,9 @@
 #include "storage/log/log_batches.h"
 
-#include <bit>
 #include <utility>
 
-#include "base/codec.h"
 #include "storage/log/log_format.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 
@@ -36,10 +35,7 @@ LogPosition LogBatches::add(std::span<const Write> writes, bool has_packed) {
       batch.has_other_spaces = true;
       continue;
     }
-    ByteReader reader(write.key);
-    const auto bits = std::countr_zero(options_.partitions);
-    const auto token = reader.u64_sorted();
-    batch.partitions.push_back(bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits)));
+    batch.partitions.push_back(partition_of_key(write.key, options_.partitions).value);
   }
   batch.appends += 1;
   batch.writes += writes.size();

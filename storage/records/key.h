@@ -1,8 +1,10 @@
 #pragma once
 
+#include <bit>
 #include <cstdint>
 
 #include "base/bytes.h"
+#include "base/codec.h"
 #include "base/error.h"
 #include "base/ids.h"
 
@@ -27,6 +29,13 @@ inline constexpr std::size_t key_overhead_bytes = 14;
 [[nodiscard]] Result<Bytes> encode_key(const KeyParts& parts);
 /// Splits a stored key into its parts. They point into `key`. Errors: corrupt.
 [[nodiscard]] Result<KeyParts> decode_key(BytesView key);
+
+/// Returns the partition of a stored key. `partitions` is their total number, a power of two.
+[[nodiscard]] inline PartitionId partition_of_key(BytesView key, std::uint64_t partitions) {
+  const int bits = std::countr_zero(partitions);
+  const std::uint64_t token = ByteReader(key).u64_sorted();
+  return PartitionId{bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits))};
+}
 
 /// A range of stored keys, from `from` up to but not including `to`.
 struct KeyRange {

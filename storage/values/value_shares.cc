@@ -1,10 +1,9 @@
 #include "storage/values/value_shares.h"
 
 #include <algorithm>
-#include <bit>
 #include <set>
 
-#include "base/codec.h"
+#include "storage/records/key.h"
 #include "storage/values/value_reference.h"
 
 namespace coterie {
@@ -25,9 +24,7 @@ void ValueShares::apply(const Change& change) {
     return;
   }
   if (change.entry.space != Space::records) return;
-  const int bits = std::countr_zero(by_partition_.size());
-  const std::uint64_t token = ByteReader(change.entry.key).u64_sorted();
-  auto& bytes = by_partition_[bits == 0 ? 0 : token >> (64 - bits)];
+  auto& bytes = by_partition_[partition_of_key(change.entry.key, by_partition_.size()).value];
   bytes = change.is_death ? bytes - std::min(bytes.load(), change.bytes) : bytes + change.bytes;
 }
 

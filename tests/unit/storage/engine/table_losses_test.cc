@@ -37,7 +37,7 @@ struct DamagedRig : Rig {
     CHECK(damaged.size() < rig_partitions / 2);
     const ShardTrees trees(rig_partitions);
     for (std::uint64_t number = 0; number < records; ++number) {
-      const auto partition = trees.partition_of(decode_key(record_key(number))->token);
+      const auto partition = trees.partition_of(record_key(number));
       CHECK((value_at(*store, number) == "value" || std::ranges::count(damaged, partition) == 1));
     }
     check_trees(*store);
