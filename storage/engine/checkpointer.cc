@@ -8,11 +8,13 @@ namespace coterie {
 
 Checkpointer::Checkpointer(Worker& worker, Timers& timers, const Options& options,
                            Handler on_progress)
-    : worker_(worker), timers_(timers), options_(options), on_progress_(std::move(on_progress)) {}
-
-Checkpointer::~Checkpointer() {
-  if (retry_timer_) timers_.cancel(*retry_timer_);
-}
+    : worker_(worker),
+      options_(options),
+      on_progress_(std::move(on_progress)),
+      retry_timer_(timers, [this]() {
+        log_synced(synced_);
+        on_progress_();
+      }) {}
 
 void Checkpointer::freeze(Frozen frozen) {
   check(!frozen_ || can_join(), "one checkpoint at a time");
@@ -27,7 +29,7 @@ void Checkpointer::freeze(Frozen frozen) {
 }
 
 bool Checkpointer::may_begin() const {
-  return frozen_ && !in_flight_ && !retry_timer_ && !failure_;
+  return frozen_ && !in_flight_ && !retry_timer_.is_running() && !failure_;
 }
 
 void Checkpointer::log_synced(LogPosition synced) {
@@ -87,11 +89,7 @@ void Checkpointer::finish(const Result<void>& result) {
     worker_.submit([done = std::move(frozen_)]() mutable { done.reset(); }, []() {});
   } else if (result.error().code == ErrorCode::read_only) {
     full_ = result.error();
-    retry_timer_ = timers_.start(options_.full_retry, [this]() {
-      retry_timer_.reset();
-      log_synced(synced_);
-      on_progress_();
-    });
+    retry_timer_.start(options_.full_retry);
   } else {
     failure_ = result.error();
   }

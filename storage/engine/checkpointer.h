@@ -10,6 +10,7 @@
 #include "base/instant.h"
 #include "base/lifeline.h"
 #include "storage/engine/checkpoint_parts.h"
+#include "storage/single_timer.h"
 #include "storage/table/table.h"
 
 namespace coterie {
@@ -30,7 +31,6 @@ class Checkpointer {
     std::function<std::vector<LoggedValue>()> logged_values;
   };
   Checkpointer(Worker& worker, Timers& timers, const Options& options, Handler on_progress);
-  ~Checkpointer();
   Checkpointer(const Checkpointer&) = delete;
   Checkpointer& operator=(const Checkpointer&) = delete;
 
@@ -59,7 +59,7 @@ class Checkpointer {
   [[nodiscard]] double progress() const { return progress_; }
   /// True if new data may be merged into the current checkpoint. This is the case while the
   /// checkpointer waits to retry a commit that failed because the disk or the table was full.
-  [[nodiscard]] bool can_join() const { return retry_timer_.has_value(); }
+  [[nodiscard]] bool can_join() const { return retry_timer_.is_running(); }
   [[nodiscard]] bool is_busy() const { return in_flight_; }
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }
   /// Returns the error that stopped checkpointing, if any.
@@ -76,14 +76,13 @@ class Checkpointer {
   void finish(const Result<void>& result);
 
   Worker& worker_;
-  Timers& timers_;
   const Options options_;
   const Handler on_progress_;
   std::shared_ptr<Frozen> frozen_;
   LogPosition frozen_through_;  // the position of the last append in frozen_
   double progress_ = 0;
   bool in_flight_ = false;
-  std::optional<TimerId> retry_timer_;
+  SingleTimer retry_timer_;
   std::optional<Error> full_;
   std::optional<Error> failure_;
   LogPosition synced_;

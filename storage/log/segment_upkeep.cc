@@ -28,20 +28,19 @@ SegmentUpkeep::SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, 
                              const Options& options, std::function<void()> on_change)
     : writer_(std::move(writer)),
       worker_(worker),
-      timers_(timers),
       options_(options),
       on_change_(std::move(on_change)),
-      state_(writer_->state()) {
+      state_(writer_->state()),
+      retry_timer_(timers, [this]() { retry(); }),
+      fill_timer_(timers, [this]() { fill(); }) {
   if (state_.is_low) learn_room({}, true);
   if (state_.has_unfilled) fill_later();
 }
 
 void SegmentUpkeep::stop() {
   lifeline_.cut();
-  for (auto* timer : {&retry_timer_, &fill_timer_}) {
-    if (*timer) timers_.cancel(**timer);
-    timer->reset();
-  }
+  retry_timer_.cancel();
+  fill_timer_.cancel();
 }
 
 void SegmentUpkeep::recycle(LogPosition position, std::size_t spares_most) {
@@ -54,7 +53,8 @@ void SegmentUpkeep::recycle(LogPosition position, std::size_t spares_most) {
 }
 
 void SegmentUpkeep::replenish() {
-  if (state_.wants_spare && !is_recycling_ && !retry_timer_) recycle({}, LogWriter::spares_most);
+  if (state_.wants_spare && !is_recycling_ && !retry_timer_.is_running())
+    recycle({}, LogWriter::spares_most);
 }
 
 void SegmentUpkeep::submit(const std::shared_ptr<Job>& job) {
@@ -65,21 +65,20 @@ void SegmentUpkeep::submit(const std::shared_ptr<Job>& job) {
 void SegmentUpkeep::finish(const Job& job) {
   if (job.recycles) is_recycling_ = false;
   if (job.recycles || !job.room) learn_room(job.room, job.state.is_low);
-  state_ = job.state;
-  if (state_.has_unfilled) fill_later();
+  learn(job.state);
   on_change_();
 }
 
 /// Fills new spare segments with zeros, in small chunks, so that log syncs are only delayed
 /// briefly.
 void SegmentUpkeep::fill_later() {
-  if (fill_timer_ || lifeline_.is_cut()) return;
-  fill_timer_ = timers_.start(options_.fill_pause, [this]() {
-    fill_timer_.reset();
-    auto job = std::make_shared<Job>();
-    job->fill_bytes = options_.fill_bytes;
-    submit(job);
-  });
+  if (!lifeline_.is_cut()) fill_timer_.start(options_.fill_pause);
+}
+
+void SegmentUpkeep::fill() {
+  auto job = std::make_shared<Job>();
+  job->fill_bytes = options_.fill_bytes;
+  submit(job);
 }
 
 void SegmentUpkeep::on_no_room(const Error& why) {
@@ -95,26 +94,21 @@ void SegmentUpkeep::learn_room(const Result<void>& room, bool is_low) {
   if (is_low) {
     full_ =
         room ? Error{.code = ErrorCode::read_only, .message = "no room for the log"} : room.error();
-    retry_later();
+    retry_timer_.start(options_.full_retry);
     return;
   }
   // The disk has room again. But if a batch of writes was waiting for room, the log counts as full
   // until that batch has been written.
   if (!std::exchange(waits_for_room_, false)) full_.reset();
-  if (retry_timer_) timers_.cancel(*retry_timer_);
-  retry_timer_.reset();
+  retry_timer_.cancel();
 }
 
-void SegmentUpkeep::retry_later() {
-  if (retry_timer_) return;
-  retry_timer_ = timers_.start(options_.full_retry, [this]() {
-    retry_timer_.reset();
-    if (std::exchange(waits_for_room_, false)) {
-      on_change_();
-    } else {
-      recycle({}, LogWriter::spares_most);
-    }
-  });
+void SegmentUpkeep::retry() {
+  if (std::exchange(waits_for_room_, false)) {
+    on_change_();
+  } else {
+    recycle({}, LogWriter::spares_most);
+  }
 }
 
 }  // namespace coterie

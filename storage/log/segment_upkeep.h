@@ -12,6 +12,7 @@
 #include "base/instant.h"
 #include "base/lifeline.h"
 #include "storage/log/log_writer.h"
+#include "storage/single_timer.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -35,7 +36,6 @@ class SegmentUpkeep {
   /// class.
   SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, Timers& timers,
                 const Options& options, std::function<void()> on_change);
-  ~SegmentUpkeep() { stop(); }
   SegmentUpkeep(const SegmentUpkeep&) = delete;
   SegmentUpkeep& operator=(const SegmentUpkeep&) = delete;
 
@@ -75,19 +75,19 @@ class SegmentUpkeep {
   void finish(const Job& job);
   void fill_later();
   void learn_room(const Result<void>& room, bool is_low);
-  void retry_later();
+  void fill();
+  void retry();
 
   const std::shared_ptr<LogWriter> writer_;
   Worker& worker_;
-  Timers& timers_;
   const Options options_;
   const std::function<void()> on_change_;
   SegmentState state_;  // the state of the segments after the commit thread's last job
   bool is_recycling_ = false;
   bool waits_for_room_ = false;
   std::optional<Error> full_;
-  std::optional<TimerId> retry_timer_;
-  std::optional<TimerId> fill_timer_;
+  SingleTimer retry_timer_;
+  SingleTimer fill_timer_;
   Lifeline lifeline_;
 };
 
