@@ -1,6 +1,7 @@
 #include "storage/engine/shard_trees.h"
 
 #include <bit>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -54,48 +55,37 @@ Result<StoredLeaf> StoredLeaf::decode(BytesView key, BytesView value) {
 }
 
 ShardTrees::ShardTrees(std::uint32_t partitions)
-    : partitions_(partitions), by_partition_(partitions), changed_(partitions) {
+    : partitions_(partitions), trees_(partitions), changed_(partitions) {
   check(std::has_single_bit(partitions), "the number of partitions is a power of two");
 }
 
 Result<void> ShardTrees::load(const Table& table) {
-  std::optional<Error> malformed;
+  Result<void> restored;
   auto scanned = table.scan(Space::trees, {}, {}, [&](BytesView key, BytesView value) {
-    auto stored = StoredLeaf::decode(key, value);
-    if (stored && stored->partition.value >= partitions_) {
-      stored =
-          fail(ErrorCode::corrupt, "a hash tree is stored for a partition that does not exist");
-    }
-    if (stored) {
-      const auto known = trees_.find(stored->partition);
-      if (known != trees_.end() && known->second.depth() != stored->depth) {
-        stored = fail(ErrorCode::corrupt, "the leaves of a stored hash tree have different depths");
-      }
-    }
-    if (!stored) {
-      malformed = std::move(stored).error();
-      return false;
-    }
-    restore(*stored);
-    return true;
+    const auto stored = StoredLeaf::decode(key, value);
+    restored = stored ? restore(*stored) : std::unexpected(stored.error());
+    return restored.has_value();
   });
-  if (!scanned) return scanned;
-  if (malformed) return std::unexpected(*std::move(malformed));
-  return {};
+  return scanned ? restored : scanned;
 }
 
-void ShardTrees::restore(const StoredLeaf& stored) {
+Result<void> ShardTrees::restore(const StoredLeaf& stored) {
+  if (stored.partition.value >= partitions_) {
+    return fail(ErrorCode::corrupt, "a hash tree is stored for a partition that does not exist");
+  }
   auto& tree = tree_for(stored.partition, stored.depth);
+  if (tree.depth() != stored.depth) {
+    return fail(ErrorCode::corrupt, "the leaves of a stored hash tree have different depths");
+  }
   tree.restore_leaf(stored.leaf, stored.cell);
   records_ += stored.cell.records;
   if (wanted_depth(tree.root().records) > tree.depth()) shallow_.insert(stored.partition);
+  return {};
 }
 
 PartitionTree& ShardTrees::tree_for(PartitionId partition, unsigned depth) {
-  auto& known = by_partition_[partition.value];
-  if (known == nullptr) {
-    known = &trees_.try_emplace(partition, partition, partitions_, depth).first->second;
-  }
+  auto& known = trees_[partition.value];
+  if (known == nullptr) known = std::make_unique<PartitionTree>(partition, partitions_, depth);
   return *known;
 }
 
@@ -180,14 +170,15 @@ bool ShardTrees::mend_leaf(PartitionId partition, unsigned depth, std::size_t le
 }
 
 const PartitionTree* ShardTrees::tree(PartitionId partition) const {
-  return partition.value < by_partition_.size() ? by_partition_[partition.value] : nullptr;
+  return partition.value < trees_.size() ? trees_[partition.value].get() : nullptr;
 }
 
 std::vector<StoredLeaf> ShardTrees::take_changed() {
   auto leaves = std::exchange(erased_, {});
-  for (auto& [partition, tree] : trees_) {
+  for (PartitionId partition; partition.value < partitions_; ++partition.value) {
     if (!changed_[partition.value]) continue;
     changed_[partition.value] = false;
+    auto& tree = *trees_[partition.value];
     for (const auto index : tree.take_changed()) {
       leaves.push_back({.partition = partition,
                         .depth = static_cast<std::uint8_t>(tree.depth()),
@@ -243,7 +234,7 @@ void ShardTrees::begin_deepening() {
   while (!deepening_ && !shallow_.empty()) {
     const auto partition = *shallow_.begin();
     shallow_.erase(shallow_.begin());
-    const auto& tree = trees_.at(partition);
+    const auto& tree = *trees_[partition.value];
     const auto depth = wanted_depth(tree.root().records);
     // Skip the tree if it is already deep enough. It may have been replaced, or its partition may
     // have shrunk, since it was queued for deepening.
@@ -257,7 +248,7 @@ void ShardTrees::begin_deepening() {
 
 void ShardTrees::finish_deepening() {
   const auto partition = deepening_->tree.partition();
-  auto& tree = trees_.at(partition);
+  auto& tree = *trees_[partition.value];
   for (std::size_t index = 0; index < tree.leaves(); ++index) {
     erased_.push_back({.partition = partition,
                        .depth = static_cast<std::uint8_t>(tree.depth()),

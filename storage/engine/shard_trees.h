@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -88,14 +88,12 @@ class ShardTrees {
   };
 
   [[nodiscard]] PartitionTree& tree_for(PartitionId partition, unsigned depth);
-  void restore(const StoredLeaf& stored);
+  [[nodiscard]] Result<void> restore(const StoredLeaf& stored);
   void begin_deepening();
   void finish_deepening();
 
   std::uint32_t partitions_;
-  std::map<PartitionId, PartitionTree> trees_;
-  // Pointers to the trees in trees_, so that a write finds its tree quickly.
-  std::vector<PartitionTree*> by_partition_;
+  std::vector<std::unique_ptr<PartitionTree>> trees_;  // by partition; null if it has no tree
   std::vector<bool> changed_;
   std::set<PartitionId> shallow_;
   std::vector<StoredLeaf> erased_;  // leaves of replaced trees, which the next checkpoint erases
