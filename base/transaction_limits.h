@@ -22,11 +22,10 @@ inline constexpr std::size_t transaction_guesses = 256;
 /// A transaction may run this often for keys or pages that it finds on the way.
 inline constexpr unsigned transaction_runs = 500;
 /// After this many fetches from one register, an attempt also fetches pages that it may not need,
-/// until it has the second number of them.
+/// up to transaction_spare_pages.
 inline constexpr unsigned transaction_exact_fetches = 4;
 inline constexpr std::size_t transaction_spare_pages = 8192;
-/// While a shard's attempts hold more than this, those that hold more than a round's size must
-/// wait, except for one.
+/// While a shard's attempts hold more than this, only one of them may grow beyond a round's size.
 inline constexpr std::size_t transaction_bytes_a_shard = 256U << 20;
 /// A transaction that only reads takes locks after this many failed tries without them.
 inline constexpr unsigned transaction_looks = 2;

@@ -11,7 +11,7 @@
 namespace coterie::redis {
 namespace {
 
-/// Agrees with head_in(), but needs no memory.
+/// Like head_in(), but allocates no memory.
 RecordRole role_of_record(BytesView key, BytesView value) {
   if (key.size() >= head_prefix_bytes && key[0] == key_mark && !value.empty() &&
       ByteReader(key.substr(1)).u64_sorted() == hash64(key.substr(head_prefix_bytes))) {

@@ -49,7 +49,7 @@ template <class T>
 template <class T>
 [[nodiscard]] Result<T> decode(BytesView body);
 
-/// Returns the message for an error, which borrows from it. It lacks the details that only peers
+/// Returns a reply that points into `error`. The reply lacks the details that only peers
 /// get (peer_errors.h).
 [[nodiscard]] inline ErrorReply to_reply(const Error& error) {
   return {.code = error.code,

@@ -26,7 +26,7 @@ struct Posted {
 /// What the shards of a node share: the last report of each shard of the cluster, and the uses of
 /// keys that wait for each shard of this node. Only Exchange uses the fields.
 ///
-/// The shards read the board in their own steps. With calls, every report would wake every shard.
+/// The shards poll the board. If they used ShardCalls, every report would wake every shard.
 struct Board {
   std::mutex mutex;
   std::map<std::pair<NodeId, ShardIndex>, Posted> reports;

@@ -229,7 +229,7 @@ class Steps {
   Lifeline lifeline_;
 };
 
-/// Ties the steps to the life of a shard.
+/// Runs the steps while a shard lives.
 class StepsTask final : public ShardTask {
  public:
   StepsTask(Shared& node, const Parts& parts)

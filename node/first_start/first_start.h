@@ -13,7 +13,7 @@ namespace coterie::first_start {
 
 /// Carries out the settings of [first_start], once in the life of a cluster.
 struct Service {
-  MakeShardTask task;  ///< only that of shard 0 does the work
+  MakeShardTask task;  ///< does its work only on shard 0
   /// Returns why the node is not ready yet, or an empty string. Any thread may call it.
   std::function<std::string()> obstacle;
 };

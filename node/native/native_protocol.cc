@@ -38,7 +38,7 @@ BucketId bucket_asked(const auto& request) {
   return request.key.bucket;
 }
 
-/// Serves what the rules of the file store have left of a client's request.
+/// Serves the request that a file store rule returned. Refuses nullopt.
 template <class Request>
 void serve_for_files(service::Service& service, const service::Service::Call& call,
                      const std::optional<Request>& taken) {

@@ -17,7 +17,7 @@ constexpr int caller_bits = 16;
 /// wire::BroadcastReply has no field for bytes. They travel as the name of its only count.
 bool is_answered_with_bytes(ShardCalls::Topic topic) {
   using enum ShardCalls::Topic;
-  // There is no default, so that the compiler refuses a topic that is missing here.
+  // The switch has no default, so the compiler reports a missing topic.
   switch (topic) {
     case journal:
     case survey:

@@ -17,10 +17,10 @@
 
 namespace coterie::limits {
 
-/// A shard with this many pending calls refuses those to a single shard of its own node. The calls
+/// With this many calls pending, a shard refuses new calls to a single local shard. The calls
 /// to other nodes count towards peer_calls_a_shard.
 inline constexpr std::size_t local_calls_a_shard = 1U << 18;
-/// This many calls of ShardCalls::queue_frame() are at other nodes. Further ones wait.
+/// ShardCalls::queue_frame() has at most this many remote calls in flight. More wait.
 inline constexpr std::size_t queued_calls_in_flight = 2048;
 /// A shard searches its calls for timeouts at most this often, so a call may end that much late.
 inline constexpr auto call_timeout_step = std::chrono::milliseconds(10);
@@ -113,7 +113,7 @@ class ShardCalls {
   /// reply, and never runs during this call.
   [[nodiscard]] bool ask_frame(const Target& to, Bytes frame, Duration timeout, Done done);
   /// Like ask_frame(), for callers with many long calls, such as feeds. A call to another node
-  /// waits in a queue until there is room, and that time counts. Every failure goes to `done`.
+  /// waits in a queue for room. `timeout` includes that wait. Every failure goes to `done`.
   void queue_frame(const Target& to, Bytes frame, Duration timeout, Done done);
 
   struct AskAll {

@@ -62,7 +62,7 @@ struct Queued {
   bool is_in_round = false;
   std::optional<Answer> answer = {};  ///< the result of the last run
   Needs needs = {};                   ///< the other registers that the first run has missed
-  unsigned failed_looks = 0;          ///< how many attempts without locks were in vain
+  unsigned failed_looks = 0;          ///< how many attempts without locks have failed
   /// When the call last held up an attempt. It then lets the others go first for a while.
   std::optional<std::uint64_t> stalled_ms = {};
   bool has_lost_attempt = false;

@@ -331,7 +331,7 @@ class Sweep {
     // The heads on a lost page cannot be read, so any record in the range may be an element.
     if (target_ == Target::heads && std::exchange(reads_heads_, false))
       ranges_ = ElementRanges::all(roles_);
-    // Users flush to get rid of such damage. Without a sign of keys, it is not theirs.
+    // Users flush to remove such damage. Keep the page if it seems to hold no keys.
     if (has_heads_ || may_have_elements_) return Outcome::dropped;
     has_spared_lost_page_ = true;
     return Outcome::kept;

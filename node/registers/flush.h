@@ -29,7 +29,7 @@ enum class Swept : std::uint8_t {
 void remove_keys(Draft& draft);
 
 /// Returns true if a plain record with this sort key would lie among or behind the elements of
-/// keys. It could damage such a key, or end with it.
+/// keys. It could harm a key, or be erased with it.
 [[nodiscard]] bool lies_among_elements(Draft& draft, BytesView sort_key);
 
 /// Removes the flushed keys from a register without pages, for a reader that changes nothing.

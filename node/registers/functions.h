@@ -34,7 +34,7 @@ struct Function {
   /// True if the function may run only when all members of the cluster know transactions.
   bool needs_transactions = false;
   bool callers_say_goodbye = true;  ///< false if its callers never call `goodbye_function`
-  /// What a client of the native protocol needs to call the function.
+  /// The right that a native client needs to call the function.
   enum class Right : std::uint8_t {
     node,          ///< no client may call it, not even in a cluster without accounts
     admin,         ///< the role `admin`
@@ -44,7 +44,7 @@ struct Function {
     of_steps,      ///< `read` or `write`, as the steps in its arguments demand
   };
   Right right = Right::node;
-  /// The form of the arguments, if other code than the function reads them.
+  /// The format of the arguments, for code outside the function.
   enum class Form : std::uint8_t { opaque, batch, transact, lock };
   Form form = Form::opaque;
   bool keeps_records = false;  ///< true if no call changes or removes a record

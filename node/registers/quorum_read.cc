@@ -11,7 +11,7 @@
 namespace coterie::registers {
 namespace {
 
-/// Returns true if the copy was already as it is when the quorum read began.
+/// Returns true if the copy has not changed since the quorum read began.
 bool is_from_before(const QuorumRead::Vote& vote) {
   if (is_planted("quorum read without positions")) return true;
   const bool is_same_run =

@@ -25,7 +25,7 @@ struct Arrival {
 };
 
 /// Decides whether a client's request goes, waits or is refused. An error is a refusal. The service
-/// asks at four points of a request's way, and the first reason that applies wins:
+/// asks at four points, and the first reason that applies wins:
 ///
 ///     on_arrival()  1. the node was frozen, and may have been removed
 ///     admit()       2. the disk is behind with its writes
@@ -105,10 +105,10 @@ class Admission {
   /// again when the write resumes: a write waits only once. `key` is the stored key.
   [[nodiscard]] Result<Verdict> on_write(Ticket& ticket, const Bucket& bucket, BytesView key,
                                          const wire::Put& put);
-  /// The same for the change of a register, whose size only the coordinator can check.
+  /// The same for the change of a register. Only the coordinator can check its size.
   [[nodiscard]] Verdict on_write(Ticket& ticket, const Bucket& bucket, BytesView partition_key);
-  /// Calls `resume` in a later event. The write keeps half of the time until its deadline, and half
-  /// of its window (wire::Put::not_after_ms), so that it is slowed but not refused.
+  /// Calls `resume` in a later event. The wait uses at most half of the time until the deadline
+  /// or wire::Put::not_after_ms, so the write is slowed but not refused.
   void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
              std::move_only_function<void()> resume);
 

@@ -54,7 +54,7 @@ namespace coterie::service {
 }
 
 /// Checks the values in a batch or a transaction, and returns the request to execute. Only the
-/// register knows how long an appended value gets, so those steps take the limit along. The result
+/// register knows how long an appended value gets, so those steps carry the limit. The result
 /// then points to `arguments`. `bucket` is null if it is unknown.
 [[nodiscard]] inline Result<wire::Apply> with_value_limit(
     wire::Apply apply, const registers::Function& function, const RecordRoles& roles,

@@ -219,7 +219,7 @@ class Service {
     // The number of siblings of the key after a successful get or put; a missing key counts as 1. 0
     // for all other answers.
     std::size_t siblings = 0;
-    bool is_dismissed = false;  // true if a follower read will come again, and is counted then
+    bool is_dismissed = false;  // a failed follower read; only its retry is counted
     const coordinator::Waits* waits = nullptr;
   };
   struct Incoming {

@@ -181,7 +181,7 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// The code that add() has brought, and the wait for its clients at a stop.
+  /// The tasks and servers from add(). `drain` waits for clients at a stop.
   struct Hosted {
     Drain drain;
     std::vector<std::unique_ptr<ShardTask>> tasks = {};

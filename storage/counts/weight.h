@@ -12,7 +12,7 @@ namespace coterie {
 
 /// A key counts this many bytes besides its name and its value.
 inline constexpr std::uint64_t key_weight_bytes = 64;
-/// An element of a key counts this many bytes besides its sort key and its value.
+/// Each element counts as this many bytes, plus its sort key and its value.
 inline constexpr std::uint64_t element_weight_bytes = 8;
 
 /// Returns what an encoded record, register or page adds to the counts of its bucket. Tombstones

@@ -4,7 +4,7 @@
 
 namespace coterie {
 
-/// The numbers of some living records (docs/internals/keys-on-registers.md).
+/// Counts of a set of live records (docs/internals/keys-on-registers.md).
 struct RecordCounts {
   std::uint64_t records = 0;
   std::uint64_t expiring_records = 0;

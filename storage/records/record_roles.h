@@ -37,7 +37,7 @@ struct RecordRoles {
   /// and may also hold plain records.
   SortKeyRange heads;
   SortKeyRange elements;
-  /// Is quick and always right about heads, but may take a plain record for an element.
+  /// A quick check. It is exact for heads, but may call a plain record an element.
   RecordRole (*role_of)(BytesView sort_key, BytesView value);
   /// Returns true if a key can have an element with exactly this sort key.
   bool (*has_element_form)(BytesView sort_key);
@@ -47,7 +47,7 @@ struct RecordRoles {
   Bytes (*element_prefix)(std::uint64_t id);
   /// Returns the highest id whose prefix is not above a sort key in `elements`.
   std::uint64_t (*id_at)(BytesView sort_key);
-  /// Users do not see so many bytes of each head, so these bytes do not count.
+  /// The bytes of each head that users do not see. Counts leave them out.
   std::size_t hidden_head_bytes;
   /// The front end keeps its own data under this partition key. Those heads are not counted as
   /// keys, and the size limit of the bucket does not block their changes.
@@ -57,7 +57,7 @@ struct RecordRoles {
   BytesView estimated_partition_key;
   /// The message that refuses a plain record among the elements.
   std::string_view misplaced_record;
-  /// Says how to let a bucket take heads and elements above the limit of a value.
+  /// Tells the user how to import heads and elements above the value size limit.
   std::string (*import_advice)(const std::string& bucket);
 };
 

@@ -16,8 +16,8 @@
 
 namespace coterie {
 
-/// Carries out FLUSHDB and FLUSHALL (docs/internals/keys-on-registers.md). It has a flush prepared
-/// in one epoch, waits until the owners confirm that epoch, and has the flush committed in another.
+/// Carries out FLUSHDB and FLUSHALL (docs/internals/keys-on-registers.md). It prepares a flush
+/// in one epoch, waits until the owners confirm that epoch, and commits the flush in another.
 /// All requests that wait when a flush begins share it. It also gives up the flushes that other
 /// nodes have left prepared.
 class FlushOrders {

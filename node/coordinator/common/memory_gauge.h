@@ -10,7 +10,7 @@
 namespace coterie {
 
 /// Tells the parts of a shard whether the process is short of memory. A node asks its MemoryBrake
-/// (node/common/memory_brake.h). A question that has no function always finds enough memory.
+/// (node/common/memory_brake.h). A default gauge always reports enough memory.
 class MemoryGauge {
  public:
   /// A node that is short of memory still sends answers up to this size.
@@ -21,7 +21,7 @@ class MemoryGauge {
       : is_short_(std::move(is_short)), has_room_for_(std::move(has_room_for)) {}
 
   [[nodiscard]] bool is_short() const { return is_short_ && is_short_(); }
-  /// Returns false if a step that takes so much memory at once could end the process.
+  /// Returns false if allocating `bytes` at once could get the process killed.
   [[nodiscard]] bool has_room_for(std::size_t bytes) const {
     return !has_room_for_ || has_room_for_(bytes);
   }

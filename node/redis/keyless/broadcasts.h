@@ -44,7 +44,7 @@ class Broadcasts {
   void start(Waiting next, bool reaches_nodes);
   /// Starts waiting broadcasts, as long as the calls to other nodes have room for them.
   void start_waiting();
-  /// Returns a shard of each node that is worth waiting for. Sends the message to the other nodes.
+  /// Returns one shard of each responsive node. Sends to the slow nodes now, without waiting.
   [[nodiscard]] std::vector<ShardCalls::Target> choose_nodes(const Message& message);
 
   Context& context_;

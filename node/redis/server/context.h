@@ -168,7 +168,7 @@ struct Context {
   std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
   Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
   OrderFlush order_flush = {};
-  Tracker* tracker = nullptr;  ///< this shard's tracker; it sets this itself
+  Tracker* tracker = nullptr;  ///< set by this shard's tracker
   PipelineWidth pipeline_width = {};
   SharedHomes shared_homes = {};
   MemoryPlan memory = {};

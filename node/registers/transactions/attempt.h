@@ -34,8 +34,7 @@ class TransactionAttempt {
   /// Asks for the registers and pages that the attempt lacks.
   void want(const Needs& needs);
   void recheck();
-  /// Ends the attempt's work. Without an error, a register has changed, and a new attempt may
-  /// succeed.
+  /// Ends the attempt. No `error` means that a register has changed, so a retry may succeed.
   void fail(std::optional<Error> error = {});
   /// Appends the RPCs that may be sent now.
   void send(Rpcs& out);

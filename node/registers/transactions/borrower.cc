@@ -88,7 +88,7 @@ bool Borrower::is_lost(std::uint64_t bar, std::span<const Queued> calls) const {
 
 bool Borrower::end_run(Draft& draft, std::span<const Queued> calls) {
   const bool is_in_doubt = attempt_ && attempt_->was_proposed;
-  // The attempt settles its own locks, as a stranger would.
+  // The attempt settles its own locks, as a rival would.
   if (is_in_doubt && is_lost(bar_of(draft.marks(), draft.floor()), calls) &&
       draft.marks().bar < attempt_->terms().ticket) {
     draft.change_marks().bar = attempt_->terms().ticket;

@@ -48,7 +48,7 @@ void QuorumReads::add(service::FollowerRead read) {
   begin_due_.set(Instant());
 }
 
-/// All quorum reads of this event have the same moment, because no reply arrives meanwhile.
+/// All quorum reads of this event share one start time, because no reply arrives meanwhile.
 void QuorumReads::begin_all() {
   const ClampedClock::Hold hold(parts_.clock);
   form_groups();
