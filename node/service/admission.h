@@ -37,6 +37,7 @@ struct Arrival {
 ///                   8. eviction is behind; only this reason makes a request wait
 ///     may_answer()  9. the process has no memory for the large answer to a read
 ///
+/// Ports, queues and the coordinator also refuse work at their own limits, or if memory is short.
 /// This class does no I/O, and is used on the shard's event loop.
 class Admission {
  public:
