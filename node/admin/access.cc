@@ -10,12 +10,13 @@
 #include <set>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/env/posix/local_proof.h"
 #include "base/limits.h"
 #include "base/local_user.h"
 #include "base/text/base64.h"
 #include "node/accounts/visitor.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/api/users_admin.h"
 #include "node/admin/routes.h"
@@ -26,6 +27,7 @@ namespace {
 
 using accounts::Role;
 using accounts::User;
+using Json = nlohmann::ordered_json;
 
 /// Users with the role `monitor` may GET these paths. The responses show a record's key only if
 /// HttpRequest::may_read allows it.

@@ -5,13 +5,14 @@
 #include <optional>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/host.h"
 #include "base/local_user.h"
 #include "base/s3_limits.h"
 #include "base/text/text.h"
 #include "node/accounts/passwords.h"
 #include "node/accounts/visitor.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/api/users_admin.h"
 #include "node/s3/formats/console_urls.h"
@@ -23,6 +24,11 @@ namespace {
 
 using accounts::AccessKey;
 using accounts::User;
+using Json = nlohmann::ordered_json;
+
+std::string text_of(const Json& document) {
+  return document.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+}
 
 bool has_accounts(const HttpRequest& request) {
   return request.visitor != nullptr && request.visitor->accounts().mode() != AccountsMode::off;
@@ -145,7 +151,7 @@ Result<std::string> signed_document(const NodeStatus& status, const HttpRequest&
        .query = std::move(wanted.query),
        .headers = {{"host", host}}},
       {key->id, key->secret, ms(begin), static_cast<std::uint64_t>(wanted.time.count())});
-  return document_text(
+  return text_of(
       {{"format", 1}, {"url", origin + target}, {"expires_ms", ms(begin + wanted.time)}});
 }
 
@@ -167,15 +173,15 @@ std::string files_origin(const Config& config, const HttpRequest& request) {
 Result<std::string> files_document(const Config& config, const HttpRequest& request) {
   if (auto fine = on_files::check_user(request); !fine) return std::unexpected(fine.error());
   const std::string origin = files_origin(config, request);
-  Json out = {{"format", 1}, {"url", nullptr}, {"prefixes", Json::array()}};
+  on_files::Json out = {{"format", 1}, {"url", nullptr}, {"prefixes", on_files::Json::array()}};
   if (!origin.empty()) out["url"] = origin;
   out["may_use"] = request.account == nullptr || on_files::may_use_files(*request.account);
-  if (request.account == nullptr) return document_text(out);
+  if (request.account == nullptr) return on_files::text_of(out);
   for (const accounts::Grant& grant : request.account->grants) {
     if (grant.scope != accounts::Scope::bucket || grant.prefix.empty()) continue;
     out["prefixes"].push_back({{"bucket", grant.bucket}, {"prefix", grant.prefix}});
   }
-  return document_text(out);
+  return on_files::text_of(out);
 }
 
 Result<std::string> sign_for_console(const NodeStatus& status, const HttpRequest& request,

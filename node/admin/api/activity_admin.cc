@@ -5,12 +5,13 @@
 #include <map>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/handoff_admin.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/redis_keys.h"
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
@@ -20,6 +21,7 @@
 namespace coterie::admin {
 namespace {
 
+using Json = nlohmann::ordered_json;
 using activity::Latencies;
 
 std::string one_line(const Json& json) {

@@ -8,11 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include <nlohmann/json.hpp>
+
 #include "base/text/text.h"
 #include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/bucket_orders.h"
 #include "node/admin/api/change_documents.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/orders.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/facts.h"
@@ -21,6 +22,8 @@
 
 namespace coterie::admin {
 namespace {
+
+using Json = nlohmann::ordered_json;
 
 std::set<NodeId> alive_in(const NodeStatus& status) {
   std::set<NodeId> out;

@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <map>
 
+#include <nlohmann/json.hpp>
+
 #include "base/wire/feature_bits.h"
 #include "node/admin/api/autopilot_admin.h"
 #include "node/admin/api/change_documents.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
 #include "node/admin/health/verdict.h"
@@ -18,6 +19,9 @@
 namespace coterie::admin {
 namespace {
 
+// ordered_json keeps fields in insertion order, which makes the output easier to read.
+using Json = nlohmann::ordered_json;
+
 Json document() {
   return Json{{"format", 1}};
 }
@@ -27,6 +31,15 @@ Json document() {
 Json value_of(const std::string& shown) {
   auto value = Json::parse(shown, nullptr, false);
   return value.is_discarded() ? Json(shown) : value;
+}
+
+std::string text_of(const Json& json) {
+  // Text from other nodes may be invalid UTF-8, so invalid bytes are replaced.
+  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+Json epoch_of(EpochNumber number) {
+  return {{"lineage", number.lineage}, {"number", number.number}};
 }
 
 Json address_of(const Address& address) {
@@ -297,7 +310,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
               {"zone", member != nullptr ? member->zone : peer.meta.zone},
               {"weight", member != nullptr ? member->weight : peer.meta.weight},
               {"partitions", owned_by(owned, peer.node)},
-              {"epoch", peer.epoch == EpochNumber{} ? Json() : epoch_json(peer.epoch)},
+              {"epoch", peer.epoch == EpochNumber{} ? Json() : epoch_of(peer.epoch)},
               {"addresses",
                {{"client", address_of(peer.meta.client)},
                 {"peer", address_of(peer.meta.peer)},
@@ -378,7 +391,7 @@ Json cluster_of(const NodeStatus& status) {
   }
   const auto& epoch = *status.view->epoch;
   out["id"] = to_hex(epoch.cluster());
-  out["epoch"] = epoch_json(epoch.number());
+  out["epoch"] = epoch_of(epoch.number());
   out["epoch"]["hash"] = to_hex(epoch.hash());
   out["epoch_agreed"] = is_epoch_agreed(status);
   out["replicas"] = epoch.replicas();
@@ -458,7 +471,7 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     node["clock_skew_ms"] = Json();
     node["seen_by"] = Json::array();
   }
-  return document_text(out);
+  return text_of(out);
 }
 
 std::string members_document(const NodeStatus& status) {
@@ -469,7 +482,7 @@ std::string members_document(const NodeStatus& status) {
   for (const auto& [id, node] : status.names.all()) {
     if (!node.name.empty()) out["node_names"][id] = node.name;
   }
-  return document_text(out);
+  return text_of(out);
 }
 
 std::string ring_document(const NodeStatus& status, std::optional<PartitionId> partition) {
@@ -536,22 +549,22 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     if (!on_bad_disks.empty()) partitions.back()["on_bad_disks"] = std::move(on_bad_disks);
   }
   out["partitions"] = std::move(partitions);
-  return document_text(out);
+  return text_of(out);
 }
 
 std::string liveness_document(const NodeStatus& status) {
   Json out = document();
   out["alive"] = true;
   out["node"] = to_hex(status.node);
-  return document_text(out);
+  return text_of(out);
 }
 
 std::string health_document(const NodeStatus& status) {
   Json out = document();
   out["ready"] = true;
   out["node"] = to_hex(status.node);
-  out["epoch"] = epoch_json(status.view->epoch->number());
-  return document_text(out);
+  out["epoch"] = epoch_of(status.view->epoch->number());
+  return text_of(out);
 }
 
 std::string config_document(const Config& config) {
@@ -577,13 +590,13 @@ std::string config_document(const Config& config) {
     buckets.push_back(std::move(entry));
   }
   out["buckets"] = std::move(buckets);
-  return document_text(out);
+  return text_of(out);
 }
 
 std::string error_document(const Error& error) {
   Json out = document();
   out["error"] = {{"code", coterie::name(error.code)}, {"message", error.message}};
-  return document_text(out);
+  return text_of(out);
 }
 
 }  // namespace coterie::admin

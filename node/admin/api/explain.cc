@@ -5,11 +5,12 @@
 #include <optional>
 
 #include <fmt/chrono.h>
+#include <nlohmann/json.hpp>
+
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/handoff_admin.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/merging_values.h"
 #include "node/admin/api/versions.h"
 #include "node/admin/health/facts.h"
@@ -21,6 +22,8 @@
 
 namespace coterie::admin {
 namespace {
+
+using Json = nlohmann::ordered_json;
 
 std::string time_text(std::uint64_t ms) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{
@@ -412,7 +415,7 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   }
   out["text"] = std::move(text);
   out["owners"] = std::move(of_owners);
-  return document_text(out);
+  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,

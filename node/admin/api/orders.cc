@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/text/text.h"
-#include "node/admin/api/json.h"
 
 namespace coterie::admin {
+
 std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }

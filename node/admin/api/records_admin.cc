@@ -6,16 +6,19 @@
 #include <set>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/limits.h"
 #include "base/text/base64.h"
 #include "base/utf8.h"
 #include "node/accounts/record_access.h"
 #include "node/admin/api/explain.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/reading_limits.h"
 
 namespace coterie::admin {
 namespace {
+
+using Json = nlohmann::ordered_json;
 
 /// An empty key stands for the whole bucket.
 std::optional<Error> objection_to_read(const HttpRequest& request, const Bucket& bucket,

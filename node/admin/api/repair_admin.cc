@@ -4,9 +4,10 @@
 #include <optional>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "base/text/base64.h"
 #include "base/text/text.h"
-#include "node/admin/api/json.h"
 #include "node/admin/api/orders.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "storage/records/key.h"
@@ -14,6 +15,7 @@
 namespace coterie::admin {
 namespace {
 
+using Json = nlohmann::ordered_json;
 using transfer::AntiEntropyStatus;
 using transfer::RepairAction;
 using transfer::RepairCommand;
@@ -163,7 +165,7 @@ AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards) {
 std::string repair_document(const NodeStatus& status, WallTime now, const MayRead& may_read) {
   const auto repair = anti_entropy_of(status.shards);
   const Epoch* epoch = status.view == nullptr ? nullptr : status.view->epoch.get();
-  Json out = document_about(status.node);
+  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
   out["enabled"] = repair.is_enabled;
   out["paused"] = repair.is_paused;
   out["running"] = Json();
@@ -188,7 +190,8 @@ std::string repair_document(const NodeStatus& status, WallTime now, const MayRea
   out["rounds_failed"] = repair.rounds_failed;
   out["keys_differing"] = repair.keys_differing;
   out["bytes"] = repair.bytes;
-  return document_text(out);
+  // Keys may contain any bytes, so bytes that are not valid UTF-8 are replaced.
+  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<std::string> act_on_repair(const NodeStatus& status, const HttpRequest& request,

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/admin/api/json.h"
+#include <nlohmann/json.hpp>
+
 #include "node/admin/api/orders.h"
 
 namespace coterie::admin {
 namespace {
 
+using Json = nlohmann::ordered_json;
 using transfer::ScrubFindings;
 using transfer::ScrubPass;
 using transfer::ScrubStatus;
@@ -66,7 +68,7 @@ ScrubStatus scrub_of(const std::vector<ShardStatus>& shards) {
 
 std::string scrub_document(const NodeStatus& status, WallTime now) {
   const auto scrub = scrub_of(status.shards);
-  Json out = document_about(status.node);
+  Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
   out["enabled"] = scrub.is_enabled;
   out["now_ms"] = ms_of(now);
   out["walk"] = Json();
@@ -92,7 +94,7 @@ std::string scrub_document(const NodeStatus& status, WallTime now) {
   out["damaged_waiting"] = waiting;
   out["damaged_refilled"] = refilled;
   out["last_trouble"] = scrub.last_trouble;
-  return document_text(out);
+  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<std::string> act_on_scrub(const HttpRequest& request, const Source& source) {
