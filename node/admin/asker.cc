@@ -85,7 +85,7 @@ template <class T, class Send>
 std::shared_ptr<Asker::Slot<T>> Asker::ask(const Send& send) {
   auto slot = std::make_shared<Slot<T>>(Slot<T>{.waiting = waiting_});
   auto promise = std::make_shared<typename Slot<T>::Promise>(slot);
-  // If the node refuses the question, it drops the callback, and that wakes the waiting thread.
+  // If the node refuses the question, it drops the callback. That ends the wait for the answer.
   (void)send([promise](T answer) { promise->set(std::move(answer)); });
   return slot;
 }

@@ -7,6 +7,11 @@
 #include "base/text/text.h"
 
 namespace coterie::admin {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+}  // namespace
 
 std::unexpected<Error> wrong_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
