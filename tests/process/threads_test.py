@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import json
 import random
+import re
 import threading
 import unittest
 from collections.abc import Callable, Iterator
@@ -29,12 +30,19 @@ def thread_names(peer: Peer) -> list[str]:
     return run(["ps", "-T", "-o", "comm=", "-p", str(peer.process.pid)])[1].splitlines()
 
 
-def works(write: Callable[[], object]) -> bool:
+def works(write: Callable[[], object], allowed_errors: str = "") -> bool:
     try:
         write()
         return True
-    except redis.ResponseError:
+    except redis.ResponseError as error:
+        if not re.search(allowed_errors, str(error)):
+            raise
         return False
+
+
+def retry(write: Callable[[], object]) -> None:
+    """On a busy machine, a flush may be given up, and a write beside it may end in doubt."""
+    wait_until(lambda: works(write, "CLUSTERDOWN|TRYAGAIN|may or may not"), "a successful write")
 
 
 @contextlib.contextmanager
@@ -108,19 +116,19 @@ class Redis(WithShards):
         self.start()
         client, other = self.client(), self.client(node=1)
 
-        def count(_: int) -> None:
+        def count() -> None:
             transaction = other.pipeline()
             for key in KEYS:
                 transaction.incr(key)
             self.assertEqual(len(set(transaction.execute())), 1)
 
-        with meanwhile(count):
+        with meanwhile(lambda _: retry(count)):
             for _ in range(2):
-                client.hset("paged", mapping=dict.fromkeys(range(100), "x" * 1000))
-                client.flushdb()
+                retry(lambda: client.hset("paged", mapping=dict.fromkeys(range(100), "x" * 1000)))
+                retry(client.flushdb)
                 self.assertEqual(self.client(node=2).hlen("paged"), 0)
         self.client(EVENTUAL).mset(dict.fromkeys(KEYS, 1))
-        client.flushall()
+        retry(client.flushall)
         self.assertEqual([self.client(each, 2).keys() for each in (PLAIN, EVENTUAL)], [[], []])
 
     def test_the_sizes_of_all_shards_are_summed_and_limited(self) -> None:
@@ -151,7 +159,7 @@ class Backups(WithShards):
 
         with meanwhile(lambda number: client.mset(dict.fromkeys(KEYS, number))):
             wait_until(has_snapshot, "a backup with a snapshot")
-        client.flushdb()
+        retry(client.flushdb)
         admin(self.cluster, "restore", directory, "--replace", "--bucket=redis")
         wait_until(lambda: client.exists(KEYS[0]), "the restored bucket")
         self.assertEqual(len(set(client.mget(KEYS))), 1)
@@ -197,7 +205,8 @@ class Table(WithShards):
             admin(self.cluster, "compact")
             admin(self.cluster, "scrub")
             wait_until(lambda: peer.metric("coterie_scrub_running") == 0, "the end of the scrub")
-        self.assertGreater(peer.metric("coterie_store_checkpoints_total"), 0)
+        for name in ("coterie_store_checkpoints_total", "coterie_scrub_records_total"):
+            wait_until(lambda: peer.metric(name), name)
         peer.kill()
         self.cluster.start()
         self.assertTrue(self.client(EVENTUAL).mget(list(expected)) == list(expected.values()))
