@@ -138,10 +138,16 @@ class Ending(unittest.TestCase):
 
     def test_work_that_has_not_begun_is_dropped_at_the_end(self):
         lanes, may_end, late = Lanes(1, Tally(), None), threading.Event(), mock.Mock()
-        for work in (may_end.wait, may_end.wait, late):  # the pool has two threads
+        all_busy = threading.Barrier(3, timeout=60)  # this thread, and the two of the pool
+
+        def hold():
+            all_busy.wait()
+            may_end.wait(60)
+
+        for work in (hold, hold, late):
             lanes.beside(work)
         lanes.begun[-1].add_done_callback(lambda _: may_end.set())
-        self.addCleanup(may_end.set)
+        all_busy.wait()
         lanes.close()
         self.assertTrue(all(future.done() for future in lanes.begun))
         late.assert_not_called()
