@@ -1,6 +1,5 @@
 #include "node/redis/server/stopwatch.h"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -8,6 +7,7 @@
 #include "base/codec.h"
 #include "base/redis_limits.h"
 #include "node/redis/formats/numbers.h"
+#include "node/redis/formats/reply.h"
 
 namespace coterie::redis {
 namespace {
@@ -58,25 +58,18 @@ void append_quoted(Bytes& line, BytesView word) {
   line += '"';
 }
 
-/// Removes the first line from `replies`, and returns it without its end.
-BytesView take_reply_line(BytesView& replies) {
-  const BytesView line = replies.substr(0, replies.find('\r'));
-  replies.remove_prefix(std::min(line.size() + 2, replies.size()));
-  return line;
-}
-
 /// Removes the first reply, with all its elements, from `replies`.
 void skip_reply(BytesView& replies) {
   for (std::size_t left = 1; left > 0 && !replies.empty(); --left) {
     const char type = replies[0];
-    const BytesView line = take_reply_line(replies);
+    const BytesView line = take_line(replies, replies.find('\r'));
     const bool is_text = type == '$' || type == '=';
     if (!is_text && type != '*' && type != '~' && type != '%') continue;
     const std::int64_t declared = read_integer(line.substr(1)).value_or(-1);
     if (declared < 0) continue;
     const auto size = static_cast<std::size_t>(declared);
     if (is_text) {
-      replies.remove_prefix(std::min(size + 2, replies.size()));
+      take_line(replies, size);
     } else {
       left += type == '%' ? 2 * size : size;
     }
@@ -85,7 +78,7 @@ void skip_reply(BytesView& replies) {
 
 /// Returns true if the first reply says that a read has found nothing.
 bool is_miss(BytesView replies) {
-  const BytesView line = take_reply_line(replies);
+  const BytesView line = replies.substr(0, replies.find('\r'));
   if (line.starts_with('$')) return line == "$-1";
   return line == "_" || line == "*-1" || line == ":-2" || line == "+none" ||
          (line.size() == 2 && line[1] == '0' && line[0] != ',');
@@ -152,10 +145,7 @@ void Stopwatch::count(const Command& command, BytesView reply, Duration took) co
   }
   const bool is_read = (command.flags & readonly) != 0 && command.keys.first != 0;
   if (!is_read || reply.starts_with("+QUEUED")) return;
-  std::int64_t values = 1;
-  if (command.split == Split::values) {
-    values = read_integer(take_reply_line(reply).substr(1)).value_or(0);
-  }
+  auto values = command.split == Split::values ? static_cast<std::int64_t>(take_head(reply)) : 1;
   for (; values > 0; --values) {
     ++(is_miss(reply) ? counters.misses : counters.hits);
     if (values > 1) skip_reply(reply);
