@@ -26,7 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         "each register can be skimmed");
   (void)weigh(redis::record_roles, Bytes(13, '\0') + "\1k", sealed);
   ShardCounts(1).restore(PartitionId{0}, {.hash = 1, .records = 1}, input);
-  if (auto entry = registers::decode_read_entry(input)) (void)registers::read_pages(input, *entry);
+  if (auto entry = registers::decode_read_entry(input)) {
+    (void)registers::update_entry(*entry, registers::Rpc::Kind::pages, input);
+  }
 
   const auto run = [input](const registers::Function& function, bool is_locked) {
     Register base;

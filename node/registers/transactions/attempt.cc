@@ -66,7 +66,7 @@ void TransactionAttempt::on_answer(const Rpc& rpc, const Result<BytesView>& answ
   progress_ms_ = now_ms;
   if (phase_ == Phase::failed) return;
   if (!answer) return fail(answer.error());
-  if (!take(rpc, *answer)) return fail();
+  if (!update_entry(read_set_.at(rpc.partition_key), rpc.kind, *answer)) return fail();
   bytes_ += answer->size();
   if (bytes_ > limits::transaction_read_bytes) {
     fail(Error{.code = ErrorCode::too_large,
@@ -75,19 +75,6 @@ void TransactionAttempt::on_answer(const Rpc& rpc, const Result<BytesView>& answ
   }
   if (in_flight_ > 0 || !unsent_.empty() || phase_ == Phase::failed) return;
   phase_ = phase_ == Phase::gathering ? Phase::ready : Phase::confirmed;
-}
-
-/// Stores an answer. Returns false if the register has changed since the first look.
-bool TransactionAttempt::take(const Rpc& rpc, BytesView answer) {
-  ReadEntry& known = read_set_.at(rpc.partition_key);
-  if (rpc.kind == Rpc::Kind::pages) return read_pages(answer, known);
-  auto entry = decode_read_entry(answer);
-  if (!entry) return false;
-  if (rpc.kind == Rpc::Kind::recheck) {
-    return entry->revision == known.revision && entry->next_revision == known.next_revision;
-  }
-  known = *std::move(entry);
-  return true;
 }
 
 bool TransactionAttempt::covers(const Needs& needs) const {

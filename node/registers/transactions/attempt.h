@@ -63,7 +63,6 @@ class TransactionAttempt {
 
  private:
   void ask(Rpc::Kind kind, const Bytes& partition_key, Bytes arguments = {});
-  [[nodiscard]] bool take(const Rpc& rpc, BytesView answer);
 
   RegisterLock terms_;
   bool takes_locks_;

@@ -109,7 +109,7 @@ bool LargeChange::take(const Rpc& rpc, BytesView answer) {
   ReadEntry& known = read_set_.at(rpc.partition_key);
   if (rpc.kind == Rpc::Kind::pages) {
     const unsigned fetches = known.fetches;  // these count runs here, not answers
-    const bool has_news = read_pages(answer, known);
+    const bool has_news = update_entry(known, rpc.kind, answer);
     known.fetches = fetches;
     return has_news;
   }
@@ -117,13 +117,7 @@ bool LargeChange::take(const Rpc& rpc, BytesView answer) {
     const LargeTerms terms = read_terms(answer);
     if (rpc.partition_key == options_.home) terms_ = terms;
   }
-  auto entry = decode_read_entry(answer);
-  if (!entry) return false;
-  if (rpc.kind == Rpc::Kind::recheck) {
-    return entry->revision == known.revision && entry->next_revision == known.next_revision;
-  }
-  known = *std::move(entry);
-  return true;
+  return update_entry(known, rpc.kind, answer);
 }
 
 /// Goes on to the next phase if the current one has nothing left to wait for.

@@ -27,6 +27,17 @@ std::optional<Error> read_room(ByteReader& reader) {
                .message = "the disks of a partition key's owners are full"};
 }
 
+bool read_pages(BytesView answer, ReadEntry& entry) {
+  const std::size_t before = entry.pages.size();
+  ++entry.fetches;
+  ByteReader reader(answer);
+  while (reader.ok() && reader.left() > 0) {
+    const PageName name{.number = reader.varint(), .version = reader.varint()};
+    entry.pages.emplace(name, reader.sized());
+  }
+  return reader.ok() && entry.pages.size() > before;
+}
+
 }  // namespace
 
 std::unexpected<Error> malformed_rpc() {
@@ -191,17 +202,6 @@ Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages) {
   return out;
 }
 
-bool read_pages(BytesView answer, ReadEntry& entry) {
-  const std::size_t before = entry.pages.size();
-  ++entry.fetches;
-  ByteReader reader(answer);
-  while (reader.ok() && reader.left() > 0) {
-    const PageName name{.number = reader.varint(), .version = reader.varint()};
-    entry.pages.emplace(name, reader.sized());
-  }
-  return reader.ok() && entry.pages.size() > before;
-}
-
 Bytes unlock_arguments(const RegisterDecision& decision) {
   Bytes out;
   ByteWriter writer(out);
@@ -239,6 +239,17 @@ std::optional<ReadEntry> decode_read_entry(BytesView answer) {
                   .record = Bytes(reader.raw(reader.left()))};
   if (!reader.ok() || entry.next_revision == 0) return std::nullopt;
   return entry;
+}
+
+bool update_entry(ReadEntry& known, Rpc::Kind kind, BytesView answer) {
+  if (kind == Rpc::Kind::pages) return read_pages(answer, known);
+  auto entry = decode_read_entry(answer);
+  if (!entry) return false;
+  if (kind == Rpc::Kind::recheck) {
+    return entry->revision == known.revision && entry->next_revision == known.next_revision;
+  }
+  known = *std::move(entry);
+  return true;
 }
 
 }  // namespace coterie::registers

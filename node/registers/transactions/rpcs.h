@@ -77,7 +77,8 @@ struct Doubt {
 [[nodiscard]] std::optional<RegisterLock> read_lock(BytesView arguments);
 [[nodiscard]] std::optional<Doubt> read_doubt(BytesView arguments);
 [[nodiscard]] std::optional<ReadEntry> decode_read_entry(BytesView answer);
-/// Adds the answer of `pages` to an entry. Also returns false if it has no new page.
-[[nodiscard]] bool read_pages(BytesView answer, ReadEntry& entry);
+/// Brings an entry up to date with the answer of `lock`, `look`, `recheck` or `pages`. Also returns
+/// false if `recheck` has found a change, or if `pages` has brought no new page.
+[[nodiscard]] bool update_entry(ReadEntry& known, Rpc::Kind kind, BytesView answer);
 
 }  // namespace coterie::registers
