@@ -12,6 +12,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/redis_limits.h"
+#include "base/text/text.h"
 #include "node/accounts/user.h"
 #include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/keyless/facts.h"
@@ -41,18 +42,15 @@ enum Section : std::uint8_t {
 constexpr auto titles =
     std::to_array<BytesView>({"Server", "Clients", "Memory", "Persistence", "Stats", "Replication",
                               "CPU", "Cluster", "Keyspace", "Layout", "Commandstats"});
-constexpr auto names =
-    std::to_array<BytesView>({"server", "clients", "memory", "persistence", "stats", "replication",
-                              "cpu", "cluster", "keyspace", "layout", "commandstats"});
 // Monitors would mistake the lines of `layout` for those of `keyspace`, so it must be named.
-constexpr unsigned all_sections = ((1U << names.size()) - 1) & ~(1U << layout);
+constexpr unsigned all_sections = ((1U << titles.size()) - 1) & ~(1U << layout);
 constexpr unsigned default_sections = all_sections & ~(1U << commandstats);
 
 unsigned sections_named(BytesView word) {
   if (is_word(word, "all") || is_word(word, "everything")) return all_sections;
   if (is_word(word, "default")) return default_sections;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (is_word(word, names[i])) return 1U << i;
+  for (std::size_t i = 0; i < titles.size(); ++i) {
+    if (is_word(word, lower_case(titles[i]))) return 1U << i;
   }
   return 0;
 }
