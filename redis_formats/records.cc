@@ -70,11 +70,6 @@ Bytes hash_head(std::uint64_t object, const ExpiringFields& fields) {
   return out;
 }
 
-std::optional<ExpiringFields> read_expiring_fields(ByteReader& reader) {
-  if (reader.left() == 0) return std::nullopt;
-  return ExpiringFields{reader.varint(), reader.u64(), reader.varint()};
-}
-
 std::optional<Head> head_in(BytesView sort_key, BytesView value) {
   if (sort_key.size() < head_prefix_bytes || sort_key[0] != key_mark || value.empty()) {
     return std::nullopt;
@@ -93,7 +88,9 @@ Head decode_head(BytesView key, BytesView value) {
     return head;
   }
   head.object = reader.varint();
-  if (head.type == Type::hash) head.fields = read_expiring_fields(reader);
+  if (head.type == Type::hash && reader.left() != 0) {
+    head.fields = ExpiringFields{reader.varint(), reader.u64(), reader.varint()};
+  }
   if (value.starts_with(chunked_string_mark)) {
     head.type = Type::string;
     head.length = std::min<std::uint64_t>(reader.varint(), longest_string_bytes);

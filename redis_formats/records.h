@@ -65,8 +65,6 @@ struct ExpiringFields {
 };
 /// Returns the value of the head of a hash with expiring fields.
 [[nodiscard]] Bytes hash_head(std::uint64_t object, const ExpiringFields& fields);
-/// Reads what follows the id in the value of a hash's head. Returns nullopt if nothing follows.
-[[nodiscard]] std::optional<ExpiringFields> read_expiring_fields(ByteReader& reader);
 
 struct Head {
   BytesView key;
