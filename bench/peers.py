@@ -8,6 +8,7 @@ import runpy
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
@@ -16,6 +17,7 @@ from typing import Any, Self
 from node_process import DOORS, NodeProcess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+BUILD = os.path.join(ROOT, "build")
 free_ports: Callable[[int], list[int]] = runpy.run_path(
     os.path.join(ROOT, "tests", "process", "ports.py"))["free_ports"]
 
@@ -147,3 +149,36 @@ def call(arguments: list[str]) -> Any:
         text = re.sub(r'\{\s*"ended_s"[^{}]*\},?\s*', "", done.stdout.decode(errors="replace"))
         raise Failed(f"{' '.join(arguments)} ended with {done.returncode}\n{text[-1500:]}")
     return json.loads(done.stdout)
+
+
+def add_path_options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--directory", help="where the peers keep their data (the system's "
+                        "temporary directory)")
+    parser.add_argument("--json", metavar="FILE", help="write all results to this file")
+    parser.add_argument("--node", default=os.path.join(BUILD, "coterie-node"))
+    parser.add_argument("--bench", default=os.path.join(BUILD, "coterie-bench"))
+
+
+def require_built(*paths: str, access: int = os.X_OK) -> None:
+    for path in paths:
+        if not os.access(path, access):
+            raise Failed(f"{path} is not there; build it first: ninja -C build")
+
+
+def write_json(path: str | None, results: dict[str, Any]) -> None:
+    """Does nothing without a path."""
+    if path:
+        with open(path, "w", encoding="utf-8") as file:
+            json.dump(results, file, indent=1)
+            file.write("\n")
+
+
+def run_main(name: str, main: Callable[[], None]) -> None:
+    """Runs a script. A failure or Ctrl-C ends it with a message that begins with `name`."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers are stopped
+    try:
+        main()
+    except Failed as failure:
+        sys.exit(f"{name}: {failure}")
+    except KeyboardInterrupt:
+        sys.exit(f"{name}: interrupted")

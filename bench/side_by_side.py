@@ -7,15 +7,13 @@ import os
 import pathlib
 import resource
 import shutil
-import signal
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from peers import PATIENCE, ROOT, Failed, call
+from peers import BUILD, PATIENCE, Failed, call, run_main
 
 Name = TypeVar("Name")
 CLIENTS = 50
@@ -139,8 +137,7 @@ def aim(text: str, figure: float, least: float = 0, most: float = float("inf")) 
 def common_options(description: str, duration: float) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=description,
                                      formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--build", default=os.path.join(ROOT, "build"),
-                        help="directory with Coterie's programs")
+    parser.add_argument("--build", default=BUILD, help="directory with Coterie's programs")
     parser.add_argument("--directory", help="where all servers keep their data, if not in the "
                         "system's temporary directory")
     parser.add_argument("--shards", type=count, default=1, help="shards of each peer")
@@ -162,20 +159,18 @@ def run_script(parser: argparse.ArgumentParser, packages: dict[str, str],
     options = parser.parse_args()
     options.node, options.bench, options.tool = ours = [
         os.path.join(options.build, name) for name in ("coterie-node", "coterie-bench", "coterie")]
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers are stopped
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     remedies = {program: f"ninja -C {options.build}"
                 for program in ([options.node] if needs_only_node else ours)}
     remedies |= {program: f"apt-get install {package}" for program, package in packages.items()}
-    try:
+
+    def run() -> None:
         for program, remedy in remedies.items():
             if not shutil.which(program):
                 raise Failed(f"{program} is not there; run: {remedy}")
         print(f"{len(os.sched_getaffinity(0))} cores for all servers and clients; "
               f"load {os.getloadavg()[0]:.1f} at the start.", flush=True)
         main(options)
-    except Failed as failure:
-        sys.exit(f"{parser.prog}: {failure}")
-    except KeyboardInterrupt:
-        sys.exit(f"{parser.prog}: interrupted")
+
+    run_main(parser.prog, run)
