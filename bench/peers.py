@@ -140,6 +140,10 @@ class Cluster:
     def pids(self) -> str:
         return ",".join(str(peer.process.pid) for peer in self.peers)
 
+    def target(self, bucket: str = "commit") -> list[str]:
+        """Returns the options with which coterie-bench measures a bucket of this cluster."""
+        return ["--seed", self.seeds(), "--bucket", bucket, "--server-pids", self.pids()]
+
 
 def call(arguments: list[str]) -> Any:
     """Runs coterie-bench and returns its JSON. Raises Failed if any operation failed."""
