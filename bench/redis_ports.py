@@ -1,13 +1,14 @@
 """Parts of the scripts that measure ports of the Redis protocol."""
 
+import argparse
 import contextlib
 import csv
 import dataclasses
 import os
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
-from peers import Failed, free_ports
+from peers import NAMES, Cluster, Failed, free_ports
 from side_by_side import CLIENTS, Figures, Server, wait_until
 
 # With these options, redis-server syncs every write before it answers.
@@ -35,6 +36,14 @@ class Door:
     def target(self, protocol: str = "redis") -> list[str]:
         return ["--protocol", protocol, "--seed", f"127.0.0.1:{self.port}",
                 "--server-pids", ",".join(map(str, self.pids))]
+
+
+@contextlib.contextmanager
+def redis_cluster(options: argparse.Namespace, settings: str) -> Iterator[tuple[Cluster, Door]]:
+    """Yields three peers and the Redis port of the first. `settings` has {} for a peer's port."""
+    ports = dict(zip(NAMES, free_ports(3)))
+    with Cluster(options, extra=lambda name: settings.format(ports[name])) as cluster:
+        yield cluster, Door(ports[NAMES[0]], [peer.process.pid for peer in cluster.peers])
 
 
 def start_redis(stack: contextlib.ExitStack, parent: str, *words: str,
