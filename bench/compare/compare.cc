@@ -76,12 +76,9 @@ class Comparing {
   void measure(const System& system, std::size_t round) {
     const std::string at = "round " + std::to_string(round + 1) + ", " + std::string(system.name);
     on_step_(at + ": starting and loading");
-    const auto subject = LoadedSystem::start(system,
-                                             {.settings = settings_.load,
-                                              .directory = settings_.directory,
-                                              .node = settings_.node,
-                                              .shards = settings_.shards},
-                                             interrupted_);
+    const Place place{
+        .directory = settings_.directory, .node = settings_.node, .shards = settings_.shards};
+    const auto subject = LoadedSystem::start(system, settings_.load, place, interrupted_);
     if (!subject) return failed(at, subject.error());
     for (const std::size_t pipeline : settings_.pipelines) {
       for (const Work work : {Work::write, Work::read}) {

@@ -14,19 +14,18 @@ LoadedSystem::LoadedSystem(const Settings& settings)
     : pids_(settings.server_pids),
       space_(std::make_shared<KeySpace>(settings.bucket, settings.key_prefix, settings.records)) {}
 
-Result<LoadedSystem> LoadedSystem::start(const System& system, const Options& options,
-                                         const std::atomic<bool>& interrupted) {
-  LoadedSystem subject(options.settings);
-  auto directory = TemporaryDirectory::make(options.directory);
+Result<LoadedSystem> LoadedSystem::start(const System& system, const Settings& settings,
+                                         Place place, const std::atomic<bool>& interrupted) {
+  LoadedSystem subject(settings);
+  auto directory = TemporaryDirectory::make(place.directory);
   if (!directory) return std::unexpected(directory.error());
   subject.directory_.emplace(std::move(*directory));
-  auto running = system.start(
-      system,
-      {.directory = subject.directory_->path(), .node = options.node, .shards = options.shards});
+  place.directory = subject.directory_->path();
+  auto running = system.start(system, place);
   if (!running) return std::unexpected(running.error());
   subject.running_.emplace(std::move(*running));
   subject.pids_ = subject.running_->pids();
-  if (auto loaded = subject.load(options.settings, interrupted); !loaded) {
+  if (auto loaded = subject.load(settings, interrupted); !loaded) {
     return std::unexpected(loaded.error());
   }
   return subject;

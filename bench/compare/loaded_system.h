@@ -3,7 +3,6 @@
 #include <atomic>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "bench/compare/systems.h"
 #include "bench/load/run.h"
@@ -15,18 +14,11 @@ namespace coterie::bench {
 /// at_seeds() uses a Coterie cluster that is already running.
 class LoadedSystem {
  public:
-  struct Options {
-    /// Specifies the number of records to load, and the time limit for loading (`load_most`).
-    Settings settings;
-    /// The directory in which the servers' data directories are made. If it is empty, the system's
-    /// directory for temporary files is used.
-    std::string directory;
-    std::string node;
-    std::size_t shards = 1;
-  };
-
-  /// Starts the database system to be measured, and loads the benchmark's records into it.
-  [[nodiscard]] static Result<LoadedSystem> start(const System& system, const Options& options,
+  /// Starts the database system to be measured, and loads the benchmark's records into it. The
+  /// servers get a new directory in `place.directory`, or in the system's directory for temporary
+  /// files if that is empty.
+  [[nodiscard]] static Result<LoadedSystem> start(const System& system, const Settings& settings,
+                                                  Place place,
                                                   const std::atomic<bool>& interrupted);
   /// Connects to a running cluster through the seed addresses in `settings`, and loads the
   /// benchmark's records into it.

@@ -22,14 +22,11 @@ Result<LoadedSystem> prepare(const SweepSettings& settings, const std::atomic<bo
                                                  "\" names " + std::to_string(systems->size()));
   }
   const System& system = systems->front();
-  const std::string reason = why_not(system, {.directory = {}, .node = settings.node});
+  const Place place{
+      .directory = settings.directory, .node = settings.node, .shards = settings.shards};
+  const std::string reason = why_not(system, place);
   if (!reason.empty()) return fail(ErrorCode::not_found, reason);
-  return LoadedSystem::start(system,
-                             {.settings = settings.load,
-                              .directory = settings.directory,
-                              .node = settings.node,
-                              .shards = settings.shards},
-                             interrupted);
+  return LoadedSystem::start(system, settings.load, place, interrupted);
 }
 
 Result<void> climb(const LoadedSystem& subject, Sweep& out,
