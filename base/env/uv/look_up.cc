@@ -4,11 +4,9 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <csignal>
+#include <future>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -66,23 +64,13 @@ void look_up_aside(const Address& name, std::move_only_function<void(LookedUp)> 
 
 LookedUp look_up(const Address& name, Duration patience) {
   if (is_numeric_host(name.host)) return std::vector<Address>{name};
-  struct Answer {
-    std::mutex mutex;
-    std::condition_variable arrived;
-    std::optional<LookedUp> addresses;
-  };
-  // A shared_ptr, because the resolver thread may store its answer after this function has
-  // returned.
-  const auto answer = std::make_shared<Answer>();
-  look_up_aside(name, [answer](LookedUp addresses) {
-    const std::scoped_lock lock(answer->mutex);
-    answer->addresses = std::move(addresses);
-    answer->arrived.notify_one();
+  std::promise<LookedUp> promise;
+  auto answer = promise.get_future();
+  look_up_aside(name, [promise = std::move(promise)](LookedUp addresses) mutable {
+    promise.set_value(std::move(addresses));
   });
-  std::unique_lock lock(answer->mutex);
-  answer->arrived.wait_for(lock, patience, [&answer] { return answer->addresses.has_value(); });
-  if (!answer->addresses) return unknown(name, "the name server does not answer");
-  return *std::move(answer->addresses);
+  if (answer.wait_for(patience) == std::future_status::ready) return answer.get();
+  return unknown(name, "the name server does not answer");
 }
 
 }  // namespace coterie
