@@ -96,10 +96,7 @@ class UvListener::Impl {
       if (why == EACCES) what += " (only root may use ports below 1024; choose another port)";
       return std::unexpected(uv::error(ErrorCode::io, uv_translate_sys_error(why), what));
     }
-    sockaddr_storage bound{};
-    socklen_t size = sizeof bound;
-    ::getsockname(door_.get(), reinterpret_cast<sockaddr*>(&bound), &size);
-    address_ = uv::from_socket_address(uv::generic(bound));
+    address_ = local_address(door_.get());
     poll_ = new uv_poll_t{};
     poll_->data = this;
     check(uv_poll_init(loop_.raw(), poll_, door_.get()) == 0, "a listening socket can be polled");
