@@ -1,9 +1,14 @@
 #pragma once
 
-#include <memory>
+#include <condition_variable>
+#include <deque>
+#include <mutex>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_waker.h"
 #include "base/env/worker.h"
 
 namespace coterie {
@@ -22,8 +27,22 @@ class UvWorker final : public Worker {
   void submit(std::move_only_function<void()> work, std::move_only_function<void()> done) override;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  struct Job {
+    std::move_only_function<void()> work;
+    std::move_only_function<void()> done;
+  };
+
+  void serve();
+  void call_done();
+
+  UvLoop& loop_;
+  UvWaker waker_;
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::deque<Job> jobs_;
+  std::vector<std::move_only_function<void()>> done_;
+  bool is_stopping_ = false;
+  std::vector<std::thread> threads_;
 };
 
 }  // namespace coterie
