@@ -1,5 +1,6 @@
 #include "gossip/packet.h"
 
+#include <concepts>
 #include <utility>
 
 #include "base/check.h"
@@ -59,25 +60,17 @@ bool read(ByteReader& reader, Ping& ping) {
   return true;
 }
 
-void write(ByteWriter& writer, const Ack& ack) {
-  writer.u32(ack.sequence);
-  write_id(writer, ack.subject);
+template <class T>
+concept ProbeAnswer = std::same_as<T, Ack> || std::same_as<T, Nack>;
+
+void write(ByteWriter& writer, const ProbeAnswer auto& answer) {
+  writer.u32(answer.sequence);
+  write_id(writer, answer.subject);
 }
 
-bool read(ByteReader& reader, Ack& ack) {
-  ack.sequence = reader.u32();
-  ack.subject = read_id(reader);
-  return true;
-}
-
-void write(ByteWriter& writer, const Nack& nack) {
-  writer.u32(nack.sequence);
-  write_id(writer, nack.subject);
-}
-
-bool read(ByteReader& reader, Nack& nack) {
-  nack.sequence = reader.u32();
-  nack.subject = read_id(reader);
+bool read(ByteReader& reader, ProbeAnswer auto& answer) {
+  answer.sequence = reader.u32();
+  answer.subject = read_id(reader);
   return true;
 }
 
@@ -131,22 +124,15 @@ bool read(ByteReader& reader, SuspectClaim& claim) {
   return true;
 }
 
-void write(ByteWriter& writer, const DeadClaim& claim) {
+template <class T>
+concept DepartureClaim = std::same_as<T, DeadClaim> || std::same_as<T, LeftClaim>;
+
+void write(ByteWriter& writer, const DepartureClaim auto& claim) {
   write_id(writer, claim.id);
   writer.u64(claim.incarnation);
 }
 
-bool read(ByteReader& reader, DeadClaim& claim) {
-  claim.id = read_id(reader);
-  return read_incarnation(reader, claim.incarnation);
-}
-
-void write(ByteWriter& writer, const LeftClaim& claim) {
-  write_id(writer, claim.id);
-  writer.u64(claim.incarnation);
-}
-
-bool read(ByteReader& reader, LeftClaim& claim) {
+bool read(ByteReader& reader, DepartureClaim auto& claim) {
   claim.id = read_id(reader);
   return read_incarnation(reader, claim.incarnation);
 }
