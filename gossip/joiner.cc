@@ -17,10 +17,6 @@ constexpr std::size_t unscaled_members = 32;
 }  // namespace
 
 Joiner::Joiner(Instant now, Core& core) : core_(core) {
-  start_over(now);
-}
-
-void Joiner::start_over(Instant now) {
   const Duration interval = push_pull_interval();
   next_push_pull_ = now + interval / 2 + jittered(interval) / 2;
 }
@@ -28,9 +24,7 @@ void Joiner::start_over(Instant now) {
 void Joiner::add_seeds(Instant now, const std::vector<Address>& seeds) {
   for (const Address& address : seeds) {
     if (address == core_.self().address || seeds_.size() >= limits::gossip_seeds) continue;
-    const bool known = std::any_of(seeds_.begin(), seeds_.end(),
-                                   [&](const Seed& seed) { return seed.address == address; });
-    if (known) continue;
+    if (std::ranges::count(seeds_, address, &Seed::address) != 0) continue;
     seeds_.push_back({.address = address, .next = now, .backoff = core_.settings.join_retry_least});
   }
   // Shuffle the seeds, so that nodes with the same list do not all ask the same few seeds first.
@@ -42,9 +36,7 @@ void Joiner::add_seeds(Instant now, const std::vector<Address>& seeds) {
 void Joiner::on_failed(Instant now, const Address& to) {
   // Make up for the failed exchange of member tables by starting the next periodic one sooner. That
   // is not needed if `to` is a seed, because seeds are retried anyway.
-  const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(),
-                                   [&](const Seed& seed) { return seed.address == to; });
-  if (!is_seed) {
+  if (std::ranges::count(seeds_, to, &Seed::address) == 0) {
     next_push_pull_ = std::min(next_push_pull_, now + jittered(core_.settings.reconnect_interval));
   }
 }

@@ -23,7 +23,6 @@ class Joiner {
   /// Returns the addresses of the nodes with which this node should exchange membership tables now.
   [[nodiscard]] std::vector<Address> due(Instant now);
   [[nodiscard]] Instant next_due() const;
-  void start_over(Instant now);
 
  private:
   struct Seed {
