@@ -140,14 +140,10 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   writer.u8(std::to_underlying(bucket.eviction));
   writer.varint(bucket.flushes);
   writer.varint(bucket.flush_step);
-  if (bucket.is_flushing()) {
-    writer.u64(bucket.flusher.high);
-    writer.u64(bucket.flusher.low);
-  }
+  if (bucket.is_flushing()) write(writer, bucket.flusher);
   writer.varint(bucket.missed_flushes.size());
   for (const MissedFlush& missed : bucket.missed_flushes) {
-    writer.u64(missed.node.high);
-    writer.u64(missed.node.low);
+    write(writer, missed.node);
     writer.varint(missed.flush);
   }
 }

@@ -46,6 +46,12 @@ std::size_t holders_among(const std::vector<Member>& members) {
   return static_cast<std::size_t>(std::ranges::count(members, false, &Member::is_witness));
 }
 
+const Member* new_member_in(const StagedChange& change) {
+  if (const auto* join = std::get_if<Join>(&change)) return &join->member;
+  if (const auto* replace = std::get_if<Replace>(&change)) return &replace->by;
+  return nullptr;
+}
+
 /// Checks whether an operator's request, such as a join, may be added to the staged changes. This
 /// class is a visitor for std::visit.
 class Check {
@@ -181,11 +187,7 @@ class Check {
                     " " + member.address);
     }
     for (const StagedChange& change : staged_) {
-      const auto* join = std::get_if<Join>(&change);
-      const auto* replace = std::get_if<Replace>(&change);
-      const Member* other = join != nullptr      ? &join->member
-                            : replace != nullptr ? &replace->by
-                                                 : nullptr;
+      const Member* other = new_member_in(change);
       if (other != nullptr && other->address == member.address) {
         return refuse(member.address + " is the address of another new node: " + words(change));
       }
@@ -197,12 +199,6 @@ class Check {
   std::span<const NodeId> former_;
   std::span<const StagedChange> staged_;
 };
-
-const Member* new_member_in(const StagedChange& change) {
-  if (const auto* join = std::get_if<Join>(&change)) return &join->member;
-  if (const auto* replace = std::get_if<Replace>(&change)) return &replace->by;
-  return nullptr;
-}
 
 Result<void> check_clones(const Epoch& base, std::span<const StagedChange> staged,
                           const StagedChange& change) {
