@@ -139,52 +139,31 @@ void judge_disk(const MemberFacts& member, const Impact& impact, const std::stri
 void judge_member(const MemberFacts& member, const Impact& impact, const std::string& healing,
                   std::vector<Problem>& out) {
   if (is_silent(member)) return;
-  const Level level = impact.level;
-  const std::string then = "; " + impact.text + "; ";
+  const auto add = [&](const char* code, const char* what, const std::string& advice) {
+    out.push_back(
+        {impact.level, code, title(member) + what + "; " + impact.text + "; " + advice, {}});
+  };
   if (member.is_removed) {
-    out.push_back({level,
-                   "node_removed",
-                   title(member) + " is being removed as dead" + then +
-                       "do not start it again; `cluster-admin transfers` shows the progress",
-                   {}});
-    return;
+    return add("node_removed", " is being removed as dead",
+               "do not start it again; `cluster-admin transfers` shows the progress");
   }
   switch (member.state) {
     case SeenState::alive:
       judge_disk(member, impact, healing, out);
       if (!member.is_cut_off) return;
-      out.push_back({level,
-                     "node_cut_off",
-                     title(member) + " is alive, but this node cannot reach it" + then +
-                         "check the link between the sites",
-                     {}});
-      return;
+      return add("node_cut_off", " is alive, but this node cannot reach it",
+                 "check the link between the sites");
     case SeenState::suspect:
-      out.push_back({level,
-                     "node_suspect",
-                     title(member) + " does not answer probes" + then +
-                         "it will be declared dead in a few seconds if it still does not answer",
-                     {}});
-      return;
+      return add("node_suspect", " does not answer probes",
+                 "it will be declared dead in a few seconds if it still does not answer");
     case SeenState::dead:
-      out.push_back({level,
-                     "node_dead",
-                     title(member) + " is dead" + then + start_again(member) + healing,
-                     {}});
-      return;
+      return add("node_dead", " is dead", start_again(member) + healing);
     case SeenState::left:
-      out.push_back(
-          {level, "node_stopped", title(member) + " was stopped" + then + start_again(member), {}});
-      return;
+      return add("node_stopped", " was stopped", start_again(member));
     case SeenState::unheard:
-      out.push_back(
-          {level,
-           "node_unheard",
-           title(member) + " has sent nothing since this node started" + then +
-               "start it, or check whether gossip (UDP and TCP) passes between the two nodes" +
-               healing,
-           {}});
-      return;
+      return add(
+          "node_unheard", " has sent nothing since this node started",
+          "start it, or check whether gossip (UDP and TCP) passes between the two nodes" + healing);
   }
 }
 
