@@ -66,7 +66,6 @@ Rendered repair_rendered(const Json& merged, bool use_color) {
   RepairProgress all;
   std::string out;
   Table keys({{"partition", true}, {"owners"}, {"bucket"}, {"key"}, {"sort key"}});
-  bool has_keys = false;
   bool is_cancelled = false;
   bool is_verify = false;
   for (const auto& node : merged.at("nodes")) {
@@ -81,10 +80,9 @@ Rendered repair_rendered(const Json& merged, bool use_color) {
           painted(node.at("name").get<std::string>() + ": " + failure, Color::warning, use_color) +
           "\n";
     }
-    has_keys = has_keys || !command.at("keys").empty();
     add_keys(keys, node);
   }
-  if (has_keys) out += keys.text(use_color) + "\n";
+  if (!keys.empty()) out += keys.text(use_color) + "\n";
   const bool is_well = all.partitions_failed == 0 && all.failed == 0 && !is_cancelled &&
                        (all.differing == 0 || !is_verify) && merged.at("silent").empty();
   out += progress_text(all) + (is_cancelled ? "; cancelled" : "") + "\n";

@@ -144,14 +144,12 @@ std::string nodes_table(const Json& merged, std::uint64_t change, bool use_color
                {"rate", true},
                {"left", true},
                {"obstacle"}});
-  bool is_any = false;
   for (const auto& node : merged.at("nodes")) {
     Filling filling;
     for (const auto& stream : node.at("streams")) {
       if (number(stream, "change") == change) filling.add(stream);
     }
     if (filling.partitions == 0) continue;
-    is_any = true;
     const auto total = filling.bytes_total();
     table.add({{node.at("name").get<std::string>()},
                {with_commas(filling.partitions)},
@@ -163,7 +161,7 @@ std::string nodes_table(const Json& merged, std::uint64_t change, bool use_color
                {filling.left()},
                {filling.what_blocks(), Color::warning}});
   }
-  return is_any ? "\n" + table.text(use_color) : "";
+  return table.empty() ? "" : "\n" + table.text(use_color);
 }
 
 std::string moved_text(const Json& stream) {

@@ -30,6 +30,7 @@ class Table {
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
   /// Adds a row, which must have a cell for each column.
   void add(std::vector<Cell> row) { rows_.push_back(std::move(row)); }
+  [[nodiscard]] bool empty() const { return rows_.empty(); }
   /// Returns the table as text. Columns that are empty in all rows are left out. Every line ends
   /// with a newline, and no line ends with blanks.
   [[nodiscard]] std::string text(bool use_color) const;

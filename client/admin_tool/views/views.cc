@@ -210,11 +210,9 @@ std::string owners_table(const Json& document, ActorNames& actors, bool use_colo
 
 std::string siblings_table(const Json& document, ActorNames& actors, bool use_color) {
   Table table({{"owner"}, {"dot"}, {"written"}, {"value", true}, {"expires"}, {"note"}});
-  bool has_any = false;
   for (const auto& owner : document.at("owners")) {
     if (!owner.at("answered").get<bool>()) continue;
     for (const auto& sibling : owner.at("siblings")) {
-      has_any = true;
       const bool is_deleted = sibling.at("deleted").get<bool>();
       table.add({{shown_node(owner.at("id").get<std::string>())},
                  {actors.name(sibling.at("actor").get<std::string>()) + ":" +
@@ -227,16 +225,14 @@ std::string siblings_table(const Json& document, ActorNames& actors, bool use_co
                                                       : ""}});
     }
   }
-  return has_any ? "\n" + table.text(use_color) : "";
+  return table.empty() ? "" : "\n" + table.text(use_color);
 }
 
 /// Shows the values of a merging bucket. Concurrent writes can give a key one of each type.
 std::string values_table(const Json& document, bool use_color) {
   Table table({{"owner"}, {"type"}, {"written"}, {"expires"}, {"value"}});
-  bool has_any = false;
   for (const auto& owner : document.at("owners")) {
     for (const auto& value : owner.value("values", Json::array())) {
-      has_any = true;
       const bool is_hidden = value.at("type") != owner.at("type");
       table.add({{shown_node(owner.at("id").get<std::string>())},
                  {text_or_dash(value.at("type")) + (is_hidden ? " (hidden)" : "")},
@@ -245,7 +241,7 @@ std::string values_table(const Json& document, bool use_color) {
                  {text_or_dash(value.at("value"))}});
     }
   }
-  return has_any ? "\n" + table.text(use_color) : "";
+  return table.empty() ? "" : "\n" + table.text(use_color);
 }
 
 std::string explain_text(const Json& document, bool use_color) {
