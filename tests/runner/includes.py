@@ -45,6 +45,7 @@ class Tree:
     """One version of the sources. `text_of` returns "" for a file that does not exist."""
 
     def __init__(self, text_of: Callable[[str], str]) -> None:
+        self.text_of = text_of
         self.file = functools.cache(lambda name: parse(text_of(name)))
 
     def headers_of(self, name: str) -> set[str]:
@@ -61,8 +62,8 @@ class Tree:
 
 
 def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
-    """Returns those of the files that differ from the commit, or may use a declaration that their
-    headers had at the commit and have lost."""
+    """Returns those of the files whose code differs from the commit, or may use a declaration that
+    their headers had at the commit and have lost."""
     new = Tree(lambda name: read(name) if os.path.exists(name) else "")
     old = Tree(lambda name: git("show", f"{commit}:{name}") or "" if name in differing else
                read(name) if os.path.exists(name) else "")
@@ -84,4 +85,20 @@ def at_risk(names: list[str], differing: set[str], commit: str) -> list[str]:
                 return True
         return False
 
-    return [name for name in names if name in differing or has_lost(name)]
+    def has_changed(name: str) -> bool:
+        return name in differing and words_of(read(name)) != words_of(old.text_of(name))
+
+    return [name for name in names if has_changed(name) or has_lost(name)]
+
+
+def words_of(text: str) -> tuple[list[str], list[str]]:
+    """Returns the includes and the code, without comments and layout."""
+    return [target for _, _, target in cpp.includes(text)], cpp.without_comments(text).split()
+
+
+def without_covered_headers(names: list[str]) -> list[str]:
+    """Leaves out each header that one of these sources includes first, and thus compiles alone."""
+    first = {target for name in names if name.endswith(".cc")
+             for _, _, target in cpp.includes(read(name))[:1]
+             if target == name.removesuffix(".cc") + ".h"}
+    return [name for name in names if name not in first]

@@ -79,6 +79,7 @@ def files_alone(build, options, tally, commit):
     sources = compile_commands(build)
     changed = MARK.differing(commit) if commit else set(files(".h"))
     names = includes.at_risk(files(".cc", ".h"), changed, commit) if commit else sorted(changed)
+    names = includes.without_covered_headers(names)
     lines = ["rule alone", "  command = $compile -MD -MF $out.d -MT $out -o $out && touch $out",
              "  depfile = $out.d", "  deps = gcc", "  description = $in"]
     for name in names:

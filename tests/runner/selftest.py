@@ -485,6 +485,11 @@ class Includes(InRepository):
                  {"type", "call", "list", "none"})):
             self.assertEqual(self.at_risk(before, after), expected, after)
 
+    def test_a_changed_comment_puts_no_file_at_risk(self):
+        self.commit({"a.h": "int a;  // one\n", "b.h": '#include "a.h"\n'})
+        self.write({"a.h": "// two\nint a;\n", "b.h": '#include "c.h"\n'})
+        self.assertEqual(includes.at_risk(["a.h", "b.h"], {"a.h", "b.h"}, "HEAD"), ["b.h"])
+
     def test_a_file_is_compiled_if_its_header_is_gone(self):
         os.remove("a.h")
         self.assertEqual(includes.at_risk(["b.cc", "c.cc"], {"a.h"}, "HEAD"), ["b.cc"])
@@ -498,6 +503,7 @@ class Includes(InRepository):
         self.enterContext(mock.patch.object(build, "introspect", return_value=[]))
         for header, source, passes in (('#include "a.h"\nint b = a;\n', '#include "b.h"\n', True),
                                        ("int b = a;\n", '#include "a.h"\n#include "b.h"\n', False),
+                                       ("int b = a;\n", '#include "b.h"\n#include "a.h"\n', False),
                                        ("int b;\n", '#include "b.h"\nint e = a;\n', False)):
             self.write({"b.h": header, "b.cc": source})
             shutil.rmtree(build.directory + "/alone", ignore_errors=True)
