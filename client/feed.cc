@@ -6,6 +6,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/wire/feed_limits.h"
+#include "client/core/core.h"
 #include "client/core/core_access.h"
 #include "client/feed/reader.h"
 #include "client/feed/reader_names.h"
