@@ -97,31 +97,31 @@ Result<T> Asker::carry_out(const Send& send) {
 }
 
 Result<NodeStatus> Asker::status() {
-  return wait_for(ask<NodeStatus>([&](auto reply) { return node_.ask_status(reply); }));
+  return wait_for(ask<NodeStatus>([&](const auto& reply) { return node_.ask_status(reply); }));
 }
 
 Result<activity::NodeReports> Asker::reports() {
   return wait_for(
-      ask<activity::NodeReports>([&](auto reply) { return node_.ask_activity(reply); }));
+      ask<activity::NodeReports>([&](const auto& reply) { return node_.ask_activity(reply); }));
 }
 
 Result<std::vector<Inspection>> Asker::inspect(PartitionId partition, Bytes key) {
-  return wait_for(ask<std::vector<Inspection>>([&](auto reply) {
+  return wait_for(ask<std::vector<Inspection>>([&](const auto& reply) {
     return node_.post_to(
         partition, [reply, key = std::move(key)](Shard& shard) { shard.inspect(key, reply); });
   }));
 }
 
 Result<topology::Answer> Asker::order(const topology::Order& what) {
-  return carry_out<topology::Answer>([&](auto reply) { return node_.order(what, reply); });
+  return carry_out<topology::Answer>([&](const auto& reply) { return node_.order(what, reply); });
 }
 
 Result<Autopilot::Advice> Asker::advise() {
-  return carry_out<Autopilot::Advice>([&](auto reply) { return node_.advise(reply); });
+  return carry_out<Autopilot::Advice>([&](const auto& reply) { return node_.advise(reply); });
 }
 
 Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
-  return wait_for(ask<std::vector<sizes::BucketCount>>([&](auto reply) {
+  return wait_for(ask<std::vector<sizes::BucketCount>>([&](const auto& reply) {
     return node_.post_to(PartitionId{0}, [reply](Shard& shard) {
       std::vector<BucketId> all;
       for (const Bucket& bucket : shard.view().epoch->buckets()) all.push_back(bucket.id);
@@ -131,7 +131,7 @@ Result<std::vector<sizes::BucketCount>> Asker::count_buckets() {
 }
 
 Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) {
-  return carry_out<void>([&](auto reply) {
+  return carry_out<void>([&](const auto& reply) {
     return node_.post_to(PartitionId{0}, [reply, bucket, bytes, reader = reader_](Shard& shard) {
       limit_files_on_shard(shard, reader, bucket, bytes, reply);
     });
@@ -139,7 +139,7 @@ Result<void> Asker::limit_files(const std::string& bucket, std::uint64_t bytes) 
 }
 
 Result<KeyReport> Asker::order_keys(const KeyOrder& what) {
-  return carry_out<KeyReport>([&](auto reply) { return node_.order_keys(what, reply); });
+  return carry_out<KeyReport>([&](const auto& reply) { return node_.order_keys(what, reply); });
 }
 
 Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder& task) {
@@ -151,7 +151,7 @@ Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardOrder
   for (std::size_t shard = 0; shard < known->shards_total; ++shard) {
     // post_to() takes a partition, not a shard. Partition 0 is on shard 0, partition 1 on shard 1,
     // and so on, so the shard's index can serve as the partition.
-    slots.push_back(ask<Outcome>([&](auto reply) {
+    slots.push_back(ask<Outcome>([&](const auto& reply) {
       return node_.post_to(PartitionId{static_cast<std::uint32_t>(shard)},
                            [reply, task](Shard& there) { reply(task(there)); });
     }));
@@ -169,7 +169,7 @@ std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, 
   using Answer = Result<RecordPage>;
   std::vector<std::shared_ptr<Slot<Answer>>> slots;
   for (const PageRead& each : reads) {
-    slots.push_back(ask<Answer>([&](auto reply) {
+    slots.push_back(ask<Answer>([&](const auto& reply) {
       if (Deadline::clock::now() >= deadline) return;
       (void)node_.post_to(each.partition, [reply, each, reader = reader_](Shard& shard) {
         read_on_shard(shard, reader, each, reply);
@@ -187,7 +187,7 @@ std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, 
 
 Result<std::vector<Unread>> Asker::unread(ShardIndex shard, std::vector<wire::Notes> asked,
                                           Deadline deadline) {
-  const auto slot = ask<std::vector<Unread>>([&](auto reply) {
+  const auto slot = ask<std::vector<Unread>>([&](const auto& reply) {
     return node_.post_to(PartitionId{shard.value}, [reply, all = std::move(asked)](Shard& there) {
       unread_on_shard(there, all, reply);
     });
