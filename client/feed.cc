@@ -21,10 +21,15 @@ Key key_of_cursor(const FeedOptions& options) {
           .sort_key = feed::name_of_part(options.name, options.part, options.parts)};
 }
 
-std::unexpected<Error> about_cursors(Error error) {
+std::unexpected<Error> about_cursors(Client& client, const FeedOptions& options, Error error) {
+  if (error.code == ErrorCode::forbidden) {
+    // A cursor also needs the right to read its feed. Without that, a grant for cursors is no help.
+    const auto page = client.scan({.bucket = options.bucket}, {}, {.page_records = 1});
+    if (!page && page.error().code == ErrorCode::forbidden) return std::unexpected(page.error());
+    error.reason = ErrorReason::cursors_forbidden;
+  }
   error.message = "named readers keep their cursors in the bucket " +
                   std::string(cursor_bucket_name) + ": " + error.message;
-  if (error.code == ErrorCode::forbidden) error.reason = ErrorReason::cursors_forbidden;
   return std::unexpected(std::move(error));
 }
 
@@ -51,7 +56,7 @@ struct FeedReader::State {
     if (!read) {
       // Without any feed there is no such bucket. The reader then names the real cause.
       if (read.error().code == ErrorCode::unknown_bucket) return {};
-      return about_cursors(read.error());
+      return about_cursors(client, options, read.error());
     }
     revision = read->revision;
     stored = read->one_value_or("").value_or("");
@@ -113,7 +118,7 @@ Result<void> FeedReader::commit(const Bytes& cursor) {
       if (!repeats) state.in_doubt.push_back(sent);
       error.message = "too few nodes have confirmed the cursor";
     }
-    return about_cursors(std::move(error));
+    return about_cursors(state.client, state.options, std::move(error));
   }
   const Found& found = applied->records.front();
   if (!applied->is_applied && std::ranges::count(state.in_doubt, found.value) == 0) {
@@ -142,13 +147,13 @@ Result<void> FeedReader::forget(Client& client, const FeedOptions& options) {
   for (ScanPage page; !page.is_last;) {
     auto read = client.scan(range, page.next);
     if (!read && read.error().code == ErrorCode::unknown_bucket) break;
-    if (!read) return about_cursors(read.error());
+    if (!read) return about_cursors(client, options, read.error());
     page = *std::move(read);
     for (const ScanRecord& record : page.records) {
       if (!is_meant(record.sort_key)) continue;
       const auto gone =
           client.apply({range.bucket, options.bucket, {Change::remove(record.sort_key)}});
-      if (!gone) return about_cursors(gone.error());
+      if (!gone) return about_cursors(client, options, gone.error());
       out = {};
     }
   }
