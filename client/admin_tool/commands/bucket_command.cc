@@ -113,7 +113,8 @@ Result<std::string> nodes_behind(const std::string& document, const AskNodes& as
     std::vector<Address> addresses;
     for (const auto& node : members.at("nodes")) {
       const bool counts = node.at("member").get<bool>() && node.at("state") == "alive";
-      if (!counts || node.at("epoch").is_null() || epoch_of(node) >= ours) continue;
+      // Just after a start, gossip may not have brought a node's epoch yet.
+      if (!counts || (!node.at("epoch").is_null() && epoch_of(node) >= ours)) continue;
       behind.push_back(node);
       const auto address = Address::parse(plain(node.at("addresses").at("admin")));
       if (address) addresses.push_back(*address);

@@ -18,8 +18,8 @@ namespace coterie::admin_tool {
 /// Fetches /v1/members from each of these admin addresses.
 using AskNodes = std::function<std::vector<Result<Fetched>>(const std::vector<Address>&)>;
 
-/// Returns a comma-separated list of the live members whose epoch is older than that of the node
-/// that sent `document`. Fails with `corrupt` if `document` is not a /v1/members document.
+/// Returns a comma-separated list of the live members that may lack the epoch of the node that
+/// sent `document`. Fails with `corrupt` if `document` is not a /v1/members document.
 /// Gossip can take many seconds to report a member's new epoch, so this also asks those members.
 [[nodiscard]] Result<std::string> nodes_behind(const std::string& document,
                                                const AskNodes& ask_nodes);

@@ -157,9 +157,10 @@ TEST_CASE("who is alive and has yet to fetch the asked node's epoch") {
   const auto behind = [&] { return nodes_behind(admin::members_document(status), ask_nodes); };
   CHECK(behind()->empty());
   auto view = std::make_shared<RingView>(*status.view);
-  view->peers[1].epoch = {.lineage = 0, .number = 9};
-  view->peers[2].epoch = {};  // node 3 has not told its epoch yet
+  view->peers[1].epoch = {};  // node 2 has not told its epoch yet
   status.view = view;
+  CHECK(*behind() == "22222222");
+  view->peers[1].epoch = {.lineage = 0, .number = 9};
   CHECK(*behind() == "22222222");
 
   const auto behind_after = [&](std::string body) {
