@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "redis_formats/record_roles.h"
 
 using namespace coterie;
 using namespace coterie::registers;
@@ -18,7 +19,9 @@ struct Rig {
   Draft draft;
 
   explicit Rig(const Register& base = {}, std::uint64_t time_to_live = 0)
-      : draft(base, {.now = now, .default_time_to_live_ms = time_to_live}) {}
+      : draft(base,
+              {.roles = redis::record_roles, .now = now, .default_time_to_live_ms = time_to_live}) {
+  }
 
   Result<wire::BatchReply> run(std::vector<wire::Step> steps) {
     const auto* batch = find_function("batch");
