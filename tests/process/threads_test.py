@@ -35,7 +35,8 @@ def works(write: Callable[[], object], allowed_errors: str = "") -> bool:
         write()
         return True
     except redis.ResponseError as error:
-        if not re.search(allowed_errors, str(error)):
+        # A newer redis-py moves the code of an error from its text into the name of its class.
+        if not re.search(allowed_errors, repr(error), re.IGNORECASE):
             raise
         return False
 
