@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "base/wire/write_window.h"
 
 namespace coterie::service {
 namespace {
@@ -44,34 +43,24 @@ Result<void> Admission::check_stall(const autopilot::Policy& policy) {
               "use another node, or try again in a few seconds");
 }
 
-Result<void> Admission::admit(const Request& request, ConnectionLoad* connection, Instant now) {
-  const bool is_new = connection != nullptr;
-  if (request.backlog >= Backlog::clients_wait) {
-    return std::unexpected(
-        Error{.code = ErrorCode::overloaded,
-              .message = "the disk of this node is too slow for the writes; try again later",
-              .retry_after_ms = 100});
-  }
-  if (request.not_after_ms != 0 && is_new) {
-    if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
-  }
-  if (request.deadline <= now) {
-    ++expired_;
-    return fail(ErrorCode::expired, "the deadline passed before the request began");
-  }
-  // A write that was parked frees its memory when it ends, but a read takes its memory only now.
-  if ((is_new || request.only_reads) && parts_.memory.is_short()) {
-    return std::unexpected(MemoryGauge::refusal());
-  }
-  return is_new ? reserve(request, *connection, now) : Result<void>();
+Result<void> Admission::disk_refusal() {
+  return std::unexpected(
+      Error{.code = ErrorCode::overloaded,
+            .message = "the disk of this node is too slow for the writes; try again later",
+            .retry_after_ms = 100});
 }
 
-Result<void> Admission::reserve(const Request& request, ConnectionLoad& connection, Instant now) {
-  const std::size_t bytes = request.bytes;
-  const Duration delay = std::max(now - request.arrived.latest, Duration(0));
+Result<void> Admission::expire() {
+  ++expired_;
+  return fail(ErrorCode::expired, "the deadline passed before the request began");
+}
+
+Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, ConnectionLoad& connection,
+                                Instant now) {
+  const Duration delay = std::max(now - arrived.latest, Duration(0));
   // Measure the queueing delay before deciding whether to refuse the request. Otherwise, the
   // measured delay would depend on which requests are refused.
-  look_at_queue(std::max(now - request.arrived.earliest, delay), now);
+  look_at_queue(std::max(now - arrived.earliest, delay), now);
   if (connection.requests >= limits_.requests_a_connection) {
     return refuse("this connection has too many unanswered requests", limits_.delay_target);
   }

@@ -8,6 +8,7 @@
 #include "base/instant.h"
 #include "base/limits.h"
 #include "base/wire/messages.h"
+#include "base/wire/write_window.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/connection_load.h"
 #include "node/coordinator/common/memory_gauge.h"
@@ -66,6 +67,9 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
+    /// True if the request was admitted before, and has waited since. Reasons 3 and 6 then do not
+    /// apply, and it is not counted again.
+    bool is_resumed = false;
   };
   /// What an admitted request holds until finish().
   struct Ticket {
@@ -94,13 +98,25 @@ class Admission {
   }
 
   /// Counts a request as in flight, or refuses it. A request may exceed the size limit of its
-  /// connection or shard if it is the only one in flight there. `connection` is null for a request
-  /// that was admitted before and has waited; reasons 3 and 6 then do not apply.
+  /// connection or shard if it is the only one in flight there.
   ///
   /// How long the request has been queued is known only as a range (see Arrival). The longest
   /// possible wait is used to detect overload. But the request is refused for its delay only if
   /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
-  [[nodiscard]] Result<void> admit(const Request& request, ConnectionLoad* connection, Instant now);
+  [[nodiscard]] Result<void> admit(const Request& request, ConnectionLoad& connection,
+                                   Instant now) {
+    if (request.backlog >= Backlog::clients_wait) return disk_refusal();
+    if (request.not_after_ms != 0 && !request.is_resumed) {
+      if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
+    }
+    if (request.deadline <= now) return expire();
+    // A write that was parked frees its memory when it ends, but a read takes its memory only now.
+    if ((!request.is_resumed || request.only_reads) && parts_.memory.is_short()) {
+      return std::unexpected(MemoryGauge::refusal());
+    }
+    if (request.is_resumed) return {};
+    return reserve(request.bytes, request.arrived, connection, now);
+  }
 
   /// Judges an admitted write whose records are in memory. After `wait`, call delay(), and ask
   /// again when the write resumes: a write waits only once. `key` is the stored key.
@@ -113,8 +129,9 @@ class Admission {
   void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
              std::move_only_function<void()> resume);
 
-  /// Many reads may have begun before their answers filled the memory, and a read can be repeated.
-  /// If this returns false, answer with MemoryGauge::refusal().
+  /// Returns false if there is no memory for the large answer to a read. Then answer with
+  /// MemoryGauge::refusal(). admit() cannot decide this, because it does not know the answer's
+  /// size. Only reads are refused so late, because a client can safely repeat them.
   [[nodiscard]] bool may_answer(std::size_t bytes, bool is_read) {
     return bytes <= MemoryGauge::small_answer_bytes || !is_read || may_send_large(bytes);
   }
@@ -132,7 +149,9 @@ class Admission {
 
  private:
   [[nodiscard]] Result<void> check_stall(const autopilot::Policy& policy);
-  [[nodiscard]] Result<void> reserve(const Request& request, ConnectionLoad& connection,
+  [[nodiscard]] static Result<void> disk_refusal();
+  [[nodiscard]] Result<void> expire();
+  [[nodiscard]] Result<void> reserve(std::size_t bytes, Arrival arrived, ConnectionLoad& connection,
                                      Instant now);
   [[nodiscard]] bool may_send_large(std::size_t bytes);
   [[nodiscard]] bool is_recent(Instant now) const {

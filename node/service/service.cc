@@ -561,7 +561,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   Admission::Request asked{.bytes = in.call.bytes,
                            .arrived = in.call.arrived,
                            .deadline = deadline_of(in.call),
-                           .only_reads = !is_write(request)};
+                           .only_reads = !is_write(request),
+                           .is_resumed = in.client.has_value()};
   if (route == activity::Route::here) {
     if (!asked.only_reads) asked.backlog = parts_.store.backlog();
     // The window of a put is checked against its timestamp, in node/replica/mint.cc.
@@ -571,12 +572,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   // request against the real connection's limits.
   ConnectionLoad elsewhere;
   const bool is_here = in.from.shard == options_.shard;
-  ConnectionLoad* load = nullptr;
-  if (!in.client) {
-    if (is_here) load = protocols_[in.call.protocol.value]->load(in.call.connection);
-    if (load == nullptr) load = &elsewhere;
-  }
-  if (auto goes = admission_.admit(asked, load, now); !goes) {
+  auto* load = is_here ? protocols_[in.call.protocol.value]->load(in.call.connection) : nullptr;
+  if (auto goes = admission_.admit(asked, load != nullptr ? *load : elsewhere, now); !goes) {
     refuse(in, goes.error());
     return std::nullopt;
   }

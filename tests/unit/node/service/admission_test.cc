@@ -54,7 +54,7 @@ struct AdmissionBench {
   }
   static Arrival at(Instant when) { return {.earliest = when, .latest = when}; }
   Result<void> admit(ConnectionLoad& load, std::size_t bytes, Arrival arrived, Instant now) {
-    return admission->admit({.bytes = bytes, .arrived = arrived, .deadline = now + 1s}, &load, now);
+    return admission->admit({.bytes = bytes, .arrived = arrived, .deadline = now + 1s}, load, now);
   }
   static std::string said(const Result<void>& result) {
     if (result) return "go";
@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(AdmissionBench, "the reasons to refuse a new request have thei
                              .deadline = start,
                              .backlog = Backlog::clients_wait,
                              .not_after_ms = wall_ms - 30};
-  const auto answer = [&] { return said(admission->admit(request, &load, start)); };
+  const auto answer = [&] { return said(admission->admit(request, load, start)); };
   CHECK(answer() ==
         "overloaded 100: the disk of this node is too slow for the writes; try again later");
   request.backlog = Backlog::slowed;
@@ -122,14 +122,17 @@ TEST_CASE_FIXTURE(AdmissionBench, "the reasons to refuse a new request have thei
 
 TEST_CASE_FIXTURE(AdmissionBench, "a request that has waited is judged again, but counted once") {
   is_short = true;
-  Admission::Request request{.arrived = at(start), .deadline = start + 1s, .not_after_ms = 1};
-  CHECK(said(admission->admit(request, nullptr, start)) == "go");
+  ConnectionLoad load;
+  Admission::Request request{
+      .arrived = at(start), .deadline = start + 1s, .not_after_ms = 1, .is_resumed = true};
+  CHECK(said(admission->admit(request, load, start)) == "go");
   CHECK(admission->requests() == 0);
-  CHECK(said(admission->admit(request, nullptr, start + 1s)).contains("the deadline passed"));
+  CHECK(load.requests == 0);
+  CHECK(said(admission->admit(request, load, start + 1s)).contains("the deadline passed"));
   request.only_reads = true;
-  CHECK(said(admission->admit(request, nullptr, start)).contains("short of memory"));
+  CHECK(said(admission->admit(request, load, start)).contains("short of memory"));
   request.backlog = Backlog::clients_wait;
-  CHECK(said(admission->admit(request, nullptr, start)).contains("too slow"));
+  CHECK(said(admission->admit(request, load, start)).contains("too slow"));
 }
 
 TEST_CASE_FIXTURE(AdmissionBench, "a full bucket refuses a put before eviction makes it wait") {
