@@ -4,7 +4,7 @@ unit_ring = executable('unit_ring',
   'paxos/proposer_test.cc',
   'feeds_test.cc', 'flush_steps_test.cc', 'node_names_test.cc',
   'partition_marks_test.cc', 'placement_test.cc', 'plan/balance_test.cc', 'plan/beside_test.cc', 'plan/plan_test.cc', 'plan/report_test.cc', 'plan/resize_test.cc', 'plan/staged_test.cc', 'shares_test.cc', 'sites_test.cc', 'succession_test.cc', 'token_test.cc',
-  'transition/entries_test.cc', 'transition/joint_quorum_test.cc', 'transition/step_test.cc',
+  'transition/entries_test.cc', 'transition/quorum_test.cc', 'transition/step_test.cc',
   include_directories: root, implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, ring])
 test('unit ring', unit_ring)
