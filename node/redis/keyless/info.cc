@@ -50,7 +50,7 @@ unsigned sections_named(BytesView word) {
   if (is_word(word, "all") || is_word(word, "everything")) return all_sections;
   if (is_word(word, "default")) return default_sections;
   for (std::size_t i = 0; i < titles.size(); ++i) {
-    if (is_word(word, lower_case(titles[i]))) return 1U << i;
+    if (std::ranges::equal(word, titles[i], {}, lower_letter, lower_letter)) return 1U << i;
   }
   return 0;
 }
