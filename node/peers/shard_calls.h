@@ -37,8 +37,8 @@ namespace coterie {
 /// - A call is delivered at most once. The calls from one shard to another arrive in order.
 /// - A function that returns false has sent nothing, and never calls `done`. The node cannot be
 ///   reached, the mailbox is full, or a limit is reached.
-/// - Otherwise `done` is called exactly once, at the latest at the timeout. If the shard is
-///   destroyed first, `done` is never called.
+/// - Otherwise `done` is called exactly once, at most limits::call_timeout_step after the timeout.
+///   If the shard is destroyed first, `done` is never called.
 /// - The caller chooses the nodes to ask. Only it knows which releases serve its topic, and whether
 ///   a slow node is worth waiting for.
 ///

@@ -50,7 +50,8 @@ struct Answer {
   bool is_refused = false;
 };
 
-/// A call that waits for its answer at a coordinator. Here, an attempt is a TransactionAttempt.
+/// A call that waits for its answer at a coordinator. If it needs other registers, it runs in a
+/// TransactionAttempt, which it may share with other calls.
 struct Queued {
   enum class State : std::uint8_t {
     own,      ///< runs on its register alone, as far as is known
@@ -66,7 +67,7 @@ struct Queued {
   /// When the call last held up an attempt. It then lets the others go first for a while.
   std::optional<std::uint64_t> stalled_ms = {};
   bool has_lost_attempt = false;
-  bool has_lost_locks = false;  ///< somebody else has ended its last attempt, which took locks
+  bool has_lost_locks = false;  ///< true if another party has aborted its last locking attempt
   bool is_alone = false;        ///< true if the call must not share an attempt
   /// If set, the call ends with this error, unless an earlier try of the call was executed.
   std::optional<Error> refusal = {};

@@ -36,7 +36,7 @@ class ClusterOfShard final : public client::feed::Cluster {
   /// Gossip brings new epochs to a node.
   void seek_ring(EpochNumber /*wanted*/) override {}
   void send(client::FrameCall call, std::chrono::milliseconds patience) override {
-    // Without a target, this shard finds an owner.
+    // A call without a target goes to this shard, which forwards it to an owner if necessary.
     ShardCalls::Target to{context_.self, context_.shard};
     if (call.target) to = {call.target->node, call.target->shard};
     auto take = [done = std::move(call.done)](const Result<BytesView>& body) mutable {

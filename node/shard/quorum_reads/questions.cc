@@ -35,7 +35,8 @@ void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
   open->glance.questions.push_back(question);
 }
 
-/// The copy is read at the moment of the quorum read, so its vote needs no positions.
+/// Reads this shard's own copy. Other votes carry log positions, which show whether the copy has
+/// changed since the quorum read began. This vote needs none, because it is read at that moment.
 void Questions::ask_self(const Ticket& ticket, const wire::ReplicaRead& question) {
   auto copy = own_.read(question);
   if (!copy) return listener_.on_vote(ticket, nullptr);
@@ -89,7 +90,7 @@ bool Questions::transmit(const std::shared_ptr<const Message>& message, Bytes fr
 void Questions::answer_sibling(BytesView body, ShardCalls::Reply reply) {
   const auto asked = wire::decode<wire::Glance>(body).value_or(wire::Glance());
   const OwnVotes::Reply votes = own_.answer(asked, {}, false);
-  // The copy is aligned as wire::decode() needs it.
+  // The body gets a buffer of its own, which has the alignment that wire::decode() needs.
   parts_.gate.call(votes.rests_on, [send = std::move(reply),
                                     bytes = votes.frame.substr(wire::header_bytes)]() mutable {
     send({.bytes = std::move(bytes)});
