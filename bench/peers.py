@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
-from typing import Any, Self
+from typing import Any, ClassVar, Self
 
 from node_process import DOORS, NodeProcess
 
@@ -79,6 +79,8 @@ class Cluster:
     """A cluster of `count` peers that keep their data in a temporary directory. `extra` returns
     more settings for the peer with the given name."""
 
+    running: ClassVar[set["Cluster"]] = set()
+
     def __init__(self, options: argparse.Namespace, before: Sequence[str] = (),
                  environment: Callable[[str], dict[str, str]] | None = None, count: int = 3,
                  extra: Callable[[str], str] = lambda name: "") -> None:
@@ -96,6 +98,7 @@ class Cluster:
         except BaseException:
             self.__exit__()
             raise
+        Cluster.running.add(self)
         return self
 
     def start(self) -> None:
@@ -119,6 +122,7 @@ class Cluster:
             time.sleep(0.1)
 
     def __exit__(self, *_: object) -> None:
+        Cluster.running.discard(self)
         for peer in self.peers:
             peer.end()
         for peer in self.peers:

@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import dataclasses
+import itertools
 import os
 import pathlib
 import resource
@@ -13,7 +14,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from peers import BUILD, PATIENCE, Failed, call, run_main
+from peers import BUILD, PATIENCE, Cluster, Failed, call, run_main
 
 Name = TypeVar("Name")
 CLIENTS = 50
@@ -75,12 +76,13 @@ def disk_written(directory: str) -> float:
     return 512 * disk_counter(directory, 6)
 
 
-def read_files(directory: str) -> None:
-    """Reads the tables and value files of a cluster. Call this just before a measurement, because
-    some machines drop idle pages from the file cache."""
+def read_files() -> None:
+    """Reads the tables and value files of all running clusters. Call this just before a
+    measurement, because some machines drop idle pages from the file cache."""
     buffer = bytearray(1 << 20)
-    for pattern in ("*/shard-*/lmdb/*.mdb", "*/shard-*/values/*"):
-        for path in pathlib.Path(directory).glob(pattern):
+    patterns = ("*/shard-*/lmdb/*.mdb", "*/shard-*/values/*")
+    for cluster, pattern in itertools.product(Cluster.running, patterns):
+        for path in pathlib.Path(cluster.directory).glob(pattern):
             with contextlib.suppress(FileNotFoundError), open(path, "rb", buffering=0) as file:
                 while file.readinto(buffer):
                     pass
@@ -107,8 +109,11 @@ def measure(options: argparse.Namespace, words: Sequence[str]) -> Figures:
 def in_rounds(rounds: int, cells: dict[Name, Callable[[], Figures]]) -> dict[Name, Figures]:
     """Measures all cells in turn, several times, so that a disturbance does not hit one system
     alone. Returns the median of each figure."""
-    taken = [{name: dataclasses.astuple(cell()) for name, cell in cells.items()}
-             for _ in range(rounds)]
+    def take(cell: Callable[[], Figures]) -> tuple[float, ...]:
+        read_files()
+        return dataclasses.astuple(cell())
+
+    taken = [{name: take(cell) for name, cell in cells.items()} for _ in range(rounds)]
     return {name: Figures(*(statistics.median(values)
                             for values in zip(*(each[name] for each in taken))))
             for name in cells}
