@@ -99,6 +99,8 @@ elif get_option('optimization') in ['2', '3']
 endif
 # No request of a client passes through the control loop or the admin door, so a quick build spares them, too.
 background = get_option('quick') ? sparing : unhurried
+# Gossip and backups are fully optimized, except in a quick build.
+spared_if_quick = get_option('quick') ? sparing : []
 
 version = declare_dependency(link_with: static_library('coterie_version', 'base/env/version.cc',
   cpp_args: '-DCOTERIE_VERSION="' + meson.project_version() + '"', include_directories: root,
@@ -117,14 +119,14 @@ subdir('redis_formats/dump')
 subdir('gossip')
 subdir('storage')
 subdir('node')
+node_parts = [node, admin, eviction, redis, rest, s3]
+node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
+  implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])
 subdir('client/backup')
 subdir('client/tool')
 subdir('client/admin_tool')
 subdir('bench')
 
-node_parts = [node, admin, eviction, redis, rest, s3]
-node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
-  implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])
 # The linker keeps the first copy of each template. A copy from a library that is not optimized would slow down
 # requests. So the libraries that requests pass come first.
 node_link_order = [base_lib, wire_lib, env_lib, ring_lib, storage_lib, replica_lib, registers_lib, coordinator_lib,

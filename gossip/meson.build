@@ -4,5 +4,6 @@ gossip_lib = static_library('coterie_gossip',
   'rumour_queue.cc', 'seal.cc', 'sender.cc', 'suspicion.cc',
   'encryption/cipher.cc', 'encryption/encrypted_packet.cc', 'encryption/key_set.cc',
   'encryption/replay_guard.cc',
-  cpp_args: fuzz_args, implicit_include_directories: false, include_directories: root, dependencies: [base, wire, sodium])
+  cpp_args: fuzz_args, implicit_include_directories: false, include_directories: root, override_options: spared_if_quick,
+  dependencies: [base, wire, sodium])
 gossip = declare_dependency(link_with: gossip_lib, include_directories: root, dependencies: [base, wire, sodium])

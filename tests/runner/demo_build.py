@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -19,12 +20,16 @@ STEPS = pathlib.Path(DIRECTORY, "build.ninja")
 PROGRAMS = ["coterie-node", "coterie", "cluster-admin"]
 # It needs a third less time than g++ for this build.
 COMPILER = "clang++-19"
+WITH_HEADERS = pathlib.Path(__file__).resolve().with_name("with_headers")
 WITH_JEMALLOC = pathlib.Path(__file__).with_name("with_jemalloc")
 STEP = re.compile(r"\[\d+/\d+\] (?:Compiling C(?:\+\+)? object (\S+))?")
 # The time of a unit follows the bytes of its sources. Its headers cost as much as this many more.
-HEADER_BYTES = 40_000
-UNOPTIMIZED_SHARE = 0.65
+HEADER_BYTES = 80_000
 LINE_PAUSE_S = 30  # if the output is no terminal
+
+
+def has_jemalloc() -> bool:
+    return subprocess.run(["pkg-config", "--exists", "jemalloc"]).returncode == 0
 
 
 def prepare() -> str | None:
@@ -36,7 +41,9 @@ def prepare() -> str | None:
     env = dict(os.environ)
     command = ["setup", DIRECTORY, "-Doptimization=2", "-Ddebug=false", "-Dquick=true"]
     if not env.get("CXX") and shutil.which(COMPILER):
-        env["CXX"] = COMPILER
+        env["CXX"] = shlex.join([str(WITH_HEADERS), COMPILER]) if has_jemalloc() else COMPILER
+        # With these options everywhere, the units need only two precompiled headers.
+        env["CXXFLAGS"] = f"-fPIC -pthread {env.get('CXXFLAGS', '')}"
     elif not env.get("CXX") and not env.get("CXXFLAGS"):
         # g++ is faster if it collects its garbage less often.
         command.append("-Dcpp_args=--param=ggc-min-heapsize=786432")
@@ -47,8 +54,7 @@ def prepare() -> str | None:
 
 def ninja() -> list[str]:
     """Returns the command that builds. The caller adds options and targets."""
-    has_jemalloc = subprocess.run(["pkg-config", "--exists", "jemalloc"]).returncode == 0
-    return [*([str(WITH_JEMALLOC)] if has_jemalloc else []), "ninja", "-C", DIRECTORY]
+    return [*([str(WITH_JEMALLOC)] if has_jemalloc() else []), "ninja", "-C", DIRECTORY]
 
 
 def cost_of(entry: dict[str, str]) -> float:
@@ -56,8 +62,8 @@ def cost_of(entry: dict[str, str]) -> float:
     unit = pathlib.Path(entry["directory"], entry["file"])
     text = unit.read_text(errors="replace") if unit.exists() else ""
     sources = [pathlib.Path(name) for name in re.findall(r"^#include<(/.*)>$", text, re.M)]
-    size = len(text) + sum(source.stat().st_size for source in sources if source.exists())
-    return (size + HEADER_BYTES) * (UNOPTIMIZED_SHARE if " -O0 " in entry["command"] else 1)
+    sizes = [source.stat().st_size for source in sources if source.exists()]
+    return HEADER_BYTES + len(text) + sum(sizes)
 
 
 def due_units(command: list[str], env: dict[str, str]) -> dict[str, float]:
