@@ -67,8 +67,8 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
-    /// True if the request was admitted before, and has waited since. Reasons 3 and 6 then do not
-    /// apply, and it is not counted again.
+    /// True if the request was admitted before, and has waited since. It is not counted again.
+    /// Reasons 3 and 6 do not apply to it, and reason 5 only if it is a read.
     bool is_resumed = false;
   };
   /// What an admitted request holds until finish().

@@ -106,8 +106,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
   // For each group of keys, the time until which its reads go to the first owner. Reads of a key
-  // that changes all the time would otherwise be tried twice. The groups and the time are
-  // limits::register_guest_groups and limits::register_guest_pause.
+  // that changes all the time would otherwise be tried twice. limits::register_guest_groups is the
+  // number of groups, and limits::register_guest_pause is the length of a pause.
   std::vector<Instant> follower_pauses_;
   coordinator::Slab<Pending> pending_;
   // Answers are queued here and delivered by a later event, because their callbacks may send new

@@ -36,7 +36,8 @@ void Questions::ask(const PeerLinks::Target& owner, const Ticket& ticket,
 }
 
 /// Reads this shard's own copy. Other votes carry log positions, which show whether the copy has
-/// changed since the quorum read began. This vote needs none, because it is read at that moment.
+/// changed since the quorum read began. This vote needs none, because the copy is read when the
+/// quorum read begins.
 void Questions::ask_self(const Ticket& ticket, const wire::ReplicaRead& question) {
   auto copy = own_.read(question);
   if (!copy) return listener_.on_vote(ticket, nullptr);
