@@ -119,6 +119,7 @@ subdir('redis_formats/dump')
 subdir('gossip')
 subdir('storage')
 subdir('node')
+# Ninja starts units in the order of their definition. This one is long, so it must not be the last.
 node_parts = [node, admin, eviction, redis, rest, s3]
 node_main_lib = static_library('coterie_node_main', 'node/main.cc', node_accounts, 'node/first_start/first_start.cc',
   implicit_include_directories: false, override_options: background, dependencies: [node_parts, cli11, jemalloc])

@@ -48,11 +48,16 @@ subdir('console')
 subdir('containers')
 # Debian's Python comes first, because another one on the PATH lacks Debian's modules.
 debian_python = find_program('/usr/bin/python3', 'python3')
+# Tests compile programs as users do, without the wrapper that makes the demo's build faster.
+users_compiler = []
+foreach word : cpp.cmd_array()
+  users_compiler += word.endswith('with_headers') ? [] : [word]
+endforeach
 foreach row : process_tests
   options = row[2]
   if options.get('sanitize', true) or get_option('b_sanitize') == 'none'
     test('process ' + row[0], debian_python, args: ['-B', row[1]],
-      env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
+      env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(users_compiler)},
       depends: [coterie_node, coterie_tool, cluster_admin, options.get('needs', [])],
       suite: ['process', options.get('suites', [])], priority: options.get('priority', 0),
       timeout: options.get('timeout', 600), is_parallel: options.get('suites', []) not in ['alone'])

@@ -32,6 +32,14 @@ def has_jemalloc() -> bool:
     return subprocess.run(["pkg-config", "--exists", "jemalloc"]).returncode == 0
 
 
+def can_precompile() -> bool:
+    """Returns True if with_headers has all that it needs, and the user has set no flags. Some
+    flags would not reach the precompiled header, and the compiler would then refuse it."""
+    if os.environ.get("CXXFLAGS") or os.environ.get("CPPFLAGS") or not shutil.which("flock"):
+        return False
+    return has_jemalloc() and os.path.exists("/usr/include/nlohmann/json.hpp")
+
+
 def prepare() -> str | None:
     """Configures the build, unless the user or an earlier run has. Returns None, or Meson's output
     if it failed."""
@@ -41,9 +49,11 @@ def prepare() -> str | None:
     env = dict(os.environ)
     command = ["setup", DIRECTORY, "-Doptimization=2", "-Ddebug=false", "-Dquick=true"]
     if not env.get("CXX") and shutil.which(COMPILER):
-        env["CXX"] = shlex.join([str(WITH_HEADERS), COMPILER]) if has_jemalloc() else COMPILER
-        # With these options everywhere, the units need only two precompiled headers.
-        env["CXXFLAGS"] = f"-fPIC -pthread {env.get('CXXFLAGS', '')}"
+        env["CXX"] = COMPILER
+        if can_precompile():
+            env["CXX"] = shlex.join([str(WITH_HEADERS), COMPILER])
+            # With these options everywhere, the units need only two precompiled headers.
+            env["CXXFLAGS"] = "-fPIC -pthread"
     elif not env.get("CXX") and not env.get("CXXFLAGS"):
         # g++ is faster if it collects its garbage less often.
         command.append("-Dcpp_args=--param=ggc-min-heapsize=786432")

@@ -279,6 +279,13 @@ class Units(unittest.TestCase):
                                  '#include "../../base/a.cc"\n#include "../made.cc"\n')
 
 
+class DemoCompiler(unittest.TestCase):
+    def test_flags_of_the_user_turn_the_precompiled_header_off(self):
+        for name in ("CXXFLAGS", "CPPFLAGS"):
+            with mock.patch.dict(os.environ, {name: "-march=native"}):
+                self.assertFalse(demo_build.can_precompile())
+
+
 class Forecast(unittest.TestCase):
     def test_it_goes_by_the_costs_of_the_units_and_counts_down(self):
         forecast = demo_build.Forecast({"tiny": 1, "a": 99, "b": 200, "c": 700}, jobs=1)
