@@ -103,8 +103,8 @@ class Admission {
   /// How long the request has been queued is known only as a range (see Arrival). The longest
   /// possible wait is used to detect overload. But the request is refused for its delay only if
   /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
-  [[nodiscard]] Result<void> admit(const Request& request, ConnectionLoad& connection,
-                                   Instant now) {
+  [[nodiscard, gnu::always_inline]] Result<void> admit(const Request& request,
+                                                       ConnectionLoad& connection, Instant now) {
     if (request.backlog >= Backlog::clients_wait) return disk_refusal();
     if (request.not_after_ms != 0 && !request.is_resumed) {
       if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
