@@ -281,6 +281,11 @@ class Units(unittest.TestCase):
 
 class DemoCompiler(unittest.TestCase):
     def test_flags_of_the_user_turn_the_precompiled_header_off(self):
+        self.enterContext(mock.patch.object(demo_build, "has_jemalloc", return_value=True))
+        self.enterContext(mock.patch("shutil.which", return_value="/usr/bin/flock"))
+        self.enterContext(mock.patch("os.path.exists", return_value=True))
+        self.enterContext(mock.patch.dict(os.environ, {"CXXFLAGS": "", "CPPFLAGS": ""}))
+        self.assertTrue(demo_build.can_precompile())
         for name in ("CXXFLAGS", "CPPFLAGS"):
             with mock.patch.dict(os.environ, {name: "-march=native"}):
                 self.assertFalse(demo_build.can_precompile())
