@@ -63,8 +63,8 @@ namespace coterie::service {
   auto all = registers::steps_of(function, apply.arguments);
   if (!all) return apply;  // the function reports malformed arguments
   if (auto fits = check_values(all->batch, value_bytes); !fits) {
-    // An import writes each head and element of a collection in a batch of its own. In a bucket
-    // that is set up as a database, the limits of collections apply to them, and not `value_bytes`.
+    // An import writes a collection one record at a time. If the bucket is set up as a database,
+    // these records may exceed `value_bytes`, because collections have their own limits.
     const wire::Step& step = all->batch.steps.front();
     const bool may_be_import = function.form == registers::Function::Form::batch &&
                                all->batch.steps.size() == 1 &&
