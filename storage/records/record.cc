@@ -1,7 +1,6 @@
 #include "storage/records/record.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -34,10 +33,6 @@ constexpr std::size_t field_least = 2;
 // Each use of the hash has its own seed, so that a hash made for one use is not valid for another.
 constexpr std::uint64_t checksum_seed = 0x636f746572696531;
 constexpr std::uint64_t digest_seed = 0x636f746572696532;
-
-std::size_t varint_bytes(std::uint64_t value) {
-  return (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
-}
 
 std::size_t sized_bytes(BytesView bytes) {
   return varint_bytes(bytes.size()) + bytes.size();

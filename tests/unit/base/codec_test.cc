@@ -80,3 +80,36 @@ TEST_CASE("a varint longer than need be is refused") {
   CHECK(zero.varint() == 0);
   CHECK(zero.ok());
 }
+
+TEST_CASE("a varint has seven bits in each byte, and is refused if it is cut short") {
+  for (std::size_t size = 1; size <= 10; ++size) {
+    const std::uint64_t least = std::uint64_t{1} << (7 * (size - 1));
+    Bytes out;
+    ByteWriter(out).varint(least);
+    CHECK(out == Bytes(size - 1, '\x80') + '\1');
+    CHECK(coterie::varint_bytes(least) == size);
+    CHECK(ByteReader(out).varint() == least);
+    ByteReader cut(BytesView(out).substr(0, size - 1));
+    CHECK(cut.varint() == 0);
+    CHECK_FALSE(cut.ok());
+  }
+}
+
+TEST_CASE("a failed reader keeps the count of its unread bytes") {
+  ByteReader reader(BytesView("\x05xy"));
+  CHECK(reader.sized().empty());
+  CHECK(reader.raw(1).empty());
+  CHECK(reader.varint() == 0);
+  CHECK(reader.left() == 2);
+}
+
+TEST_CASE("a writer can append bytes of its own buffer while that grows") {
+  Bytes out = "ab";
+  Bytes expected = out;
+  ByteWriter writer(out);
+  for (int i = 0; i < 6; ++i) {
+    writer.sized(out);
+    expected += static_cast<char>(expected.size()) + expected;
+    CHECK(out == expected);
+  }
+}
