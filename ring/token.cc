@@ -15,6 +15,17 @@ constexpr std::size_t bucket_bytes = 4;
 constexpr unsigned slot_bits = 14;
 constexpr unsigned slots = 1U << slot_bits;
 
+/// The CRC-16/XMODEM of each single byte.
+constexpr auto crc_of_byte = [] {
+  std::array<std::uint16_t, 256> out{};
+  for (unsigned byte = 0; byte < out.size(); ++byte) {
+    unsigned crc = byte << 8U;
+    for (int bit = 0; bit < 8; ++bit) crc = crc << 1U ^ ((crc & 0x8000U) != 0 ? 0x1021U : 0U);
+    out[byte] = static_cast<std::uint16_t>(crc);
+  }
+  return out;
+}();
+
 int token_shift(std::uint32_t partitions) {
   check(std::has_single_bit(partitions) && partitions >= limits::partitions_least &&
             partitions <= limits::partitions_most,
@@ -44,9 +55,7 @@ std::uint16_t slot_of(BytesView partition_key) {
   }
   unsigned crc = 0;
   for (const char each : partition_key) {
-    crc ^= unsigned{static_cast<unsigned char>(each)} << 8U;
-    for (int bit = 0; bit < 8; ++bit) crc = crc << 1U ^ ((crc & 0x8000U) != 0 ? 0x1021U : 0U);
-    crc &= 0xffffU;
+    crc = crc << 8U ^ crc_of_byte[(crc >> 8U ^ static_cast<unsigned char>(each)) & 0xffU];
   }
   return static_cast<std::uint16_t>(crc % slots);
 }

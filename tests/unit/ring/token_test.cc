@@ -24,6 +24,9 @@ TEST_CASE("a token is the seeded hash of bucket id and partition key: golden val
 TEST_CASE("slots are those of Redis Cluster") {
   CHECK(slot_of("123456789") == 0x31c3);
   CHECK(slot_of("somekey") == 11058);
+  Bytes all_bytes;  // descending, so that "}" comes before "{"
+  for (int byte = 255; byte >= 0; --byte) all_bytes += static_cast<char>(byte);
+  CHECK(slot_of(all_bytes) == 9362);
   CHECK(slot_of("foo{hash_tag}") == 2515);
   CHECK(slot_of("bar{hash_tag}") == 2515);
   CHECK(slot_of("hash_tag") == 2515);
