@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "storage/records/record.h"
 #include "storage/records/register_skim.h"
@@ -18,86 +19,73 @@ constexpr std::size_t client_least = 11;
 constexpr std::size_t outcome_least = 3;
 constexpr std::size_t decision_least = 11;
 
-void write_ballot(ByteWriter& writer, const Ballot& ballot) {
+constexpr std::size_t ballot_bytes = 24;
+
+/// Has the functions of RoomyWriter, but only adds up the size of what they would write.
+class SizeCounter {
+ public:
+  void u8(std::uint8_t /*value*/) { ++size_; }
+  void u64(std::uint64_t value) { size_ += sizeof value; }
+  void varint(std::uint64_t value) { size_ += varint_bytes(value); }
+  void raw(BytesView bytes) { size_ += bytes.size(); }
+  void sized(BytesView bytes) {
+    varint(bytes.size());
+    raw(bytes);
+  }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+ private:
+  std::size_t size_ = 0;
+};
+
+/// Writes a ballot with its length. No ballot has the length 0.
+void write_ballot(auto& writer, const Ballot& ballot) {
+  if (ballot.is_none()) return writer.varint(0);
+  writer.varint(ballot_bytes);
   writer.u64(ballot.configuration.value);
   writer.u64(ballot.counter);
   writer.u64(ballot.coordinator.value);
 }
 
-Ballot read_ballot(ByteReader& reader) {
-  Ballot ballot;
+bool read_ballot(BytesView bytes, Ballot& ballot) {
+  if (bytes.size() != ballot_bytes) return bytes.empty();
+  ByteReader reader(bytes);
   ballot.configuration.value = reader.u64();
   ballot.counter = reader.u64();
   ballot.coordinator.value = reader.u64();
-  return ballot;
+  return !ballot.is_none();
 }
 
-/// Decodes a ballot. Empty bytes stand for no ballot.
-bool read_optional(BytesView bytes, Ballot& ballot) {
-  if (bytes.empty()) return true;
-  ByteReader reader(bytes);
-  ballot = read_ballot(reader);
-  return reader.finished() && !ballot.is_none();
-}
-
-Bytes optional_ballot(const Ballot& ballot) {
-  Bytes out;
-  ByteWriter writer(out);
-  if (!ballot.is_none()) write_ballot(writer, ballot);
-  return out;
-}
-
-bool read_entries(ByteReader& reader, std::vector<RegisterEntry>& entries) {
-  const std::uint64_t count = reader.varint();
-  if (count > reader.left() / entry_least) return false;
-  entries.reserve(count);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    RegisterEntry entry{.sort_key = reader.sized()};
-    entry.revision = reader.varint();
-    entry.expires_ms = reader.varint();
-    entry.value = reader.sized();
-    entry.owns = reader.sized();
-    if (i > 0 && entry.sort_key <= entries.back().sort_key) return false;
-    entries.push_back(entry);
+void write_entries(auto& writer, const std::vector<RegisterEntry>& entries) {
+  writer.varint(entries.size());
+  for (const RegisterEntry& entry : entries) {
+    writer.sized(entry.sort_key);
+    writer.varint(entry.revision);
+    writer.varint(entry.expires_ms);
+    writer.sized(entry.value);
+    writer.sized(entry.owns);
   }
-  return reader.ok();
 }
 
-bool read_outcomes(ByteReader& reader, RegisterClient& client) {
-  const std::uint64_t count = reader.varint();
-  if (count > reader.left() / outcome_least) return false;
-  client.outcomes.reserve(count);
-  std::uint64_t last = client.answered_through;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    RegisterOutcome outcome{.number = reader.varint()};
-    outcome.revision = reader.varint();
-    outcome.reply = reader.sized();
-    if (outcome.number <= last) return false;
-    last = outcome.number;
-    client.outcomes.push_back(outcome);
+void write_clients(auto& writer, const std::vector<RegisterClient>& clients) {
+  writer.varint(clients.size());
+  for (const RegisterClient& client : clients) {
+    writer.u64(client.id);
+    writer.varint(client.answered_through);
+    writer.varint(client.time_ms);
+    writer.varint(client.outcomes.size());
+    for (const RegisterOutcome& outcome : client.outcomes) {
+      writer.varint(outcome.number);
+      writer.varint(outcome.revision);
+      writer.sized(outcome.reply);
+    }
   }
-  return reader.ok();
-}
-
-bool read_clients(ByteReader& reader, std::vector<RegisterClient>& clients) {
-  const std::uint64_t count = reader.varint();
-  if (count > reader.left() / client_least) return false;
-  clients.reserve(count);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    RegisterClient client{.id = reader.u64()};
-    client.answered_through = reader.varint();
-    client.time_ms = reader.varint();
-    if (!read_outcomes(reader, client)) return false;
-    if (i > 0 && client.id <= clients.back().id) return false;
-    clients.push_back(std::move(client));
-  }
-  return reader.ok();
 }
 
 /// Writes a list whose entries each refer to a page of a register: first the page's number and
 /// version, then the entry's other fields, which the callback `rest` writes.
 template <class Item, class Rest>
-void write_named(ByteWriter& writer, const std::vector<Item>& items, const Rest& rest) {
+void write_named(auto& writer, const std::vector<Item>& items, const Rest& rest) {
   writer.varint(items.size());
   for (const Item& item : items) {
     writer.varint(item.page.number);
@@ -106,21 +94,7 @@ void write_named(ByteWriter& writer, const std::vector<Item>& items, const Rest&
   }
 }
 
-template <class Item, class Rest>
-bool read_named(ByteReader& reader, std::vector<Item>& items, const Rest& rest) {
-  const std::uint64_t count = reader.varint();
-  if (count > reader.left() / page_name_least) return false;
-  items.resize(count);
-  for (Item& item : items) {
-    item.page.number = reader.varint();
-    item.page.version = reader.varint();
-    if (item.page.number == 0) return false;
-    rest(item);
-  }
-  return reader.ok();
-}
-
-void write_pages(ByteWriter& writer, const Register& value) {
+void write_pages(auto& writer, const Register& value) {
   writer.u8(value.height);
   writer.varint(value.page_counter);
   write_named(writer, value.links, [&writer](const PageLink& link) {
@@ -133,21 +107,6 @@ void write_pages(ByteWriter& writer, const Register& value) {
               [&writer](const DroppedPage& page) { writer.u8(page.height); });
 }
 
-bool read_pages(ByteReader& reader, Register& value) {
-  value.height = reader.u8();
-  value.page_counter = reader.varint();
-  const auto link = [&reader](PageLink& item) {
-    item.from = reader.sized();
-    item.records = reader.varint();
-    item.expires_ms = reader.varint();
-  };
-  const auto held = [&reader](HeldPage& item) { item.record = reader.sized(); };
-  const auto dropped = [&reader](DroppedPage& item) { item.height = reader.u8(); };
-  return read_named(reader, value.links, link) && read_named(reader, value.held, held) &&
-         read_named(reader, value.dropped, dropped) &&
-         (value.height == 0 ? value.links.empty() : value.entries.empty() && !value.links.empty());
-}
-
 bool has_marks(const Register& value) {
   return value.marks.bar != 0 || value.marks.are_pending();
 }
@@ -156,7 +115,7 @@ bool has_flushes_or_counts(const Register& value) {
   return value.flushes != 0 || value.heads || value.is_counted;
 }
 
-void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
+void write_marks(auto& writer, const TransactionMarks& marks) {
   writer.varint(marks.bar);
   writer.u8(!marks.lock ? 0 : marks.lock->staged_after ? 2 : 1);
   if (marks.lock) {
@@ -177,30 +136,7 @@ void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
   }
 }
 
-bool read_marks(ByteReader& reader, TransactionMarks& marks) {
-  marks.bar = reader.varint();
-  const std::uint8_t locks = reader.u8();
-  if (locks != 0) {
-    marks.lock = {.home = Bytes(reader.sized()),
-                  .holder = reader.u64(),
-                  .ticket = reader.varint(),
-                  .priority = reader.varint(),
-                  .revision = reader.varint(),
-                  .since_ms = reader.varint()};
-    if (locks == 2) marks.lock->staged_after = reader.varint();
-  }
-  const std::uint64_t count = reader.varint();
-  if (locks > 2 || count > reader.left() / decision_least) return false;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    marks.decisions.push_back({.partition_key = Bytes(reader.sized()),
-                               .holder = reader.u64(),
-                               .revision = reader.varint(),
-                               .writes = Bytes(reader.sized())});
-  }
-  return true;
-}
-
-void write_link_counts(ByteWriter& writer, const Register& value) {
+void write_link_counts(auto& writer, const Register& value) {
   writer.u8(1);
   for (const PageLink& link : value.links) {
     writer.varint(link.counts.records);
@@ -211,33 +147,13 @@ void write_link_counts(ByteWriter& writer, const Register& value) {
   }
 }
 
-bool read_link_counts(ByteReader& reader, Register& value) {
-  value.is_counted = reader.u8() == 1;
-  for (PageLink& link : value.links) {
-    link.counts = {.records = reader.varint(),
-                   .expiring_records = reader.varint(),
-                   .heads = reader.varint(),
-                   .expiring_heads = reader.varint(),
-                   .bytes = reader.varint()};
-  }
-  return value.is_counted;
-}
-
-void skip_clients(ByteReader& reader) {
-  for (std::uint64_t clients = reader.varint(); reader.ok() && clients > 0; --clients) {
-    (void)reader.u64();
-    (void)reader.varint();
-    (void)reader.varint();
-    for (std::uint64_t outcomes = reader.varint(); reader.ok() && outcomes > 0; --outcomes) {
-      (void)reader.varint();
-      (void)reader.varint();
-      (void)reader.sized();
-    }
-  }
-}
-
-/// A register ends as early as it can, so that releases without the later parts can read it.
-void write_optional_parts(ByteWriter& writer, const Register& value) {
+/// Writes all that follows the ballots. A register ends as early as it can, so that releases
+/// without the later parts can read it.
+void write_after_ballots(auto& writer, const Register& value) {
+  writer.varint(value.revision);
+  write_entries(writer, value.entries);
+  write_clients(writer, value.clients);
+  write_pages(writer, value);
   if (has_marks(value) || has_flushes_or_counts(value)) write_marks(writer, value.marks);
   if (!has_flushes_or_counts(value)) return;
   writer.varint(value.flushes);
@@ -245,14 +161,215 @@ void write_optional_parts(ByteWriter& writer, const Register& value) {
   if (value.is_counted) write_link_counts(writer, value);
 }
 
-bool read_optional_parts(ByteReader& reader, Register& value) {
-  if (reader.left() == 0) return true;
-  if (!read_marks(reader, value.marks)) return false;
-  if (reader.left() == 0) return has_marks(value);
-  value.flushes = reader.varint();
-  if (const std::uint64_t keys = reader.varint(); keys != 0) value.heads = keys - 1;
-  if (reader.left() != 0) return read_link_counts(reader, value);
-  return has_flushes_or_counts(value);
+/// Returns a register's record. `rest` writes all between the ballots and the checksum. It is
+/// called twice: first to learn the size, and then to write.
+Bytes seal_register(BytesView key, const RegisterBallots& ballots, const auto& rest) {
+  const auto write = [&](auto& writer) {
+    writer.u8(record_format);
+    writer.u8(std::to_underlying(RecordKind::contents));
+    write_ballot(writer, ballots.accepted);
+    write_ballot(writer, ballots.promised);
+    rest(writer);
+  };
+  SizeCounter counter;
+  write(counter);
+  const std::size_t size = counter.size() + sizeof(std::uint64_t);
+  Bytes out;
+  out.resize_and_overwrite(size, [&](char* begin, std::size_t) {
+    RoomyWriter writer(begin);
+    write(writer);
+    writer.u64(record_checksum(key, {begin, counter.size()}));
+    check(writer.at() == begin + size, "a register's size is known before it is written");
+    return size;
+  });
+  return out;
+}
+
+/// Returns the bytes between a register's kind and its checksum. Requires is_register().
+BytesView body_of_register(BytesView bytes) {
+  return bytes.substr(2, bytes.size() - 2 - sizeof(std::uint64_t));
+}
+
+/// Says which parts of a register that need memory a RegisterReader keeps.
+enum class KeptParts : std::uint8_t { none, pages, all };
+
+/// Reads the body of a register, and checks its form.
+template <KeptParts kept>
+class RegisterReader {
+ public:
+  RegisterReader(BytesView body, Register& value) : reader_(body), value_(value) {}
+
+  /// Returns false if the body is malformed. Shows each entry to `visit`.
+  bool read(const auto& visit) {
+    if (!read_ballot(reader_.sized(), value_.accepted)) return false;
+    if (!read_ballot(reader_.sized(), value_.promised)) return false;
+    value_.revision = reader_.varint();
+    return read_entries(visit) && read_clients() && read_pages() && read_optional_parts() &&
+           reader_.finished();
+  }
+
+ private:
+  static constexpr bool keeps_pages = kept != KeptParts::none;
+  static constexpr bool keeps_all = kept == KeptParts::all;
+
+  bool read_entries(const auto& visit) {
+    entries_ = reader_.varint();
+    if (entries_ > reader_.left() / entry_least) return false;
+    if (keeps_all) value_.entries.reserve(entries_);
+    BytesView last;
+    for (std::uint64_t i = 0; i < entries_; ++i) {
+      const RegisterEntry entry{.sort_key = reader_.sized(),
+                                .revision = reader_.varint(),
+                                .expires_ms = reader_.varint(),
+                                .value = reader_.sized(),
+                                .owns = reader_.sized()};
+      // skim_register() is for records that were checked before, so it compares no keys.
+      if (kept != KeptParts::pages && i > 0 && entry.sort_key <= last) return false;
+      last = entry.sort_key;
+      visit(entry);
+      if (keeps_all) value_.entries.push_back(entry);
+    }
+    return reader_.ok();
+  }
+
+  bool read_outcomes(RegisterClient& client) {
+    const std::uint64_t count = reader_.varint();
+    if (count > reader_.left() / outcome_least) return false;
+    if (keeps_all) client.outcomes.reserve(count);
+    std::uint64_t last = client.answered_through;
+    for (std::uint64_t i = 0; i < count; ++i) {
+      const RegisterOutcome outcome{
+          .number = reader_.varint(), .revision = reader_.varint(), .reply = reader_.sized()};
+      if (outcome.number <= last) return false;
+      last = outcome.number;
+      if (keeps_all) client.outcomes.push_back(outcome);
+    }
+    return reader_.ok();
+  }
+
+  bool read_clients() {
+    const std::uint64_t count = reader_.varint();
+    if (count > reader_.left() / client_least) return false;
+    if (keeps_all) value_.clients.reserve(count);
+    std::uint64_t last = 0;
+    for (std::uint64_t i = 0; i < count; ++i) {
+      RegisterClient client{.id = reader_.u64()};
+      client.answered_through = reader_.varint();
+      client.time_ms = reader_.varint();
+      if (!read_outcomes(client) || (i > 0 && client.id <= last)) return false;
+      last = client.id;
+      if (keeps_all) value_.clients.push_back(std::move(client));
+    }
+    return reader_.ok();
+  }
+
+  /// Reads the `count` entries of a list that write_named() has written.
+  template <class Item, class Rest>
+  bool read_named(std::uint64_t count, std::vector<Item>& items, const Rest& rest) {
+    if (count > reader_.left() / page_name_least) return false;
+    if (keeps_pages) items.reserve(count);
+    for (std::uint64_t i = 0; i < count; ++i) {
+      Item item;
+      item.page = {.number = reader_.varint(), .version = reader_.varint()};
+      if (item.page.number == 0) return false;
+      rest(item);
+      if (keeps_pages) items.push_back(item);
+    }
+    return reader_.ok();
+  }
+
+  bool read_pages() {
+    value_.height = reader_.u8();
+    value_.page_counter = reader_.varint();
+    const auto link = [this](PageLink& item) {
+      item.from = reader_.sized();
+      item.records = reader_.varint();
+      item.expires_ms = reader_.varint();
+    };
+    const auto held = [this](HeldPage& item) { item.record = reader_.sized(); };
+    const auto dropped = [this](DroppedPage& item) { item.height = reader_.u8(); };
+    links_ = reader_.varint();
+    return read_named(links_, value_.links, link) &&
+           read_named(reader_.varint(), value_.held, held) &&
+           read_named(reader_.varint(), value_.dropped, dropped) &&
+           (value_.height == 0 ? links_ == 0 : entries_ == 0 && links_ != 0);
+  }
+
+  /// Reads a byte string that a Register owns. Returns empty bytes unless all parts are kept.
+  Bytes read_owned() {
+    const BytesView bytes = reader_.sized();
+    return keeps_all ? Bytes(bytes) : Bytes();
+  }
+
+  bool read_marks(TransactionMarks& marks) {
+    marks.bar = reader_.varint();
+    const std::uint8_t locks = reader_.u8();
+    if (locks != 0) {
+      marks.lock = {.home = read_owned(),
+                    .holder = reader_.u64(),
+                    .ticket = reader_.varint(),
+                    .priority = reader_.varint(),
+                    .revision = reader_.varint(),
+                    .since_ms = reader_.varint()};
+      if (locks == 2) marks.lock->staged_after = reader_.varint();
+    }
+    decisions_ = reader_.varint();
+    if (locks > 2 || decisions_ > reader_.left() / decision_least) return false;
+    if (keeps_all) marks.decisions.reserve(decisions_);
+    for (std::uint64_t i = 0; i < decisions_; ++i) {
+      RegisterDecision decision{.partition_key = read_owned(),
+                                .holder = reader_.u64(),
+                                .revision = reader_.varint(),
+                                .writes = read_owned()};
+      if (keeps_all) marks.decisions.push_back(std::move(decision));
+    }
+    return true;
+  }
+
+  bool read_link_counts() {
+    value_.is_counted = reader_.u8() == 1;
+    for (std::uint64_t i = 0; i < links_; ++i) {
+      const RecordCounts counts{.records = reader_.varint(),
+                                .expiring_records = reader_.varint(),
+                                .heads = reader_.varint(),
+                                .expiring_heads = reader_.varint(),
+                                .bytes = reader_.varint()};
+      if (keeps_pages) value_.links[i].counts = counts;
+    }
+    return value_.is_counted;
+  }
+
+  bool read_optional_parts() {
+    if (reader_.left() == 0) return true;
+    if (!read_marks(value_.marks)) return false;
+    if (reader_.left() == 0) return has_marks(value_) || decisions_ != 0;
+    value_.flushes = reader_.varint();
+    if (const std::uint64_t keys = reader_.varint(); keys != 0) value_.heads = keys - 1;
+    if (reader_.left() != 0) return read_link_counts();
+    return has_flushes_or_counts(value_);
+  }
+
+  ByteReader reader_;
+  Register& value_;
+  // The sizes of these lists, which `value_` may not keep.
+  std::uint64_t entries_ = 0;
+  std::uint64_t links_ = 0;
+  std::uint64_t decisions_ = 0;
+};
+
+std::unexpected<Error> refuse_register(const Result<OpenedRecord>& opened) {
+  if (!opened) return std::unexpected(opened.error());
+  if (opened->kind != RecordKind::contents) {
+    return fail(ErrorCode::unsupported_version, "the record belongs to an eventual bucket");
+  }
+  return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
+}
+
+/// Returns true if an opened record is a well-formed register.
+template <KeptParts kept>
+[[gnu::flatten]] bool read_register(const Result<OpenedRecord>& opened, Register& value) {
+  return opened && opened->kind == RecordKind::contents &&
+         RegisterReader<kept>(opened->rest, value).read([](const RegisterEntry&) {});
 }
 
 }  // namespace
@@ -285,87 +402,39 @@ bool needs_tidying(const Register& value, std::uint64_t now_ms) {
          (value.height == 0 && !value.held.empty());
 }
 
-Bytes encode_register(BytesView key, const Register& value) {
-  Bytes out;
-  std::size_t size = 80;
-  for (const auto& entry : value.entries) size += entry.sort_key.size() + entry.value.size() + 26;
-  for (const auto& client : value.clients) {
-    size += 30;
-    for (const auto& outcome : client.outcomes) size += outcome.reply.size() + 20;
-  }
-  for (const auto& link : value.links) size += link.from.size() + 26;
-  for (const auto& held : value.held) size += held.record.size() + 20;
-  out.reserve(size);
-  ByteWriter writer(out);
-  writer.u8(record_format);
-  writer.u8(std::to_underlying(RecordKind::contents));
-  writer.sized(optional_ballot(value.accepted));
-  writer.sized(optional_ballot(value.promised));
-  writer.varint(value.revision);
-  writer.varint(value.entries.size());
-  for (const auto& entry : value.entries) {
-    writer.sized(entry.sort_key);
-    writer.varint(entry.revision);
-    writer.varint(entry.expires_ms);
-    writer.sized(entry.value);
-    writer.sized(entry.owns);
-  }
-  writer.varint(value.clients.size());
-  for (const auto& client : value.clients) {
-    writer.u64(client.id);
-    writer.varint(client.answered_through);
-    writer.varint(client.time_ms);
-    writer.varint(client.outcomes.size());
-    for (const auto& outcome : client.outcomes) {
-      writer.varint(outcome.number);
-      writer.varint(outcome.revision);
-      writer.sized(outcome.reply);
-    }
-  }
-  write_pages(writer, value);
-  write_optional_parts(writer, value);
-  writer.u64(record_checksum(key, out));
-  return out;
+[[gnu::flatten]] Bytes encode_register(BytesView key, const Register& value) {
+  return seal_register(key, {.promised = value.promised, .accepted = value.accepted},
+                       [&value](auto& writer) { write_after_ballots(writer, value); });
+}
+
+Bytes replace_promise(BytesView key, BytesView bytes, const Ballot& promised) {
+  ByteReader reader(body_of_register(bytes));
+  RegisterBallots ballots{.promised = promised, .accepted = {}};
+  check(read_ballot(reader.sized(), ballots.accepted), "the register has been checked");
+  (void)reader.sized();
+  const BytesView rest = reader.raw(reader.left());
+  return seal_register(key, ballots, [rest](auto& writer) { writer.raw(rest); });
 }
 
 Result<Register> decode_register(BytesView key, BytesView bytes) {
   const auto opened = open_record(key, bytes);
-  if (!opened) return std::unexpected(opened.error());
-  if (opened->kind != RecordKind::contents) {
-    return fail(ErrorCode::unsupported_version, "the record belongs to an eventual bucket");
-  }
-  ByteReader reader(opened->rest);
   Result<Register> out;
-  const bool has_ballots =
-      read_optional(reader.sized(), out->accepted) && read_optional(reader.sized(), out->promised);
-  out->revision = reader.varint();
-  if (!has_ballots || !reader.ok() || !read_entries(reader, out->entries) ||
-      !read_clients(reader, out->clients) || !read_pages(reader, *out) ||
-      !read_optional_parts(reader, *out) || !reader.finished()) {
-    return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
-  }
+  if (!read_register<KeptParts::all>(opened, *out)) out = refuse_register(opened);
   return out;
 }
 
-std::optional<Register> skim_register(BytesView bytes,
-                                      const std::function<void(const RegisterEntry&)>& visit) {
+Result<RegisterBallots> check_register(BytesView key, BytesView bytes) {
+  const auto opened = open_record(key, bytes);
+  Register value;
+  if (!read_register<KeptParts::none>(opened, value)) return refuse_register(opened);
+  return RegisterBallots{.promised = value.promised, .accepted = value.accepted};
+}
+
+[[gnu::flatten]] std::optional<Register> skim_register(
+    BytesView bytes, const std::function<void(const RegisterEntry&)>& visit) {
   std::optional<Register> out;
   if (!is_register(bytes)) return out;
-  ByteReader reader(bytes.substr(2, bytes.size() - 2 - sizeof(std::uint64_t)));
-  Register& value = out.emplace();
-  const bool has_ballots = read_optional(reader.sized(), value.accepted) &&
-                           read_optional(reader.sized(), value.promised);
-  value.revision = reader.varint();
-  for (std::uint64_t left = reader.varint(); reader.ok() && left > 0; --left) {
-    visit({.sort_key = reader.sized(),
-           .revision = reader.varint(),
-           .expires_ms = reader.varint(),
-           .value = reader.sized(),
-           .owns = reader.sized()});
-  }
-  skip_clients(reader);
-  if (!has_ballots || !read_pages(reader, value) || !read_optional_parts(reader, value) ||
-      !reader.finished()) {
+  if (!RegisterReader<KeptParts::pages>(body_of_register(bytes), out.emplace()).read(visit)) {
     out.reset();
   }
   return out;

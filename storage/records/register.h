@@ -184,6 +184,12 @@ struct Register {
   bool operator==(const Register&) const = default;
 };
 
+/// The two ballots of a Register, which are all that an owner needs for its votes.
+struct RegisterBallots {
+  Ballot promised;
+  Ballot accepted;
+};
+
 /// Returns the stored key for page `number`. `key` is the register's own stored key.
 [[nodiscard]] Bytes page_key(BytesView key, std::uint64_t number);
 /// Returns the pseudo-ballot that a B-tree page stores in `accepted` to record its version. This
@@ -192,8 +198,11 @@ struct Register {
 [[nodiscard]] constexpr Ballot page_ballot(std::uint64_t version) {
   return {.configuration = {}, .counter = version, .coordinator = {}};
 }
+[[nodiscard]] constexpr bool is_page_ballot(const Ballot& accepted) {
+  return !accepted.is_none() && accepted == page_ballot(accepted.counter);
+}
 [[nodiscard]] inline bool is_page(const Register& value) {
-  return !value.accepted.is_none() && value.accepted == page_ballot(value.accepted.counter);
+  return is_page_ballot(value.accepted);
 }
 
 /// Returns the number of records in a register or page, and in all pages below it.
@@ -214,6 +223,12 @@ struct Register {
 /// Decodes a register and verifies its checksum, which also covers `key`. The result points into
 /// `bytes`. Errors: corrupt, unsupported_version (also if the record is not a register).
 [[nodiscard]] Result<Register> decode_register(BytesView key, BytesView bytes);
+
+/// Checks a register like decode_register(), with the same errors, but keeps only its ballots.
+[[nodiscard]] Result<RegisterBallots> check_register(BytesView key, BytesView bytes);
+
+/// Returns an encoded register with another Register::promised. `bytes` must have been checked.
+[[nodiscard]] Bytes replace_promise(BytesView key, BytesView bytes, const Ballot& promised);
 
 /// Returns true if the first bytes of a stored record identify it as a register.
 [[nodiscard]] bool is_register(BytesView bytes);

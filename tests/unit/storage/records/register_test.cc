@@ -2,8 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include "base/codec.h"
 #include "base/limits.h"
 #include "storage/records/record.h"
+#include "storage/records/register_skim.h"
 
 namespace coterie::register_test {
 namespace {
@@ -20,6 +22,36 @@ Register example() {
                        .answered_through = 1,
                        .time_ms = 4,
                        .outcomes = {{.number = 2, .revision = 300, .reply = "ok"}}}}};
+}
+
+/// Returns a root that has all optional parts.
+Register marked_root() {
+  return {.accepted = {ConfigurationNumber{1}, 3, RunId{7}},
+          .clients = {{.id = 1, .outcomes = {{.number = 1}, {.number = 2}}}, {.id = 2}},
+          .height = 1,
+          .links = {{.from = "k", .page = {3, 4}, .records = 5, .counts = {.records = 5}}},
+          .held = {{.page = {3, 4}, .record = "p"}},
+          .dropped = {{.page = {7, 8}}},
+          .marks = {.lock = RegisterLock{"h", 1, 2, 3, 4, 6, 9}, .decisions = {{"k", 7, 8, "w"}}},
+          .flushes = 1,
+          .heads = 2,
+          .is_counted = true};
+}
+
+/// Gives `body` the right checksum, and compares what the three readers make of it.
+void compare_readers(Bytes body) {
+  ByteWriter(body).u64(record_checksum(key, body));
+  const auto decoded = decode_register(key, body);
+  const auto ballots = check_register(key, body);
+  REQUIRE(ballots.has_value() == decoded.has_value());
+  if (!decoded) {
+    CHECK(ballots.error().code == decoded.error().code);
+    return;
+  }
+  CHECK(ballots->promised == decoded->promised);
+  CHECK(ballots->accepted == decoded->accepted);
+  CHECK(encode_register(key, *decoded) == body);
+  CHECK(skim_register(body, [](const RegisterEntry&) {}).value().links == decoded->links);
 }
 
 }  // namespace
@@ -91,6 +123,45 @@ TEST_CASE("damaged registers and other records are refused") {
   const Bytes record = encode_record(key, {});
   CHECK(decode_register(key, record).error().code == ErrorCode::unsupported_version);
   CHECK_FALSE(is_register(record));
+}
+
+TEST_CASE("a check refuses the same registers as a decoding, and each has one encoding") {
+  const Register decided{.marks = {.decisions = {{"k", 7, 8, "w"}}}};
+  for (const Register& value : {example(), marked_root(), decided}) {
+    Bytes good = encode_register(key, value);
+    CHECK(decode_register(key, good) == value);
+    CHECK_FALSE(check_register("another key", good));
+    good.resize(good.size() - 8);
+    compare_readers(good);
+    for (std::size_t i = 0; i < good.size(); ++i) {
+      compare_readers(good.substr(0, i));
+      for (const char byte : {'\0', '\1', '\2', '\3', '\x80'}) {
+        compare_readers(Bytes(good).replace(i, 1, 1, byte));
+      }
+    }
+  }
+}
+
+TEST_CASE("registers whose lists are out of order, or do not fit their height, are refused") {
+  for (const Register& bad :
+       {Register{.entries = {{.sort_key = "a"}, {.sort_key = "a"}}},
+        Register{.clients = {{.id = 2}, {.id = 2}}},
+        Register{.clients = {{.id = 1, .answered_through = 2, .outcomes = {{.number = 2}}}}},
+        Register{.links = {{.page = {1, 1}}}}, Register{.dropped = {{.page = {0, 1}}}},
+        Register{.entries = {{.sort_key = "a"}}, .height = 1, .links = {{.page = {1, 1}}}}}) {
+    CHECK_FALSE(decode_register(key, encode_register(key, bad)));
+    CHECK_FALSE(check_register(key, encode_register(key, bad)));
+  }
+}
+
+TEST_CASE("replacing a promise gives the same bytes as encoding the register anew") {
+  for (Register value : {example(), marked_root(), Register{}}) {
+    const Bytes before = encode_register(key, value);
+    for (const Ballot& promised : {Ballot{}, Ballot{ConfigurationNumber{4}, 5, RunId{6}}}) {
+      value.promised = promised;
+      CHECK(replace_promise(key, before, promised) == encode_register(key, value));
+    }
+  }
 }
 
 TEST_CASE("the digest stands for the accepted contents, and not for promises") {
