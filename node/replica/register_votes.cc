@@ -18,17 +18,16 @@ Ballot no_votes_in(ConfigurationNumber configuration) {
   return {.configuration = configuration, .counter = std::numeric_limits<std::uint64_t>::max()};
 }
 
-Result<Register> read_local(BytesView key, std::optional<BytesView> local) {
-  if (!local) return Register{};
-  auto ours = decode_register(key, *local);
-  if (!ours) return fail(ErrorCode::unsure, "the local record is damaged: " + ours.error().message);
+Result<RegisterBallots> read_local(BytesView key, std::optional<BytesView> local) {
+  auto ours = local ? check_register(key, *local) : RegisterBallots{};
+  if (!ours) ours = fail(ErrorCode::unsure, "the local record is damaged: " + ours.error().message);
   return ours;
 }
 
 /// Returns true if this owner must not vote on the register, because it replaced a damaged version
 /// and so may have forgotten a promise made in the current configuration, or a vote of an earlier
 /// one.
-bool is_mute(const PartitionCopy& copy, const Register& ours) {
+bool is_mute(const PartitionCopy& copy, const RegisterBallots& ours) {
   const ConfigurationNumber damaged_in = ours.promised.configuration;
   return ours.promised == no_votes_in(damaged_in) &&
          (damaged_in == copy.configuration() || copy.must_catch_up());
@@ -46,7 +45,7 @@ std::unexpected<Error> outbid(const Ballot& promised) {
 }
 
 /// Returns the lowest ballot that the owner may still accept.
-Ballot promised_by(const Register& ours) {
+Ballot promised_by(const RegisterBallots& ours) {
   if (is_planted("forgotten promise")) return {};
   return std::max(ours.promised, ours.accepted.successor());
 }
@@ -61,7 +60,7 @@ bool is_forgotten(const PartitionCopy& copy, std::optional<BytesView> local, con
 /// Returns `local` with the promise of an owner that lags behind, as if this owner had been asked
 /// for it, too. That owner refuses all lower ballots, and its refusals may come too late to be
 /// heard. Without its promise, the next ballot of this node would be refused again.
-std::optional<Merged> with_promise_of(const Register& theirs, const PartitionCopy& copy,
+std::optional<Merged> with_promise_of(const RegisterBallots& theirs, const PartitionCopy& copy,
                                       BytesView key, BytesView local) {
   if (theirs.promised.is_none() || theirs.promised.configuration != copy.configuration() ||
       theirs.promised == no_votes_in(copy.configuration())) {
@@ -81,7 +80,7 @@ std::optional<Merged> with_promise_of(const Register& theirs, const PartitionCop
 
 Result<Promise> promise(const PartitionCopy& copy, BytesView key, std::optional<BytesView> local,
                         const Ballot& ballot) {
-  auto ours = read_local(key, local);
+  const auto ours = read_local(key, local);
   if (!ours) return std::unexpected(ours.error());
   if (is_mute(copy, *ours)) return mute();
   const Ballot promised = promised_by(*ours);
@@ -90,8 +89,10 @@ Result<Promise> promise(const PartitionCopy& copy, BytesView key, std::optional<
     return Promise{.promised = {.configuration = ballot.configuration,
                                 .counter = register_floor(copy.purged())}};
   }
-  ours->promised = ballot;
-  return Promise{.is_granted = true, .promised = ballot, .record = encode_register(key, *ours)};
+  return Promise{.is_granted = true,
+                 .promised = ballot,
+                 .record = local ? replace_promise(key, *local, ballot)
+                                 : encode_register(key, {.promised = ballot})};
 }
 
 Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key, BytesView local) {
@@ -125,7 +126,7 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
 
 Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                              std::optional<BytesView> local, BytesView incoming, Source source) {
-  auto theirs = decode_register(key, incoming);
+  const auto theirs = check_register(key, incoming);
   if (!theirs) return std::unexpected(theirs.error());
   if (source == Source::owner && local) {
     if (auto merged = with_promise_of(*theirs, copy, key, *local)) return *std::move(merged);
@@ -136,12 +137,13 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   Merged merged{.outcome = MergeOutcome::take_incoming, .digest = digest_of_encoded(incoming)};
   merged.new_leaf_hash = leaf_hash(key, merged.digest);
 
-  auto ours = read_local(key, local);
+  const auto ours = read_local(key, local);
   if (!ours) {
     if (source != Source::owner_for_damaged) return std::unexpected(ours.error());
-    if (!is_page(*theirs)) theirs->promised = no_votes_in(copy.configuration());
+    const Ballot promised =
+        is_page_ballot(theirs->accepted) ? theirs->promised : no_votes_in(copy.configuration());
     merged.outcome = MergeOutcome::take_merged;
-    merged.record = encode_register(key, *theirs);
+    merged.record = replace_promise(key, incoming, promised);
     merged.replaced_damaged = true;
     return merged;
   }
@@ -151,7 +153,8 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
   merged.old_leaf_hash = leaf_hash(key, our_digest);
   if (theirs->accepted <= ours->accepted) {
-    if (source == Source::proposal && theirs->accepted < ours->accepted && !is_page(*theirs)) {
+    if (source == Source::proposal && theirs->accepted < ours->accepted &&
+        !is_page_ballot(theirs->accepted)) {
       return outbid(promised_by(*ours));
     }
     return Merged{.digest = our_digest,
@@ -169,9 +172,8 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   }
   const Ballot kept = ours->promised > theirs->accepted.successor() ? ours->promised : Ballot{};
   if (theirs->promised != kept) {
-    theirs->promised = kept;
     merged.outcome = MergeOutcome::take_merged;
-    merged.record = encode_register(key, *theirs);
+    merged.record = replace_promise(key, incoming, kept);
   }
   return merged;
 }
