@@ -11,7 +11,7 @@
 namespace coterie::registers {
 
 bool Deliveries::knows(const RegisterDecision& decision) const {
-  const Name name{decision.holder, decision.partition_key};
+  const NameView name{decision.holder, decision.partition_key};
   return pending_.contains(name) || delivered_.contains(name);
 }
 
@@ -31,23 +31,26 @@ void Deliveries::send(Rpcs& out) {
 
 void Deliveries::on_answer(const Rpc& rpc, bool has_succeeded) {
   if (is_planted("early forgetting")) has_succeeded = true;
-  auto ended = pending_.extract({rpc.holder, rpc.partition_key});
-  if (!ended.empty() && ended.mapped() && has_succeeded) delivered_.insert(std::move(ended.key()));
+  const auto found = pending_.find(NameView{rpc.holder, rpc.partition_key});
+  if (found == pending_.end()) return;
+  auto ended = pending_.extract(found);
+  if (ended.mapped() && has_succeeded) delivered_.insert(std::move(ended.key()));
 }
 
 void Deliveries::forget(Draft& home) const {
   const auto is_delivered = [this](const RegisterDecision& decision) {
-    return delivered_.contains({decision.holder, decision.partition_key});
+    return delivered_.contains(NameView{decision.holder, decision.partition_key});
   };
   if (delivered_.empty() || std::ranges::none_of(home.marks().decisions, is_delivered)) return;
   std::erase_if(home.change_marks().decisions, is_delivered);
 }
 
 void Deliveries::on_round(const TransactionMarks& marks) {
-  std::set<Name> kept;
+  std::set<Name, ByName> kept;
   for (const RegisterDecision& decision : marks.decisions) {
     add(decision);
-    kept.insert(delivered_.extract({decision.holder, decision.partition_key}));
+    const auto found = delivered_.find(NameView{decision.holder, decision.partition_key});
+    if (found != delivered_.end()) kept.insert(delivered_.extract(found));
   }
   delivered_ = std::move(kept);
 }

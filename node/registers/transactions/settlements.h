@@ -35,9 +35,15 @@ class Deliveries {
 
  private:
   using Name = std::pair<std::uint64_t, Bytes>;  // the holder and the locked register
+  using NameView = std::pair<std::uint64_t, BytesView>;
+  /// Lets a lookup do without a copy of the key.
+  struct ByName {
+    using is_transparent = void;
+    bool operator()(const NameView& left, const NameView& right) const { return left < right; }
+  };
 
-  std::map<Name, bool> pending_;  // the value is true if the home keeps a decision
-  std::set<Name> delivered_;
+  std::map<Name, bool, ByName> pending_;  // the value is true if the home keeps a decision
+  std::set<Name, ByName> delivered_;
   Rpcs unsent_;
 };
 
