@@ -147,6 +147,7 @@ struct Calls::Run {
 void Calls::add(Call call) {
   calls_.push_back({.call = std::move(call)});
   is_due_ = true;
+  is_last_run_current_ = false;
 }
 
 bool Calls::drop(RequestNumber request) {
@@ -154,6 +155,7 @@ bool Calls::drop(RequestNumber request) {
   if (at == calls_.end()) return false;
   const bool may_have_run = at->call.is_retry;
   is_due_ = is_due_ || at->state == State::member;
+  is_last_run_current_ = false;
   calls_.erase(at);
   borrower_.on_dropped(calls_);
   return may_have_run;
@@ -194,6 +196,7 @@ void Calls::begin_round() {
 // run before the next transaction takes it. A commit that is ready comes before its settlement.
 Calls::Next Calls::run(Draft& draft) {
   Run run{.draft = draft};
+  is_last_run_current_ = true;
   borrower_.begin_run();
   run_passing(run);
   catch_up_with_flushes(draft, calls_);
@@ -343,6 +346,7 @@ Rpcs Calls::take_rpcs() {
 
 void Calls::on_rpc(const Rpc& rpc, const Result<BytesView>& answer, std::uint64_t now_ms) {
   --rpcs_in_flight_;
+  is_last_run_current_ = false;
   if (rpc.kind != Rpc::Kind::settle) {
     if (borrower_.on_answer(rpc, answer, now_ms)) is_due_ = true;
   } else if (answer && !answer->empty()) {
@@ -358,6 +362,7 @@ void Calls::on_rpc(const Rpc& rpc, const Result<BytesView>& answer, std::uint64_
 void Calls::look_again() {
   if (calls_.empty()) return;
   is_due_ = true;
+  is_last_run_current_ = false;
   doubts_lock_ = true;
   borrower_.resume();
 }

@@ -53,6 +53,8 @@ class Calls {
   /// Runs the calls that begin_round() selected, and keeps their answers. If a size limit is
   /// reached, the remaining calls wait for the next round.
   [[nodiscard]] Next run(Draft& draft);
+  /// Returns true if nothing has happened to the calls since the last run().
+  [[nodiscard]] bool is_last_run_current() const { return is_last_run_current_; }
   /// Marks the writing calls of the current round as possibly executed. Call it when the result of
   /// the last run() is sent to the owners.
   void on_proposed();
@@ -85,6 +87,7 @@ class Calls {
   std::size_t rpcs_in_flight_ = 0;
   bool is_due_ = false;  // true if something has happened since the last round began
   bool is_in_round_ = false;
+  bool is_last_run_current_ = false;
   bool is_cut_ = false;       // true if the last run has left calls for the next round
   bool doubts_lock_ = false;  // true if the lock may be only in this node's outdated copy
 };

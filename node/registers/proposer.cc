@@ -31,6 +31,7 @@ Orders Proposer::begin(Situation situation) {
   base_ = std::move(situation_.local);
   has_proposed_ = is_chosen_ = is_kept_ = false;
   leader_.reset();
+  proposal_.reset();
   calls_.begin_round();
   if (!has_work()) return {};
 
@@ -75,7 +76,7 @@ Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
 
 Orders Proposer::on_promise(std::size_t place, BytesView record) {
   if (phase_ != Phase::preparing) return {};
-  const auto theirs = contents_of(key_, record);
+  const auto theirs = record.empty() ? RegisterBallots{} : check_register(key_, record);
   if (!theirs) return on_refused(place);
   if (answered_ != 0 && theirs->accepted != base_ballot_) basis_ = Basis::promised;
   if (answered_ == 0 || theirs->accepted > base_ballot_) {
@@ -83,6 +84,10 @@ Orders Proposer::on_promise(std::size_t place, BytesView record) {
     base_ = record;
   }
   if (!take_answer(place)) return {};
+  // Equal ballots have equal contents, so another run of the calls would give the same proposal.
+  if (proposal_ && proposal_->base == base_ballot_ && calls_.is_last_run_current())
+    return propose();
+  proposal_.reset();
   const bool is_current =
       base_ballot_.is_none() || base_ballot_.configuration == situation_.configuration;
   return decide(is_current ? basis_ : Basis::promised);
@@ -126,7 +131,7 @@ Orders Proposer::decide(Basis basis) {
 
 /// Runs the pending client calls on the newest known contents of the register, and decides what
 /// must happen before the calls can be answered. `base` is the decoded base_.
-Orders Proposer::decide(Basis basis, Register base) {
+Orders Proposer::decide(Basis basis, Register&& base) {
   basis_ = basis;
   const auto& no_room = situation_.no_room ? situation_.no_room : situation_.bucket_full;
   Draft draft(std::move(base), {.roles = *roles_,
@@ -162,16 +167,13 @@ Orders Proposer::decide(Basis basis, Register base) {
             .pages = fetch_.begin(key_, draft.pages().missing(), owners)};
   }
   if (!must_propose) return may_be_old && next == Calls::Next::confirm ? read(true) : finish();
-  if (basis == Basis::guessed || basis == Basis::read) return prepare();
-  // Other owners answer, so this node is about to learn their time.
-  if (!situation_.is_clock_verified && std::popcount(owners) > 1) {
-    phase_ = Phase::idle;
-    return {.ask = Orders::Ask::rest};
+  if (basis == Basis::guessed || basis == Basis::read) {
+    Orders orders = prepare();
+    make_proposal(draft);
+    return orders;
   }
-  expired_ = draft.expired();
-  const std::uint64_t now_ms = draft.now_ms();
-  if (situation_.is_clock_steady) draft.outcomes().forget_silent_clients();
-  return propose(draft.close(ballot_), now_ms);
+  make_proposal(draft);
+  return propose();
 }
 
 Result<Bytes> Proposer::page(const PageName& name) const {
@@ -198,10 +200,15 @@ Orders Proposer::prepare() {
   return {.ask = Orders::Ask::prepare, .ballot = ballot_};
 }
 
-Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
+/// Closes the draft under the current ballot, and keeps the result for propose().
+void Proposer::make_proposal(Draft& draft) {
+  if (situation_.is_clock_steady) draft.outcomes().forget_silent_clients();
+  proposal_ = Proposal{.base = base_ballot_, .expired = draft.expired()};
+  const std::uint64_t now_ms = draft.now_ms();
+  const Register& contents = draft.close(ballot_);
+  proposal_->record = encode_register(key_, contents);
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
-  storing_.reset();
   // Decide whether to move the changed pages (`contents.held`) out of the register's record into
   // records of their own. Normally this happens only once they are too large in total.
   //
@@ -209,13 +216,25 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   // pages also triggers the next round of cleanup. With no changed page, the cleanup has made no
   // progress, so it stops.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
-    storing_.emplace(key_, contents);
+    proposal_->storing.emplace(key_, contents);
   }
+}
+
+Orders Proposer::propose() {
+  Proposal proposal = *std::exchange(proposal_, std::nullopt);
+  const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
+  // Other owners answer, so this node is about to learn their time.
+  if (!situation_.is_clock_verified && std::popcount(owners) > 1) {
+    phase_ = Phase::idle;
+    return {.ask = Orders::Ask::rest};
+  }
+  expired_ = proposal.expired;
+  storing_ = std::move(proposal.storing);
   calls_.on_proposed();
   has_proposed_ = true;
   is_kept_ = false;
   await(Phase::accepting);
-  return {.ask = Orders::Ask::accept, .ballot = ballot_, .record = encode_register(key_, contents)};
+  return {.ask = Orders::Ask::accept, .ballot = ballot_, .record = std::move(proposal.record)};
 }
 
 Orders Proposer::after_fetch(PageFetch::State state) {
@@ -244,6 +263,7 @@ Orders Proposer::finish() {
 Orders Proposer::give_up() {
   if (phase_ == Phase::idle) return {};
   phase_ = Phase::idle;
+  proposal_.reset();
   // Stop cleaning up expired records and unused pages. The next change of the register resumes the
   // cleanup.
   is_tidying_ = false;
@@ -253,6 +273,7 @@ Orders Proposer::give_up() {
 void Proposer::withdraw() {
   highest_ -= situation_.lead + 1;
   phase_ = Phase::idle;
+  proposal_.reset();
 }
 
 Bytes Proposer::fingerprint() const {

@@ -161,11 +161,20 @@ class Proposer {
     promised,
   };
 
+  /// The result of a run of the calls, ready to be sent to the owners.
+  struct Proposal {
+    Ballot base;  ///< the ballot of the contents on which the calls have run
+    std::uint32_t expired = 0;
+    Bytes record = {};
+    std::optional<PageStoring> storing = {};
+  };
+
   [[nodiscard]] Orders decide(Basis basis);
-  [[nodiscard]] Orders decide(Basis basis, Register base);
+  [[nodiscard]] Orders decide(Basis basis, Register&& base);
   [[nodiscard]] Orders read(bool has_answers);
   [[nodiscard]] Orders prepare();
-  [[nodiscard]] Orders propose(const Register& contents, std::uint64_t now_ms);
+  void make_proposal(Draft& draft);
+  [[nodiscard]] Orders propose();
   [[nodiscard]] Orders after_fetch(PageFetch::State state);
   [[nodiscard]] Orders store();
   [[nodiscard]] Orders finish();
@@ -191,6 +200,9 @@ class Proposer {
   // True if the client calls have already been executed against the register contents in base_.
   // Their replies can be sent once the owners confirm that these contents are the newest.
   bool has_answers_ = false;
+  // The proposal that waits for the promises of the current ballot. It is dropped if they show
+  // other contents, or if the calls change meanwhile.
+  std::optional<Proposal> proposal_;
   PageFetch fetch_;
   // The changed pages that the owners must store as separate records after they accept the
   // proposal, and how far that work has come. Empty if there are no such pages.
