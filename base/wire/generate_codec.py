@@ -142,16 +142,6 @@ def bulk(table: Table) -> list[str]:
     return ["return std::nullopt;"]
 
 
-def slim_bytes(table: Table) -> list[str]:
-    terms = ["0"]
-    for field in table.fields:
-        if field.shape.startswith("table"):
-            terms.append(f"slim_bytes_of_{field.shape}<fb::{field.type}>({field.member})")
-        elif not field.is_inline and "bulk" not in field.attributes:
-            terms.append(f"{field.member}.size()")
-    return [f"return {' + '.join(terms)};"]
-
-
 def function(head: str, body: list[str]) -> str:
     head = re.sub(r"(\(|, )", r"\1[[maybe_unused]] ", head)
     lines = "".join(f"    {line}\n" for line in ["using namespace limits;", *body])
@@ -162,9 +152,9 @@ def mapping(table: Table) -> str:
     return (f"template <>\nstruct Mapping<fb::{table.name}> {{\n  using Table = fb::{table.name};\n"
             + function("void read(const Table& table, auto& message, Fields& fields)",
                        read_table(table))
-            + function("Place write(auto& frame, const auto& message)", write_table(table))
+            + function("Place write(FrameBuilder& frame, const auto& message)", write_table(table))
             + function("std::optional<BytesView> bulk(const auto& message)", bulk(table))
-            + function("std::size_t slim_bytes(const auto& message)", slim_bytes(table)) + "};\n")
+            + "};\n")
 
 
 def message(table: Table) -> str:

@@ -3,23 +3,23 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <span>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/small_vector.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/fields.h"
 #include "base/wire/frame_builder.h"
-#include "base/wire/slim_frame.h"
 
 /// Defines encode() and decode() in terms of the code that generate_codec.py writes. Only that code
 /// includes this header. For each table of the schema, it has a Mapping<fb::Table> with:
 /// - read(table, message, fields), which fills the struct `message` and checks it;
-/// - write(frame, message), which adds the table to a FrameBuilder or SlimFrame;
-/// - bulk(message), the large value, which must be known before anything is written;
-/// - slim_bytes(message), the size of the byte fields that a SlimFrame must hold.
+/// - write(frame, message), which adds the table to a FrameBuilder;
+/// - bulk(message), the large value, which must be known before anything is written.
 namespace coterie::wire {
 
 /// The Mapping of the message `T`, with its `name`, its `kinds` and whether it `is_hot`.
@@ -28,7 +28,7 @@ struct Message;
 
 template <class T>
 Place write_numbers(FrameBuilder& frame, const std::vector<T>& list) {
-  return (*frame).CreateVector(list).o;
+  return frame.list(std::span(list));
 }
 
 template <class T>
@@ -36,7 +36,7 @@ Place write_structs(FrameBuilder& frame, const std::vector<T>& list) {
   std::vector<decltype(to_fb(list.front()))> structs;
   structs.reserve(list.size());
   for (const T& entry : list) structs.push_back(to_fb(entry));
-  return (*frame).CreateVectorOfStructs(structs).o;
+  return frame.list(std::span(std::as_const(structs)));
 }
 
 template <class Table, class T>
@@ -51,48 +51,21 @@ Place write_table(FrameBuilder& frame, const std::optional<T>& value) {
 
 template <class Table, class List>
 Place write_tables(FrameBuilder& frame, const List& list) {
-  std::vector<flatbuffers::Offset<Table>> tables;
-  tables.reserve(list.size());
-  for (const auto& entry : list) tables.emplace_back(write_table<Table>(frame, entry));
-  return (*frame).CreateVector(tables).o;
+  SmallVector<Place, 32> tables;
+  for (const auto& entry : list) tables.push_back(write_table<Table>(frame, entry));
+  return frame.list_of_tables({tables.data(), tables.size()});
 }
 
-// A SlimFrame takes a message only if its nested tables are empty and its lists have one entry. For
-// other messages, these functions deliberately return a size that is too large.
-
-template <class Table, class T>
-std::size_t slim_bytes_of_table(const T& value) {
-  return is_empty(value) ? 0 : limits::frame_bytes;
-}
-
-template <class Table, class List>
-std::size_t slim_bytes_of_tables(const List& list) {
-  return list.size() == 1 ? Mapping<Table>::slim_bytes(list.front()) : limits::frame_bytes;
-}
-
-template <class Table, class T>
-Place write_table(SlimFrame& /*frame*/, const T& /*empty*/) {
-  return 0;
-}
-
-template <class Table, class List>
-Place write_tables(SlimFrame& frame, const List& list) {
-  return frame.list_of(Mapping<Table>::write(frame, list.front()));
-}
-
-template <class Frame, class T>
+template <class T>
 Bytes build_frame(const T& message, Kind kind, const Envelope& envelope) {
-  Frame frame(Message<T>::bulk(message));
+  FrameBuilder frame(Message<T>::bulk(message));
   return frame.finish(kind, envelope, Message<T>::write(frame, message));
 }
 
-/// This function is flattened, so that the compiler computes most offsets.
+/// This function is flattened, so that the compiler keeps the builder in registers.
 template <class T>
 [[gnu::flatten]] Bytes build_hot_frame(const T& message, const Envelope& envelope) {
-  constexpr Kind kind = Message<T>::kinds.front();
-  return SlimFrame::fits(Message<T>::slim_bytes(message))
-             ? build_frame<SlimFrame>(message, kind, envelope)
-             : build_frame<FrameBuilder>(message, kind, envelope);
+  return build_frame(message, Message<T>::kinds.front(), envelope);
 }
 
 template <class T>
@@ -100,7 +73,7 @@ Bytes encode(const T& message, const Envelope& envelope) {
   if constexpr (Message<T>::is_hot) {
     return build_hot_frame(message, envelope);
   } else {
-    return build_frame<FrameBuilder>(message, Message<T>::kinds.front(), envelope);
+    return build_frame(message, Message<T>::kinds.front(), envelope);
   }
 }
 
@@ -111,7 +84,7 @@ extern template Bytes encode(const GoAway&, const Envelope&);
 template <class T>
 Bytes encode(const T& message, Kind kind, const Envelope& envelope) {
   check(std::ranges::count(Message<T>::kinds, kind) == 1, "the message is a body of this kind");
-  return build_frame<FrameBuilder>(message, kind, envelope);
+  return build_frame(message, kind, envelope);
 }
 
 /// Returns the root table of `body`, or nullptr if the table is malformed or reaches beyond the

@@ -1,11 +1,43 @@
-#include "base/wire/slim_frame.h"
+#include "base/wire/frame_builder.h"
 
 #include <doctest/doctest.h>
+
+#include <utility>
+#include <vector>
 
 #include "base/random.h"
 
 namespace coterie::wire {
 namespace {
+
+/// Builds a frame with the builder of FlatBuffers.
+class ReferenceFrame {
+ public:
+  explicit ReferenceFrame(BytesView bulk)
+      : bulk_(bulk), bulk_place_(builder_.PushElement(static_cast<std::uint32_t>(bulk.size()))) {
+    builder_.TrackMinAlign(8);
+  }
+
+  flatbuffers::FlatBufferBuilder& operator*() { return builder_; }
+  Place required(BytesView bytes) {
+    const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
+    return builder_.CreateVector(data, bytes.size()).o;
+  }
+  Place bytes(BytesView bytes) { return bytes.empty() ? 0 : required(bytes); }
+  Place bulk(BytesView value) {
+    return bulk_place_ != 0 ? std::exchange(bulk_place_, 0) : bytes(value);
+  }
+  Bytes finish(Kind kind, const Envelope& envelope, Place root) {
+    builder_.Finish(flatbuffers::Offset<void>(root));
+    const auto* data = reinterpret_cast<const char*>(builder_.GetBufferPointer());
+    return seal_frame(kind, envelope, {data, builder_.GetSize()}, bulk_);
+  }
+
+ private:
+  flatbuffers::FlatBufferBuilder builder_;
+  BytesView bulk_;
+  Place bulk_place_;
+};
 
 /// Returns an empty value in half of the cases, because the frame then leaves out the field.
 Bytes some(Random& random, std::size_t most) {
@@ -38,7 +70,7 @@ Put draw_put(Random& random, BytesView partition_key, BytesView sort_key, BytesV
 }
 
 Bytes built(const Put& message, const Envelope& envelope) {
-  FrameBuilder frame(message.value);
+  ReferenceFrame frame(message.value);
   const auto partition_key = frame.required(message.key.partition_key);
   const auto sort_key = frame.bytes(message.key.sort_key);
   const auto context = frame.bytes(message.context);
@@ -53,10 +85,12 @@ Bytes built(const Put& message, const Envelope& envelope) {
 }
 
 Bytes built(const GetReply& message, const Envelope& envelope) {
-  FrameBuilder frame(message.siblings.front().value);
-  const auto& only = message.siblings.front();
-  const std::vector tables{
-      fb::CreateSibling(*frame, frame.bulk(only.value), only.timestamp.value, only.expires_ms)};
+  ReferenceFrame frame(message.siblings.front().value);
+  std::vector<flatbuffers::Offset<fb::Sibling>> tables;
+  for (const auto& each : message.siblings) {
+    tables.push_back(
+        fb::CreateSibling(*frame, frame.bulk(each.value), each.timestamp.value, each.expires_ms));
+  }
   const auto siblings = (*frame).CreateVector(tables);
   const auto context = frame.bytes(message.context);
   return frame.finish(
@@ -65,7 +99,7 @@ Bytes built(const GetReply& message, const Envelope& envelope) {
 }
 
 Bytes built(const ReplicaWrite& message, const Envelope& envelope) {
-  FrameBuilder frame(message.record);
+  ReferenceFrame frame(message.record);
   const auto key = frame.required(message.key);
   const auto scope = to_fb(message.scope);
   const auto intended = to_fb(message.intended);
@@ -79,7 +113,7 @@ Bytes built(const ReplicaWrite& message, const Envelope& envelope) {
 
 }  // namespace
 
-TEST_CASE("a slim frame has the bytes that FlatBuffers' own builder makes") {
+TEST_CASE("a frame has the bytes that FlatBuffers' own builder makes") {
   Random random(7);
   for (int i = 0; i < 2000; ++i) {
     CAPTURE(i);
@@ -106,10 +140,20 @@ TEST_CASE("a slim frame has the bytes that FlatBuffers' own builder makes") {
   }
 }
 
-TEST_CASE("a frame whose keys or context have no room in a slim one is built all the same") {
-  const Bytes context(5000, 'c');
-  const Put put{.key = {.partition_key = "p"}, .context = context, .value = "v"};
-  CHECK(encode(put, {}) == built(put, {}));
+TEST_CASE("a frame keeps its bytes while the builder's buffer grows and shrinks") {
+  Random random(8);
+  for (int i = 0; i < 200; ++i) {
+    CAPTURE(i);
+    std::vector<Bytes> values(1 + random.below(60));
+    const Bytes context = some(random, 5000);
+    GetReply reply{.context = context};
+    for (Bytes& value : values) {
+      value = some(random, i % 4 == 0 ? 20000 : 200);
+      reply.siblings.push_back(
+          {.value = value, .timestamp = {number(random)}, .expires_ms = number(random)});
+    }
+    REQUIRE(encode(reply, {}) == built(reply, {}));
+  }
 }
 
 }  // namespace coterie::wire
