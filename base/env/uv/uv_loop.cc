@@ -101,9 +101,9 @@ class LoopTimers final : public Timers {
     Callback callback;
   };
 
-  static bool later(const Entry& a, const Entry& b) {
+  static constexpr auto later = [](const Entry& a, const Entry& b) {
     return a.due != b.due ? a.due > b.due : a.id > b.id;
-  }
+  };
   static std::size_t slot_of(std::uint64_t id) { return id & ((1U << slot_bits) - 1); }
 
   [[nodiscard]] bool is_waiting(std::uint64_t id) const {
