@@ -24,7 +24,8 @@ inline constexpr bool keeps_spare_buffers = true;
 /// Returns an empty buffer. It usually has allocated memory already.
 [[nodiscard]] Bytes spare_buffer();
 /// Hands a buffer to this thread's pool for reuse. It does not have to come from spare_buffer().
-void give_back(Bytes buffer);
+/// Afterwards, `buffer` is empty and owns no memory.
+void give_back(Bytes&& buffer);
 
 /// Copies `bytes` into a spare buffer.
 [[nodiscard]] inline Bytes spare_copy(BytesView bytes) {

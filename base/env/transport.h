@@ -55,7 +55,7 @@ class Transport {
   virtual ConnectionId dial(const Address& to, const wire::Hello& ours) = 0;
   /// Queues one encoded frame. Returns false and queues nothing if the connection is closed, or if
   /// more than limits::peer_queue_bytes are waiting to be sent.
-  [[nodiscard]] virtual bool send(ConnectionId connection, Bytes frame) = 0;
+  [[nodiscard]] virtual bool send(ConnectionId connection, Bytes&& frame) = 0;
   virtual void close(ConnectionId connection) = 0;
   /// Returns the memory used by the frames in the connection's send queue. Frames that are sent
   /// together all count until the last of them has been sent.

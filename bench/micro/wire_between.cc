@@ -14,7 +14,7 @@ ConnectionId WireTransport::dial(const Address& to, const wire::Hello& ours) {
   return id;
 }
 
-bool WireTransport::send(ConnectionId connection, Bytes frame) {
+bool WireTransport::send(ConnectionId connection, Bytes&& frame) {
   const auto end = ends_.find(connection);
   if (end == ends_.end()) return false;
   if (end->second.other == nullptr) {

@@ -26,7 +26,7 @@ class WireTransport final : public Transport {
       : wires_(wires), handler_(handler), hello_(std::move(hello)) {}
 
   ConnectionId dial(const Address& to, const wire::Hello& ours) override;
-  bool send(ConnectionId connection, Bytes frame) override;
+  bool send(ConnectionId connection, Bytes&& frame) override;
   void close(ConnectionId connection) override { ends_.erase(connection); }
   [[nodiscard]] std::size_t queued_bytes(ConnectionId /*connection*/) const override { return 0; }
   void pause_reading(ConnectionId /*connection*/, bool /*paused*/) override {}

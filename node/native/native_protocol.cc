@@ -16,7 +16,7 @@
 namespace coterie {
 namespace {
 
-Result<service::Answer> within_a_frame(Bytes frame) {
+Result<service::Answer> within_a_frame(Bytes&& frame) {
   if (frame.size() <= wire::large_frame_bytes) return service::Answer{std::move(frame)};
   return fail(ErrorCode::too_large, "the answer has " + std::to_string(frame.size()) +
                                         " bytes, but the protocol allows at most " +

@@ -55,7 +55,7 @@ std::size_t Connections::frame_limit(ConnectionId connection) {
   return takes_large ? wire::large_frame_bytes : limits::frame_bytes;
 }
 
-void Connections::send(ConnectionId connection, Bytes frame) {
+void Connections::send(ConnectionId connection, Bytes&& frame) {
   if (connection == inner) return take_inner_(std::move(frame));
   answered_bytes_ += frame.size();
   if (answered_bytes_ > std::min(limits::unread_look_bytes, unread_bytes_ / 8)) bound_unread();

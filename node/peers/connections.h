@@ -62,7 +62,7 @@ class Connections {
   [[nodiscard]] std::size_t frame_limit(ConnectionId connection);
   /// Sends a frame. If the send queue is full, closes the connection instead, so that the other
   /// side does not wait for an answer that will never come.
-  void send(ConnectionId connection, Bytes frame);
+  void send(ConnectionId connection, Bytes&& frame);
   /// Tells all connected clients and nodes to send their requests elsewhere. Any that connect later
   /// are told the same.
   void say_goodbye();

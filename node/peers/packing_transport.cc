@@ -102,7 +102,7 @@ void PackingTransport::note_request(ConnectionId connection, const wire::FrameHe
       .connection = connection, .id = header.request_id, .method = method};
 }
 
-bool PackingTransport::send(ConnectionId connection, Bytes frame) {
+bool PackingTransport::send(ConnectionId connection, Bytes&& frame) {
   if (bundles_.has(connection)) return bundles_.send(connection, std::move(frame));
   const std::size_t plain_bytes = frame.size();
   if (!has_compression_ || plain_bytes < limits::packed_frame_bytes_least ||

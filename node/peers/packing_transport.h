@@ -49,7 +49,7 @@ class PackingTransport final : public Transport {
   /// Returns how many bytes less were sent because of compression.
   [[nodiscard]] std::uint64_t saved_bytes() const { return saved_bytes_ + bundles_.saved_bytes(); }
 
-  [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
+  [[nodiscard]] bool send(ConnectionId connection, Bytes&& frame) override;
   void close(ConnectionId connection) override {
     on_closed(connection);
     transport_->close(connection);

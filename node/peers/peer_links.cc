@@ -1,6 +1,7 @@
 #include "node/peers/peer_links.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/limits.h"
@@ -96,13 +97,22 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
         before == nullptr || before->is_alive ? clock_.now() : before->absent_since;
   }
   peers_ = std::move(peers);
+  index_.assign(std::bit_ceil(4 * peers_.size()), nullptr);
+  for (const Peer& known : peers_) index_[index_slot(known.node)] = &known;
   for (const auto& [target, link] : links_)
     static_cast<void>(this->link(peer(target.node), target));
 }
 
 const PeerLinks::Peer* PeerLinks::peer(NodeId node) const {
-  const auto found = std::ranges::lower_bound(peers_, node, {}, &Peer::node);
-  return found == peers_.end() || found->node != node ? nullptr : &*found;
+  return index_[index_slot(node)];
+}
+
+/// Returns the slot of index_ that holds the node, or else the free slot in which it belongs.
+std::size_t PeerLinks::index_slot(NodeId node) const {
+  const std::size_t mask = index_.size() - 1;
+  std::size_t slot = mask & std::hash<NodeId>{}(node);
+  while (index_[slot] != nullptr && index_[slot]->node != node) slot = (slot + 1) & mask;
+  return slot;
 }
 
 /// Returns the link to the shard `target`, and creates the link if necessary. `known` is the target
@@ -112,6 +122,11 @@ PeerLinks::Link& PeerLinks::link(const Peer* known, const Target& target) {
   if (known != nullptr && shard < known->links.size() && known->links[shard] != nullptr) {
     return *known->links[shard];
   }
+  return make_link(known, target);
+}
+
+PeerLinks::Link& PeerLinks::make_link(const Peer* known, const Target& target) {
+  const std::size_t shard = target.shard.value;
   Link& made = links_[target];
   made.target = target;
   if (known != nullptr) {
@@ -128,7 +143,7 @@ const PeerLinks::Link* PeerLinks::find(const Target& target) const {
   return known != nullptr && shard < known->links.size() ? known->links[shard] : nullptr;
 }
 
-bool PeerLinks::send(const Target& to, Bytes frame, std::size_t answers) {
+bool PeerLinks::send(const Target& to, Bytes&& frame, std::size_t answers) {
   const Peer* known = peer(to.node);
   // The receiver of an oversized frame would close the connection, and all other requests on that
   // connection would fail.
@@ -543,7 +558,7 @@ void PeerLinks::on_closed(ConnectionId connection) {
 }
 
 bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
-  if (link.connection.value == 0) return false;
+  if (link.connection.value == 0 || (!dead && !link.unheard_since)) return false;
   const Instant now = clock_.now();
   if (dead && now - link.heard_at > silence_of_dead) return true;
   const Duration sending = patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes);

@@ -60,7 +60,7 @@ class PeerLinks {
   /// - The connection was lost a short time ago.
   ///
   /// `answers` says how many answers the frame will get.
-  [[nodiscard]] bool send(const Target& to, Bytes frame, std::size_t answers = 1);
+  [[nodiscard]] bool send(const Target& to, Bytes&& frame, std::size_t answers = 1);
   /// Returns true if send() would accept a frame now, assuming that the queue has room. Like
   /// send(), it closes the link if the link has stopped responding.
   [[nodiscard]] bool can_send(const Target& to);
@@ -201,7 +201,9 @@ class PeerLinks {
   };
 
   [[nodiscard]] const Peer* peer(NodeId node) const;
+  [[nodiscard]] std::size_t index_slot(NodeId node) const;
   Link& link(const Peer* known, const Target& target);
+  Link& make_link(const Peer* known, const Target& target);
   [[nodiscard]] static bool is_connected(const Peer& peer);
   [[nodiscard]] const Link* find(const Target& target) const;
   void dial(const Target& target, Link& link);
@@ -229,6 +231,9 @@ class PeerLinks {
   // stay valid.
   std::map<Target, Link> links_;
   std::vector<Peer> peers_;  // the nodes of view_, sorted by id
+  // A hash table of peers_, with linear probing. Its size is a power of two, and most of its slots
+  // are null.
+  std::vector<const Peer*> index_{nullptr};
   std::map<ConnectionId, Dialled> targets_;
   std::vector<Target> lost_;
   Paces paces_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/spare_buffers.h"
 #include "node/coordinator/common/slab.h"
 
 namespace coterie {
@@ -114,7 +115,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
       message);
   for (std::size_t i = 0; i < owners.size(); ++i) {
     const auto owner = owners[i];
-    if (!links_.send(owner, frame)) continue;
+    if (!links_.send(owner, spare_copy(frame))) continue;
     const TimerId timer =
         timers_.start(left, [this, id] { fail(id, "the owner did not answer in time"); });
     Pending pending{.client = client,
@@ -179,7 +180,7 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
     header.request_id = id;
     header.deadline_ms = static_cast<std::uint32_t>(left_ms);
     wire::encode_header(header, pending.frame.data());
-    if (!links_.send(owner, pending.frame)) continue;
+    if (!links_.send(owner, spare_copy(pending.frame))) continue;
     pending.owner = owner;
     pending.connection = links_.connection_to(owner);
     if (asked != puts_.end()) asked->second.owner = owner;

@@ -153,12 +153,15 @@ std::uint32_t CoordinatorPort::send_by_site(std::span<const coordinator::Target>
 template <class Message>
 std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> targets,
                                         const Message& message, Instant deadline) {
+  if (targets.empty()) return 0;
   Bytes frame = wire::encode(message, envelope(deadline));
+  const PartitionId partition = message.scope.partition;
+  const std::size_t last = targets.size() - 1;
   std::uint32_t not_sent = 0;
-  for (std::size_t i = 0; i < targets.size(); ++i) {
-    Bytes own = i + 1 == targets.size() ? std::exchange(frame, {}) : spare_copy(frame);
-    if (!send_frame(targets[i], message.scope.partition, std::move(own))) not_sent |= 1U << i;
+  for (std::size_t i = 0; i < last; ++i) {
+    if (!send_frame(targets[i], partition, spare_copy(frame))) not_sent |= 1U << i;
   }
+  if (!send_frame(targets[last], partition, std::move(frame))) not_sent |= 1U << last;
   return not_sent;
 }
 

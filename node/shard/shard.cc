@@ -44,7 +44,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           options_.memory.link_bytes),
       gate_(
           env_.store,
-          [this](ConnectionId to, Bytes frame) { connections_.send(to, std::move(frame)); },
+          [this](ConnectionId to, Bytes&& frame) { connections_.send(to, std::move(frame)); },
           [this](coordinator::Tag tag) {
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
@@ -336,12 +336,19 @@ void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
 
 void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   if (connections_.holds_back(connection, header, body)) return;
-  if (header.kind == wire::Kind::bundle && transport_.is_node(connection)) {
+  const bool is_wrapped = header.kind == wire::Kind::packed ||
+                          (header.kind == wire::Kind::bundle && transport_.is_node(connection));
+  if (is_wrapped) return on_wrapped_frame(connection, header, body);
+  on_plain_frame(connection, header, body);
+}
+
+void Shard::on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header,
+                             BytesView body) {
+  if (header.kind == wire::Kind::bundle) {
     const auto take = std::bind_front(&Shard::on_plain_frame, this, connection);
     if (!Bundles::open(body, take)) port_.count_undecodable();
     return;
   }
-  if (header.kind != wire::Kind::packed) return on_plain_frame(connection, header, body);
   const auto plain = transport_.unpack(connection, header, body);
   if (plain) return on_plain_frame(connection, plain->header, plain->body);
   port_.count_undecodable();

@@ -189,6 +189,8 @@ class Shard final : public TransportHandler {
   };
 
   [[nodiscard]] bool is_idle() const;
+  /// Handles the frames inside a bundle or a compressed frame.
+  void on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] bool on_relayed(NodeId relay, const wire::FrameHeader& header, BytesView body);

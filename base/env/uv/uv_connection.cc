@@ -205,7 +205,7 @@ void Connection::take_hello(const FrameReader::Frame& frame) {
   fail(why);
 }
 
-bool Connection::send(Bytes frame) {
+bool Connection::send(Bytes&& frame) {
   const std::size_t unsent = unsent_bytes();
   if (unsent == 0) large_bytes_ = 0;
   if (unsent > transport_.options_.queue_bytes + large_bytes_) return false;
@@ -220,7 +220,7 @@ bool Connection::send(Bytes frame) {
 /// Queues a frame for sending. A single frame is sent straight from the caller's buffer. Several
 /// small frames are copied into one buffer, because many small buffers would cost more time in
 /// malloc and in the kernel.
-void Connection::append(Bytes frame) {
+void Connection::append(Bytes&& frame) {
   waiting_bytes_ += frame.size();
   ++waiting_frames_;
   const bool is_small = frame.size() <= small_frame_bytes;

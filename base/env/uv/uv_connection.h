@@ -30,7 +30,7 @@ class Connections {
   Result<ConnectionId> adopt(GreetedSocket socket, const wire::Hello& ours);
   [[nodiscard]] Connection* find(ConnectionId id) const;
   [[nodiscard]] std::size_t size() const { return slots_.size() - free_.size(); }
-  bool send(ConnectionId id, Bytes frame);
+  bool send(ConnectionId id, Bytes&& frame);
   void close(ConnectionId id);
 
   TransportCounters counters_;
@@ -76,7 +76,7 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   [[nodiscard]] ConnectionId id() const { return id_; }
   void dial(const Address& to, const wire::Hello& ours);
   Result<void> adopt(GreetedSocket socket, const wire::Hello& ours);
-  bool send(Bytes frame);
+  bool send(Bytes&& frame);
   void flush();
   void pause(bool paused);
   void close();
@@ -122,7 +122,7 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   [[nodiscard]] std::size_t unsent_bytes() const {
     return waiting_bytes_ + (stream_ == nullptr ? 0 : stream_->unsent_bytes());
   }
-  void append(Bytes frame);
+  void append(Bytes&& frame);
   void recycle();
 
   /// The frames waiting to be sent, in order. Consecutive small frames share one buffer.

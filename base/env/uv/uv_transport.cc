@@ -70,7 +70,7 @@ Connection* Connections::find(ConnectionId id) const {
   return found != nullptr && found->id() == id ? found : nullptr;
 }
 
-bool Connections::send(ConnectionId id, Bytes frame) {
+bool Connections::send(ConnectionId id, Bytes&& frame) {
   Connection* connection = find(id);
   const bool is_sent = connection != nullptr && connection->send(std::move(frame));
   if (!is_sent) ++counters_.sends_refused;
@@ -103,7 +103,7 @@ Result<ConnectionId> UvTransport::adopt(GreetedSocket socket, const wire::Hello&
 ConnectionId UvTransport::dial(const Address& to, const wire::Hello& ours) {
   return impl_->dial(to, ours);
 }
-bool UvTransport::send(ConnectionId connection, Bytes frame) {
+bool UvTransport::send(ConnectionId connection, Bytes&& frame) {
   return impl_->send(connection, std::move(frame));
 }
 void UvTransport::close(ConnectionId connection) {

@@ -74,7 +74,7 @@ class UvTransport final : public Transport {
   /// Opens a connection to `to`. If `to` has a host name, resolves the name and tries its addresses
   /// in order.
   ConnectionId dial(const Address& to, const wire::Hello& ours) override;
-  [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
+  [[nodiscard]] bool send(ConnectionId connection, Bytes&& frame) override;
   /// Sends as many queued frames as the socket accepts without blocking, then closes the
   /// connection.
   void close(ConnectionId connection) override;

@@ -27,7 +27,7 @@ void DurableGate::check_durable(LogPosition position, Durability durability) {
 }
 
 void DurableGate::answer(LogPosition position, Durability durability, ConnectionId to,
-                         Bytes frame) {
+                         Bytes&& frame) {
   if (is_durable(position, durability)) {
     check_durable(position, durability);
     send_(to, std::move(frame));
@@ -55,7 +55,7 @@ void DurableGate::call(LogPosition position, std::move_only_function<void()> the
   add(Durability::commit, {.position = position, .then = std::move(then)});
 }
 
-void DurableGate::add(Durability durability, Waiting waiting) {
+void DurableGate::add(Durability durability, Waiting&& waiting) {
   if (durability == Durability::commit) store_.request_sync();
   Queue& queue = durability == Durability::commit ? synced_ : written_;
   queue.drop_left();

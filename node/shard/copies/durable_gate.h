@@ -20,7 +20,7 @@ namespace coterie {
 /// the log must be synced or only written up to that position. Not thread-safe.
 class DurableGate {
  public:
-  using SendFrame = std::function<void(ConnectionId, Bytes)>;
+  using SendFrame = std::function<void(ConnectionId, Bytes&&)>;
   using OnDurable = std::function<void(coordinator::Tag)>;
 
   DurableGate(Store& store, SendFrame send, OnDurable on_durable)
@@ -28,7 +28,7 @@ class DurableGate {
 
   [[nodiscard]] bool is_durable(LogPosition position, Durability durability) const;
   /// Sends `frame` once the log is durable up to `position`, or immediately if it already is.
-  void answer(LogPosition position, Durability durability, ConnectionId to, Bytes frame);
+  void answer(LogPosition position, Durability durability, ConnectionId to, Bytes&& frame);
   /// Notifies the local coordinator once the log is durable up to `position`, so that this node's
   /// copy counts towards the quorum. Call this only if `position` is not durable yet.
   void vote(LogPosition position, Durability durability, coordinator::Tag tag);
@@ -69,7 +69,7 @@ class DurableGate {
     void drop_left();
   };
 
-  void add(Durability durability, Waiting waiting);
+  void add(Durability durability, Waiting&& waiting);
   void release(Queue& queue, Durability durability);
   void check_durable(LogPosition position, Durability durability);
 

@@ -154,7 +154,7 @@ void SimTransport::on_lost(WireEnd end, const Error& why) {
   if (const auto connection = find(end)) fail(connection, why);
 }
 
-bool SimTransport::send(ConnectionId id, Bytes frame) {
+bool SimTransport::send(ConnectionId id, Bytes&& frame) {
   const auto connection = find(id);
   if (connection == nullptr || queued_bytes(id) > options_.queue_bytes) {
     ++counters_.sends_refused;

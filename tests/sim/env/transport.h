@@ -101,7 +101,7 @@ class SimTransport final : public Transport, private WireUser {
   [[nodiscard]] Result<ConnectionId> adopt(SimSocket socket, const wire::Hello& ours);
 
   ConnectionId dial(const Address& to, const wire::Hello& ours) override;
-  [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
+  [[nodiscard]] bool send(ConnectionId connection, Bytes&& frame) override;
   void close(ConnectionId connection) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
   void pause_reading(ConnectionId connection, bool paused) override;

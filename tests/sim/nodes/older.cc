@@ -30,7 +30,7 @@ void drop_fields(char* body, std::size_t body_bytes) {
 
 }  // namespace
 
-bool OlderProtocol::send(ConnectionId connection, Bytes frame) {
+bool OlderProtocol::send(ConnectionId connection, Bytes&& frame) {
   if (is_older_) {
     const auto header = wire::decode_header(frame);
     if (header && header->kind == wire::Kind::replica_write) {

@@ -18,7 +18,7 @@ class OlderProtocol final : public Transport, public TransportHandler {
   ConnectionId dial(const Address& to, const wire::Hello& ours) override {
     return transport_->dial(to, ours);
   }
-  [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
+  [[nodiscard]] bool send(ConnectionId connection, Bytes&& frame) override;
   void close(ConnectionId connection) override { transport_->close(connection); }
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override {
     return transport_->queued_bytes(connection);

@@ -71,7 +71,7 @@ class Process final : private Transport {
     doors_[id] = {.address = to, .shard = ours.shard};
     return id;
   }
-  bool send(ConnectionId connection, Bytes frame) override {
+  bool send(ConnectionId connection, Bytes&& frame) override {
     if (first_.body.empty() && wire::decode_header(frame)->kind == wire::Kind::apply) {
       first_ = {.door = doors_[connection], .body = frame.substr(wire::header_bytes)};
       if (fate_ == Fate::delayed) return true;

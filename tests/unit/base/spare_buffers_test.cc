@@ -40,6 +40,16 @@ TEST_CASE("spare buffers: large ones, empty ones and those beyond the bound are 
   CHECK(kept == (keeps_spare_buffers ? limits::spare_buffers : 0));
 }
 
+TEST_CASE("spare buffers: the caller keeps no memory, even if the buffer is not kept") {
+  for (const std::size_t bytes :
+       {std::size_t{3}, std::size_t{100}, limits::spare_buffer_bytes + 1}) {
+    Bytes used(bytes, 'x');
+    give_back(static_cast<Bytes&&>(used));
+    CHECK(used.empty());
+    CHECK(used.capacity() == Bytes().capacity());
+  }
+}
+
 TEST_CASE("spare buffers: what outlives those of its thread gives back nothing") {
   static std::size_t room = 0;
   struct Late {

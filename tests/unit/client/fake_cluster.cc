@@ -71,7 +71,7 @@ ConnectionId FakeCluster::dial(const Address& to, const wire::Hello& ours) {
   return id;
 }
 
-bool FakeCluster::send(ConnectionId connection, Bytes frame) {
+bool FakeCluster::send(ConnectionId connection, Bytes&& frame) {
   const auto found = connections_.find(connection);
   if (found == connections_.end()) return false;
   if (found->second.is_open) {

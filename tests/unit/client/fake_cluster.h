@@ -97,7 +97,7 @@ class FakeCluster final : public Transport {
   }
 
   ConnectionId dial(const Address& to, const wire::Hello& ours) override;
-  [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
+  [[nodiscard]] bool send(ConnectionId connection, Bytes&& frame) override;
   void close(ConnectionId connection) override { connections_.erase(connection); }
   [[nodiscard]] std::size_t queued_bytes(ConnectionId) const override { return 0; }
   void pause_reading(ConnectionId, bool) override {}

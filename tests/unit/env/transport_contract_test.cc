@@ -172,7 +172,7 @@ TEST_CASE_TEMPLATE("transport: a queue over its bound refuses until it has drain
   std::uint64_t sent = 0;
   const Bytes frame = frame_of(0, 64 << 10);
   const auto fill = [&] {
-    while (sent < 2000 && peers.client->send(id, frame)) ++sent;
+    while (sent < 2000 && peers.client->send(id, Bytes(frame))) ++sent;
   };
   // The buffers of the operating system fill before the transport's queue does.
   const bool is_full = peers.side.until([&] {
@@ -186,7 +186,7 @@ TEST_CASE_TEMPLATE("transport: a queue over its bound refuses until it has drain
   CHECK(peers.client->queued_bytes(id) <= 2 * ((1 << 20) + frame.size()));
   peers.server->pause_reading(peers.accepted, false);
   REQUIRE(peers.side.until([&] { return peers.served.frames.size() >= sent; }));
-  CHECK(peers.client->send(id, frame));
+  CHECK(peers.client->send(id, Bytes(frame)));
   CHECK(peers.side.until([&] { return peers.served.frames.size() == sent + 1; }));
 }
 
@@ -208,7 +208,7 @@ TEST_CASE_TEMPLATE("transport: what is no frame closes the connection and is cou
     Peers<Side> peers({.frame_bytes = 1 << 20});
     const ConnectionId id = peers.connect();
     CHECK(peers.client->send(id, frame_of(1, 8)));
-    CHECK(peers.client->send(id, sample.bytes));
+    CHECK(peers.client->send(id, Bytes(sample.bytes)));
     CHECK(peers.client->send(id, frame_of(2, 8)));
     REQUIRE(peers.side.until([&] { return peers.served.closed.contains(peers.accepted); }));
     CHECK(peers.served.closed.at(peers.accepted).code == sample.code);

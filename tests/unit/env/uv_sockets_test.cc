@@ -249,7 +249,7 @@ TEST_CASE("transport: a frame is kept, and counts as queued, until all of it has
   const ConnectionId id = peers.connect();
   peers.server->pause_reading(peers.accepted, true);
   const Bytes frame = frame_of(1, 30 << 20);  // too large for the buffers of the operating system
-  REQUIRE(peers.client->send(id, frame));
+  REQUIRE(peers.client->send(id, Bytes(frame)));
   CHECK(peers.client->queued_bytes(id) == frame.size());
   peers.server->pause_reading(peers.accepted, false);
   REQUIRE(peers.side.until([&] { return peers.served.frames.size() == 1; }));

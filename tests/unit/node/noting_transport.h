@@ -20,7 +20,7 @@ class NotingTransport final : public Transport {
     dialled.emplace_back(to, ours.shard);
     return ConnectionId{first_dialled + dialled.size() - 1};
   }
-  bool send(ConnectionId connection, Bytes frame) override {
+  bool send(ConnectionId connection, Bytes&& frame) override {
     if (std::ranges::find(full, connection) != full.end()) return false;
     sent.emplace_back(connection, std::move(frame));
     return true;

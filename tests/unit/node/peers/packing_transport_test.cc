@@ -41,7 +41,7 @@ struct World {
   /// Sends a frame, checks that the receiver gets it, and returns true if it was compressed.
   bool packs(ConnectionId to, const Bytes& frame) {
     const std::uint64_t saved = packing.saved_bytes();
-    REQUIRE(packing.send(to, frame));
+    REQUIRE(packing.send(to, Bytes(frame)));
     const Bytes& sent = transport.sent.back().second;
     CHECK(packing.saved_bytes() - saved == frame.size() - sent.size());
     if (sent == frame) return false;

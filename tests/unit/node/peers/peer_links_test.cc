@@ -70,6 +70,20 @@ struct World {
 
 }  // namespace
 
+TEST_CASE("exactly the nodes of the current view are known, even if their hashes collide") {
+  World world;
+  const auto id = [](std::uint64_t i) { return NodeId{.high = i << 32}; };
+  for (const std::uint64_t count : {40U, 3U, 0U, 17U}) {
+    auto next = std::make_shared<RingView>(*view());
+    next->peers.clear();
+    for (std::uint64_t i = 1; i <= count; ++i) {
+      next->peers.push_back({.node = id(i), .liveness = wire::Liveness::alive});
+    }
+    world.links.set_view(next);
+    for (std::uint64_t i = 1; i <= 50; ++i) CHECK(world.links.is_alive(id(i)) == (i <= count));
+  }
+}
+
 TEST_CASE("a link is dialled once, to the shard that is wanted") {
   World world;
   CHECK(world.links.send(world.two, "a"));
@@ -461,11 +475,11 @@ TEST_CASE("refusals in the background are reported, and do not delay a request")
 TEST_CASE("only a node that announces large frames gets one") {
   World world;
   const Bytes large(limits::frame_bytes + 8, 'v');
-  CHECK_FALSE(world.links.send(world.two, large));
+  CHECK_FALSE(world.links.send(world.two, Bytes(large)));
   auto newer = std::make_shared<RingView>(*view());
   newer->peers[1].meta.features = wire::large_frames_feature;
   world.links.set_view(newer);
-  CHECK(world.links.send(world.two, large));
+  CHECK(world.links.send(world.two, Bytes(large)));
 }
 
 TEST_CASE("a link refuses frames while its queue exceeds the limit, and stays open") {
