@@ -35,15 +35,20 @@ BytesView tag_of(BytesView key) {
 }
 
 Bytes partition_key_of(BytesView key) {
+  Bytes buffer;
+  return Bytes(partition_key_of(key, buffer));
+}
+
+BytesView partition_key_of(BytesView key, Bytes& buffer) {
   const BytesView tag = tag_of(key);
-  if (!tag.empty() && tag.size() <= longest_plain_tag) return Bytes(tag);
+  if (!tag.empty() && tag.size() <= longest_plain_tag) return tag;
   // An empty or long Redis hash tag is replaced by its hash. If two tags collide, their keys share
   // a register. That is harmless, because a register stores each key in full.
-  Bytes out(1, '{');
-  out += short_tag_in(slot_of(key));
-  out += '}';
-  ByteWriter(out).u64(hash64(tag));
-  return out;
+  buffer = '{';
+  buffer += short_tag_in(slot_of(key));
+  buffer += '}';
+  ByteWriter(buffer).u64(hash64(tag));
+  return buffer;
 }
 
 }  // namespace coterie::redis

@@ -19,5 +19,7 @@ inline constexpr BytesView catalog_partition_key = "{catalog}";
 /// hash tag (see tag_of()). A tag that is empty or too long is replaced by a short string made from
 /// its Redis hash slot and its hash.
 [[nodiscard]] Bytes partition_key_of(BytesView key);
+/// The same without a copy. The result points into `key` or into `buffer`.
+[[nodiscard]] BytesView partition_key_of(BytesView key, Bytes& buffer);
 
 }  // namespace coterie::redis

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 
+#include "base/check.h"
 #include "base/redis_limits.h"
 #include "base/text/text.h"
 #include "node/redis/formats/key_uses.h"
@@ -14,6 +14,39 @@ namespace {
 
 // Redis quotes at most this many bytes of an unknown command in its error message.
 constexpr std::size_t shown_bytes = 128;
+
+/// All commands by name, in a hash table with linear probing.
+class CommandsByName {
+ public:
+  CommandsByName() {
+    std::size_t count = 0;
+    for (const Group& group : all_groups()) {
+      count += group.commands.size();
+      check(2 * count <= slots_.size(), "the table of commands is at most half full");
+      for (const Command& command : group.commands) slots_[slot_for(command.name)] = &command;
+    }
+  }
+
+  [[nodiscard]] const Command* find(BytesView name) const {
+    return name.size() > longest_name ? nullptr : slots_[slot_for(name)];
+  }
+
+ private:
+  static constexpr std::size_t longest_name = 32;
+
+  /// Returns the slot that holds the command, or else the free slot where it belongs.
+  [[nodiscard]] std::size_t slot_for(BytesView name) const {
+    std::size_t hash = 0;
+    for (const char each : name) hash = 31 * hash + static_cast<unsigned char>(lower_letter(each));
+    std::size_t slot = hash % slots_.size();
+    while (slots_[slot] != nullptr && !is_word(name, slots_[slot]->name)) {
+      slot = (slot + 1) % slots_.size();
+    }
+    return slot;
+  }
+
+  std::array<const Command*, 1024> slots_{};
+};
 
 }  // namespace
 
@@ -109,14 +142,14 @@ void Invocation::notify_result(EventClass event_class, BytesView event, BytesVie
 void Invocation::note_reads(const Command& command) const {
   if (effects->uses == nullptr || !command.has_any(readonly)) return;
   if (command.has_any(scripted) || command.control == Control::watch) return;
-  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+  for (const BytesView key : keys_of(command, words).value_or(KeyList())) {
     effects->uses->note_read(data, key);
   }
 }
 
 void Invocation::note_writes(const Command& command) const {
   if (effects->listings.empty() || !command.has_any(write) || command.has_any(scripted)) return;
-  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+  for (const BytesView key : keys_of(command, words).value_or(KeyList())) {
     if (effects->written_keys.emplace(key).second) effects->written_key_bytes += key.size();
   }
   if (effects->written_key_bytes > limits::redis_listed_bytes) {
@@ -136,21 +169,21 @@ std::span<const Group> all_groups() {
 }
 
 const Command* find_command(BytesView name) {
-  static const auto by_name = [] {
-    std::map<std::string_view, const Command*> out;
-    for (const Group& group : all_groups()) {
-      for (const Command& command : group.commands) out.emplace(command.name, &command);
-    }
-    return out;
-  }();
-  std::array<char, 32> letters{};  // the name in lower case; every command's name fits
-  if (name.size() > letters.size()) return nullptr;
-  std::ranges::transform(name, letters.begin(), [](char each) { return lower_letter(each); });
-  const auto found = by_name.find({letters.data(), name.size()});
-  return found == by_name.end() ? nullptr : found->second;
+  static const CommandsByName commands;
+  return commands.find(name);
+}
+
+const Command* accepted_command(Words words) {
+  const Command* command = find_command(words[0]);
+  if (command == nullptr) return nullptr;
+  const auto needed = static_cast<std::size_t>(std::abs(command->arity));
+  const bool fits = command->arity < 0 ? words.size() >= needed : words.size() == needed;
+  const bool lacks_value = command->keys.step == 2 && words.size() % 2 == 0;
+  return fits && !lacks_value ? command : nullptr;
 }
 
 std::optional<Bytes> refusal(Words words) {
+  if (accepted_command(words) != nullptr) return std::nullopt;
   const Command* command = find_command(words[0]);
   if (command == nullptr) {
     if (is_word(words[0], "replicaof") || is_word(words[0], "slaveof")) {
@@ -171,17 +204,16 @@ std::optional<Bytes> refusal(Words words) {
     }
     return text;
   }
-  const auto needed = static_cast<std::size_t>(std::abs(command->arity));
-  const bool fits = command->arity < 0 ? words.size() >= needed : words.size() == needed;
-  const bool lacks_value = command->keys.step == 2 && words.size() % 2 == 0;
-  if (fits && !lacks_value) return std::nullopt;
   return "ERR wrong number of arguments for '" + Bytes(command->name) + "' command";
 }
 
-std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words) {
+std::optional<KeyList> keys_of(const Command& command, Words words) {
   const Keys& keys = command.keys;
-  if (keys.find != nullptr) return keys.find(words);
-  std::vector<BytesView> out;
+  if (keys.find != nullptr) {
+    const auto found = keys.find(words);
+    return found ? std::optional(KeyList(found->begin(), found->end())) : std::nullopt;
+  }
+  KeyList out;
   if (keys.counted_at != 0) {
     const auto at = static_cast<std::size_t>(keys.counted_at);
     if (keys.first != 0) out.push_back(words[static_cast<std::size_t>(keys.first)]);
@@ -190,7 +222,7 @@ std::optional<std::vector<BytesView>> keys_of(const Command& command, Words word
       return std::nullopt;
     }
     const auto counted = words.subspan(at + 1, static_cast<std::size_t>(*count));
-    out.insert(out.end(), counted.begin(), counted.end());
+    out.append(counted.begin(), counted.end());
     return out;
   }
   if (keys.first == 0) return out;

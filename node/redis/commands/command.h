@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/instant.h"
 #include "base/random.h"
+#include "base/small_vector.h"
 #include "node/redis/formats/keyspace.h"
 #include "node/redis/formats/notices.h"
 #include "node/redis/formats/reply.h"
@@ -267,14 +268,20 @@ struct Group {
 /// Looks up a command by name, ignoring case. Returns null if there is no such command.
 [[nodiscard]] const Command* find_command(BytesView name);
 
+/// Looks up the command that `words` names. Returns null if the command is unknown or has the wrong
+/// number of arguments.
+[[nodiscard]] const Command* accepted_command(Words words);
+
 /// Returns Redis' error message for an unknown command or a wrong number of arguments, or nullopt
 /// if the command can be executed.
 [[nodiscard]] std::optional<Bytes> refusal(Words words);
 
+using KeyList = SmallVector<BytesView, 2>;
+
 /// Returns the arguments in `words` that are keys. The caller must already have checked the
 /// command's name and arity. Returns nullopt if the argument that gives the number of keys is
 /// invalid.
-[[nodiscard]] std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words);
+[[nodiscard]] std::optional<KeyList> keys_of(const Command& command, Words words);
 
 /// Returns true if `word` equals `lower_case`, ignoring case. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);

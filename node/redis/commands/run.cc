@@ -26,11 +26,15 @@ std::vector<std::vector<BytesView>> take_listings(Request& request) {
 /// Tells the draft of all keys that the request names. Returns false if some are not borrowed yet.
 bool announce_keys(registers::Draft& draft, const Request& request) {
   bool has_all = true;
-  const auto announce = [&](BytesView key) { has_all &= draft.announce(partition_key_of(key)); };
+  Bytes buffer;
+  const auto announce = [&](BytesView key) {
+    has_all &= draft.announce(partition_key_of(key, buffer));
+  };
   for (const Request::Watched& watched : request.watched) announce(watched.key);
   for (const auto& words : request.commands) {
-    if (refusal(words)) continue;
-    const auto keys = keys_of(*find_command(words[0]), words);
+    const Command* command = accepted_command(words);
+    if (command == nullptr) continue;
+    const auto keys = keys_of(*command, words);
     if (keys) std::ranges::for_each(*keys, announce);
   }
   return has_all;
@@ -45,8 +49,9 @@ bool only_looks(const Command& command) {
 
 /// Executes one command. A failed command produces an error reply and changes no data.
 void execute(const Request& request, Invocation& call) {
-  if (const auto refused = refusal(call.words)) return call.reply.error(*refused);
-  const Command& command = *find_command(call.words[0]);
+  const Command* accepted = accepted_command(call.words);
+  if (accepted == nullptr) return call.reply.error(*refusal(call.words));
+  const Command& command = *accepted;
   if (command.run == nullptr) return call.reply.error("ERR the command does not work on data");
   if (request.only_reads && (command.flags & write) != 0) {
     return call.reply.error("ERR the command changes data, but was sent as one that reads");

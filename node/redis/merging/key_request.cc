@@ -35,7 +35,7 @@ KeyRequest::KeyRequest(const Request& request, Bytes commands, WallTime now)
 void KeyRequest::plan(Step& step, Scratch& scratch) {
   Reply error(reply_.version());
   Invocation call = scratch.call(step.words, error);
-  const auto keys = keys_of(step.command, step.words).value_or(std::vector<BytesView>());
+  const auto keys = keys_of(step.command, step.words).value_or(KeyList());
   if (const auto why = refusal_when_merging(step.command, step.words)) call.fail(*why);
   if (const auto why = keys.empty() ? std::nullopt : refusal_of_key(keys[0])) call.fail(*why);
   if (!call.has_failed) step.command.has_any(write) ? plan_write(step, call) : plan_read(step);

@@ -17,7 +17,7 @@ SetFold::SetFold(Version version, Bytes command) : command_(std::move(command)),
   ByteReader reader(command_);
   words_ = read_command(reader);
   const Command& row = *find_command(words_[0]);
-  keys_ = keys_of(row, words_).value_or(std::vector<BytesView>());
+  keys_ = keys_of(row, words_).value_or(KeyList());
   Scratch scratch({});
   Reply trial(version);
   Invocation call = scratch.call(words_, trial);

@@ -31,7 +31,7 @@ class SetFold {
 
   Bytes command_;
   std::vector<BytesView> words_;
-  std::vector<BytesView> keys_;
+  KeyList keys_;
   std::size_t taken_ = 0;
   Bytes result_;  // an encoded set
   Reply reply_;

@@ -16,12 +16,6 @@
 namespace coterie::redis {
 namespace {
 
-/// Looks up the Redis command that `words` names. Returns null if the command is unknown or has the
-/// wrong number of arguments.
-const Command* accepted_command(Words words) {
-  return refusal(words) ? nullptr : find_command(words[0]);
-}
-
 bool may_be_rewritten(const Command& command) {
   return command.has_any(scripted | names_database);
 }

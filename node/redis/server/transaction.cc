@@ -91,7 +91,7 @@ std::optional<Bytes> Transaction::join_merging(const Database& database, const C
                                                Words words) {
   if (auto why = refusal_when_merging(command, words)) return why;
   if (!join(database, {})) return Bytes(other_database);
-  for (const BytesView key : keys_of(command, words).value_or(std::vector<BytesView>())) {
+  for (const BytesView key : keys_of(command, words).value_or(KeyList())) {
     if (!first_key_) first_key_.emplace(database.bucket, key);
     if (first_key_->second != key) return refusal_of_several_keys();
   }

@@ -184,7 +184,10 @@ TEST_CASE("a short command cannot repeat members without end") {
 
 TEST_CASE("keys are found where the table alone cannot tell them") {
   using Texts = std::vector<BytesView>;
-  const auto keys_in = [](const Texts& words) { return *keys_of(*find_command(words[0]), words); };
+  const auto keys_in = [](const Texts& words) {
+    const KeyList keys = *keys_of(*find_command(words[0]), words);
+    return Texts(keys.begin(), keys.end());
+  };
   CHECK(keys_in({"SORT", "a", "BY", "store", "STORE", "b"}) == Texts{"a", "b"});
   CHECK(keys_in({"OBJECT", "HELP"}).empty());
 }

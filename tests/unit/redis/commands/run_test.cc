@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/text/text.h"
 #include "node/redis/commands/command.h"
 #include "redis_formats/record_roles.h"
 #include "tests/unit/redis/commands/session.h"
@@ -46,6 +47,8 @@ TEST_CASE("every command has a name of its own, a help text and a number of word
     for (const Command& command : group.commands) {
       CAPTURE(command.name);
       CHECK(find_command(command.name) == &command);
+      CHECK(find_command(upper_case(command.name)) == &command);
+      CHECK(find_command(Bytes(command.name) + '\0') == nullptr);
       CHECK(command.help.ends_with("."));
       CHECK(command.arity != 0);
     }
