@@ -13,6 +13,14 @@ namespace {
 
 constexpr std::uint64_t score_sign = 1ULL << 63;
 
+Bytes head_key_from(std::uint64_t hash, BytesView key) {
+  Bytes out(head_prefix_bytes + key.size(), key_mark);
+  RoomyWriter writer(out.data() + 1);
+  writer.u64(std::byteswap(hash));  // big-endian, so that the heads sort by their hashes
+  writer.raw(key);
+  return out;
+}
+
 }  // namespace
 
 std::string_view name_of(Type type) {
@@ -34,13 +42,11 @@ std::string_view name_of(Type type) {
 }
 
 Bytes head_prefix(std::uint64_t hash) {
-  Bytes out(1, key_mark);
-  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(hash >> shift & 0xff);
-  return out;
+  return head_key_from(hash, {});
 }
 
 Bytes head_key(BytesView key) {
-  return head_prefix(hash64(key)).append(key);
+  return head_key_from(hash64(key), key);
 }
 
 Bytes element_prefix(std::uint64_t object) {

@@ -162,14 +162,18 @@ void Elements::put_head() {
 }
 
 registers::Draft& Keyspace::draft_of(BytesView key) const {
-  return may_spread_ ? draft_.other(partition_key_of(key)) : draft_;
+  Bytes buffer;
+  return may_spread_ ? draft_.other(partition_key_of(key, buffer)) : draft_;
 }
 
 std::optional<Value> Keyspace::find(BytesView key) const {
-  registers::Draft& draft = draft_of(key);
-  const auto entry = draft.get(head_key(key));
+  return find_head(draft_of(key), head_key(key));
+}
+
+std::optional<Value> Keyspace::find_head(registers::Draft& draft, BytesView sort_key) const {
+  const auto entry = draft.get(sort_key);
   if (!entry) return std::nullopt;
-  const Head head = decode_head(key, entry->value);
+  const Head head = decode_head(sort_key.substr(head_prefix_bytes), entry->value);
   Value value{.type = head.type,
               .revision = entry->revision,
               .expires_ms = entry->expires_ms,
@@ -208,9 +212,10 @@ BytesView Keyspace::key_at(std::size_t index) const {
 }
 
 void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_ms) {
-  const auto present = find(key);
-  if (present && present->has_elements()) remove(key);
   registers::Draft& draft = draft_of(key);
+  const Bytes sort_key = head_key(key);
+  const auto present = find_head(draft, sort_key);
+  if (present && present->has_elements()) remove(key);
   if (text.size() > limits::redis_set_in_head_bytes && draft.has_large_changes()) {
     // The string keeps its id, because tools must know that before they ask for the chunks.
     const bool has_id = present && present->text.is_chunked();
@@ -218,7 +223,7 @@ void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_m
   }
   Bytes value(1, static_cast<char>(Type::string));
   value += text;
-  draft.put(head_key(key), value, expires_ms);
+  draft.put(sort_key, value, expires_ms);
 }
 
 std::size_t Keyspace::longest_string() const {
@@ -226,13 +231,14 @@ std::size_t Keyspace::longest_string() const {
 }
 
 bool Keyspace::remove(BytesView key) {
-  const auto present = find(key);
-  if (!present) return false;
   registers::Draft& draft = draft_of(key);
+  const Bytes sort_key = head_key(key);
+  const auto present = find_head(draft, sort_key);
+  if (!present) return false;
   if (present->has_elements()) {
     draft.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
   }
-  return draft.remove(head_key(key));
+  return draft.remove(sort_key);
 }
 
 void Keyspace::clear() {

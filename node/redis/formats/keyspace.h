@@ -194,6 +194,7 @@ class Keyspace {
   [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }
 
  private:
+  [[nodiscard]] std::optional<Value> find_head(registers::Draft& draft, BytesView sort_key) const;
   [[nodiscard]] std::size_t keys_before(BytesView sort_key) const;
 
   registers::Draft& draft_;

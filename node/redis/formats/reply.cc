@@ -1,6 +1,8 @@
 #include "node/redis/formats/reply.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <string>
 
 #include "node/redis/formats/numbers.h"
@@ -48,7 +50,12 @@ void Reply::map(std::size_t pairs) {
 }
 
 void Reply::head(char type, std::size_t size) {
-  line(type, std::to_string(size));
+  constexpr std::size_t most_digits = 20;
+  std::array<char, 1 + most_digits + 2> text{type};
+  char* end = std::to_chars(text.data() + 1, text.data() + 1 + most_digits, size).ptr;
+  *end++ = '\r';
+  *end++ = '\n';
+  out_ += BytesView(text.data(), end);
 }
 
 /// Writes one RESP line. CR and LF are replaced with spaces, because `text` may quote user input.

@@ -159,10 +159,12 @@ bool Batch::advance(Bytes& out) {
     const auto command = std::span(parts_).subspan(written_, parts_[written_].shares);
     for (const Part& part : command) reply_bytes_ -= part.reply.size();
     const bool is_plain = command.size() == 1 && command[0].split == Split::never;
-    if (is_plain && out.empty()) {
+    if (!is_plain) {
+      merge(command, out);
+    } else if (out.empty()) {
       out.swap(command[0].reply);  // a large reply takes too long to copy
     } else {
-      merge(command, out);
+      out += command[0].reply;
     }
     for (Part& part : command) Bytes().swap(part.reply);
     written_ += command.size();

@@ -32,7 +32,12 @@ class Batch : public std::enable_shared_from_this<Batch> {
                     context.config.redis.ordered_pipelines),
         has_little_memory_(context.memory.redis_bytes < limits::redis_shard_bytes),
         proven_keys_(proven),
-        fitting_keys_(has_little_memory_ ? proven : limits::redis_batch_commands) {}
+        fitting_keys_(has_little_memory_ ? proven : limits::redis_batch_commands) {
+    constexpr std::size_t usual_commands = 16;
+    keys_.reserve(usual_commands);
+    parts_.reserve(usual_commands);
+    commands_.reserve(usual_commands * 32);
+  }
 
   /// Returns false if the command must wait for the end of this batch.
   [[nodiscard]] bool can_take(const Command& command, Words words) const;

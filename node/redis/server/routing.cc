@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/transaction_limits.h"
 #include "base/wire/batch.h"
 #include "node/redis/formats/numbers.h"
@@ -23,9 +24,13 @@ Route route_of(const Database& database, const Command& command, Words words) {
 void Reach::add(BytesView partition_key) {
   if (!home_) home_ = partition_key;
   if (partition_key == *home_) return;
-  Bytes other(partition_key);
-  if (wire::is_better_home(other, *home_)) home_->swap(other);
-  others_.insert(std::move(other));
+  const bool is_better = wire::is_better_home(partition_key, *home_);
+  others_.insert(hash64(is_better ? BytesView(*home_) : partition_key));
+  if (is_better) home_ = partition_key;
+}
+
+bool Reach::has(BytesView partition_key) const {
+  return home_ == partition_key || others_.contains(hash64(partition_key));
 }
 
 void Reach::add(const Database& database, const Command& command, Words words) {

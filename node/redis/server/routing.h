@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 
@@ -35,9 +36,7 @@ class Reach {
   void add(const Database& database, const Command& command, Words words);
   /// Notes a command that may use keys which it does not name.
   void add_open_end() { has_open_end_ = true; }
-  [[nodiscard]] bool has(const Bytes& partition_key) const {
-    return home_ == partition_key || others_.contains(partition_key);
-  }
+  [[nodiscard]] bool has(BytesView partition_key) const;
   [[nodiscard]] std::size_t size() const { return others_.size() + (home_ ? 1 : 0); }
   /// Builds the call that runs `request` at the best home among the registers; see call_for().
   [[nodiscard]] service::LocalClient::Call call(Context& context, const Database& database,
@@ -49,7 +48,9 @@ class Reach {
  private:
   bool has_open_end_ = false;
   std::optional<Bytes> home_;
-  std::set<Bytes> others_;
+  // The hashes of the other partition keys. A collision does no harm: their exact number only sets
+  // the size of requests, and the owner finds the keys in the commands.
+  std::set<std::uint64_t> others_;
 };
 
 /// Builds a call of the register function "redis" that runs the commands in `request`. Use
