@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/planted.h"
 #include "node/registers/calls.h"
@@ -17,10 +18,6 @@ bool is_from_before(const QuorumRead::Vote& vote) {
   const bool is_same_run =
       vote.changed.run == vote.heard.run || is_planted("quorum read of any run");
   return is_same_run && vote.changed.position <= vote.heard.position;
-}
-
-Register contents_in(const ReadEntry& entry) {
-  return entry.record.empty() ? Register{} : *decode_register(entry.key, entry.record);
 }
 
 }  // namespace
@@ -38,13 +35,13 @@ void QuorumRead::on_vote(std::size_t subject, std::size_t place, const Vote& vot
   // A single register needs no positions, because any moment between the votes will do.
   if (subjects_.size() > 1 && !is_from_before(vote)) return on_refused(subject, place);
   if (!tally.digest) tally.digest = vote.digest;
-  if (tally.digest != vote.digest || (vote.is_too_large && !tally.entry) ||
-      (vote.record && !tally.entry && !take_record(subject, vote))) {
+  if (tally.digest != vote.digest || (vote.is_too_large && !tally.root) ||
+      (vote.record && !tally.root && !take_record(subject, vote))) {
     state_ = State::dismissed;
     return;
   }
   tally.agreed |= transition::Places{1} << place;
-  tally.is_confirmed = tally.entry && subjects_[subject].quorum.is_reached(tally.agreed);
+  tally.is_confirmed = tally.root && subjects_[subject].quorum.is_reached(tally.agreed);
   if (tally.is_confirmed && --unconfirmed_ == 0) state_ = State::confirmed;
   if (!tally.is_confirmed && awaited(subject) == 0) state_ = State::spoiled;
 }
@@ -61,8 +58,9 @@ void QuorumRead::on_refused(std::size_t subject, std::size_t place) {
 /// Returns false if the register needs a change before anybody may read it.
 bool QuorumRead::take_record(std::size_t subject, const Vote& vote) {
   const Subject& about = subjects_[subject];
-  const auto contents =
-      vote.record->empty() ? Register{} : decode_register(about.key, *vote.record);
+  Tally& tally = tallies_[subject];
+  if (!vote.record->empty()) tally.record = std::make_shared<const Bytes>(*vote.record);
+  auto contents = tally.record ? decode_register(about.key, *tally.record) : Result<Register>();
   if (!contents) return false;
   const Ballot& ballot = contents->accepted;
   const std::uint64_t expires_ms = first_expiry_ms(*contents);
@@ -72,36 +70,41 @@ bool QuorumRead::take_record(std::size_t subject, const Vote& vote) {
       (expires_ms != 0 && expires_ms <= now_ms)) {
     return false;
   }
-  tallies_[subject].floor = vote.floor;
-  tallies_[subject].entry = {
-      .revision = contents->revision, .key = about.key, .record = Bytes(*vote.record)};
+  tally.floor = vote.floor;
+  tally.root = *std::move(contents);
   held_bytes_ += vote.record->size();
   return true;
 }
 
 void QuorumRead::run(const RecordRoles& roles, std::span<const Queued> calls,
                      const StoredRecord& stored_page, const Deliver& deliver) {
-  ReadSet read_set;
+  check(subjects_.size() == 1 || calls.size() == 1, "the other registers can be lent only once");
+  std::vector<ReadEntry> borrowed(subjects_.size() - 1);
   for (std::size_t i = 1; i < subjects_.size(); ++i) {
-    ReadEntry& entry = *tallies_[i].entry;
     const std::uint64_t floor = calls.front().call.revision_base + tallies_[i].floor;
+    ReadEntry& entry = borrowed[i - 1];
+    entry.revision = tallies_[i].root->revision;
     entry.next_revision = std::max(entry.revision, floor) + 1;
-    read_set.emplace_hint(read_set.end(), subjects_[i].partition_key, std::move(entry));
+    entry.key = std::move(subjects_[i].key);
   }
-  const ReadEntry& home = *tallies_.front().entry;
+  const Subject& home = subjects_.front();
   const auto source = [&](const PageName& name) -> Result<Bytes> {
     return stored_page(page_key(home.key, name.number));
   };
-  Draft draft(contents_in(home), {.roles = roles,
-                                  .now = now_,
-                                  .floor = tallies_.front().floor,
-                                  .key = home.key,
-                                  .source = source,
-                                  .flush = flush_});
+  Draft draft(*std::move(tallies_.front().root), {.roles = roles,
+                                                  .now = now_,
+                                                  .floor = tallies_.front().floor,
+                                                  .key = home.key,
+                                                  .source = source,
+                                                  .flush = flush_});
   draft.apply_flush();
+  const ReadSet none;
   std::size_t answer_bytes = 0;
   for (const Queued& each : calls) {
-    OtherDrafts others(draft, subjects_.front().partition_key, read_set);
+    OtherDrafts others(draft, home.partition_key, none);
+    for (std::size_t i = 1; i < subjects_.size(); ++i) {
+      others.lend(subjects_[i].partition_key, borrowed[i - 1], &*tallies_[i].root);
+    }
     const bool has_room =
         answer_bytes + draft.pages().work_bytes() <= limits::register_change_bytes;
     auto result = has_room && !draft.is_stuck() ? run_function(draft, others, each) : std::nullopt;
@@ -121,7 +124,7 @@ Needs registers_named_by(const RecordRoles& roles, const Queued& each, BytesView
   Draft empty(Register{}, {.roles = roles, .now = now});
   OtherDrafts others(empty, home, none);
   (void)run_function(empty, others, each);
-  return others.needs();
+  return others.take_needs();
 }
 
 }  // namespace coterie::registers

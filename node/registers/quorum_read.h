@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -65,7 +66,8 @@ class QuorumRead {
 
   /// Gets the answer to a call, or nullopt if only a coordinator can serve it.
   using Deliver = std::function<void(RequestNumber, const std::optional<Answer>&)>;
-  /// Runs calls that only read. Requires State::confirmed, and may be called only once.
+  /// Runs calls that only read. Requires State::confirmed, and may be called only once. With
+  /// several subjects, there must be only one call.
   void run(const RecordRoles& roles, std::span<const Queued> calls, const StoredRecord& stored_page,
            const Deliver& deliver);
 
@@ -73,7 +75,8 @@ class QuorumRead {
   struct Tally {
     transition::Places agreed = 0;
     std::optional<std::uint64_t> digest = {};
-    std::optional<ReadEntry> entry = {};
+    std::shared_ptr<const Bytes> record = {};  // shared, so that `root` is valid in a copy, too
+    std::optional<Register> root = {};         // the decoded record, once an owner has sent it
     std::uint64_t floor = 0;
     bool is_confirmed = false;
   };

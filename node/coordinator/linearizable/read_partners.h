@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <vector>
 
@@ -26,9 +27,10 @@ class ReadPartners {
     const transition::Places others = ((1U << owners.count) - 1) & ~(1U << owners.self);
     transition::Places spared = 0;
     for (const transition::Places kind : {unlikely, late, others}) {
-      for (std::size_t place = owners.count; place-- > 0;) {
-        const transition::Places owner = (1U << place) & kind & others & ~spared;
-        if (owner != 0 && quorum.is_reachable_without(spared | owner)) spared |= owner;
+      for (transition::Places left = kind & others & ~spared; left != 0;) {
+        const transition::Places owner = std::bit_floor(left);
+        if (quorum.is_reachable_without(spared | owner)) spared |= owner;
+        left &= ~owner;
       }
     }
     return (unlikely & others & ~spared) == 0 ? spared : 0;

@@ -5,24 +5,34 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/transaction_limits.h"
 #include "base/wire/error_texts.h"
 #include "node/registers/large_change_limits.h"
 
 namespace coterie::registers {
+namespace {
 
-std::unique_ptr<Draft> draft_of(const ReadEntry& entry, Draft::Options options) {
+std::unique_ptr<Draft> draft_of_root(Register&& root, const ReadEntry& entry,
+                                     Draft::Options options) {
   if (entry.no_room) options.no_room = &*entry.no_room;
   options.key = entry.key;
   options.source = [&entry](const PageName& name) -> Result<Bytes> {
     const auto page = entry.pages.find(name);
     return page == entry.pages.end() ? Bytes() : page->second;
   };
-  auto root = entry.record.empty() ? Register{} : decode_register(entry.key, entry.record);
-  const std::optional<Error> error = root ? std::nullopt : std::optional(root.error());
-  auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
-  if (error) draft->pages().refuse(*error);
+  auto draft = std::make_unique<Draft>(std::move(root), options);
   draft->set_revision_base(entry.next_revision - 1);
+  return draft;
+}
+
+}  // namespace
+
+std::unique_ptr<Draft> draft_of(const ReadEntry& entry, Draft::Options options) {
+  auto root = entry.record.empty() ? Result<Register>() : decode_register(entry.key, entry.record);
+  if (root) return draft_of_root(*std::move(root), entry, std::move(options));
+  auto draft = draft_of_root({}, entry, std::move(options));
+  draft->pages().refuse(root.error());
   return draft;
 }
 
@@ -41,12 +51,20 @@ void want_spare_pages(Draft& draft, const ReadEntry& entry) {
 }
 
 OtherDrafts::OtherDrafts(Draft& home, BytesView home_key, const ReadSet& read_set)
-    : home_(home), home_key_(home_key), read_set_(read_set) {
+    : home_(home), home_key_(home_key) {
   home.set_others(this);
+  for (const auto& [partition_key, entry] : read_set) lend(partition_key, entry);
+}
+
+void OtherDrafts::lend(BytesView partition_key, const ReadEntry& entry, Register* root) {
+  others_.emplace_hint(others_.end(), partition_key, Other{.read = &entry, .root = root});
+  ++borrowed_;
 }
 
 bool OtherDrafts::announce(BytesView partition_key) {
-  if (partition_key == home_key_ || read_set_.contains(partition_key)) return true;
+  if (partition_key == home_key_) return true;
+  const auto found = others_.find(partition_key);
+  if (found != others_.end()) return found->second.read != nullptr;
   needs_.try_emplace(Bytes(partition_key));
   return false;
 }
@@ -55,24 +73,25 @@ Draft& OtherDrafts::open(BytesView partition_key) {
   if (partition_key == home_key_) return home_;
   auto found = others_.find(partition_key);
   if (found == others_.end()) {
-    const bool is_known = read_set_.contains(partition_key);
-    if (!is_known && ++guesses_ > limits::transaction_guesses + 2 * read_set_.size()) {
+    if (++guesses_ > limits::transaction_guesses + 2 * borrowed_) {
       // Guesses can lead a function astray, as in a search for the first key that exists. The home
       // is stuck from here on, and ignores all writes.
       home_.pages().refuse({.code = ErrorCode::too_large, .message = "too many guesses"});
       return home_;
     }
-    if (!is_known) needs_.try_emplace(Bytes(partition_key));
-    found = others_.emplace(partition_key, Other{.draft = make_draft(partition_key)}).first;
+    const Bytes& needed = needs_.try_emplace(Bytes(partition_key)).first->first;
+    found = others_.emplace(needed, Other{}).first;
   }
-  if (!std::exchange(found->second.is_open, true)) {
+  Other& other = found->second;
+  if (other.draft == nullptr) other.draft = make_draft(other);
+  if (!std::exchange(other.is_open, true)) {
     open_.push_back(&*found);
-    if (home_.pages().is_hurried()) found->second.draft->pages().hurry();
+    if (home_.pages().is_hurried()) other.draft->pages().hurry();
   }
-  return *found->second.draft;
+  return *other.draft;
 }
 
-std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
+std::unique_ptr<Draft> OtherDrafts::make_draft(const Other& other) {
   const Draft::Options options{.roles = home_.roles(),
                                .now = home_.now(),
                                .default_time_to_live_ms = home_.default_time_to_live_ms(),
@@ -80,11 +99,17 @@ std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
                                .no_room = home_.no_room(),
                                .home = &home_,
                                .is_large = home_.is_large()};
-  const auto found = read_set_.find(partition_key);
-  if (found == read_set_.end()) return std::make_unique<Draft>(Register{}, options);
-  auto draft = draft_of(found->second, options);
+  if (other.read == nullptr) return std::make_unique<Draft>(Register{}, options);
+  auto draft = other.root == nullptr ? draft_of(*other.read, options)
+                                     : draft_of_root(std::move(*other.root), *other.read, options);
   if (draft->flush_stamp() != home_.flushes()) spans_flush_ = true;
   return draft;
+}
+
+void OtherDrafts::for_each(const std::function<void(const Bytes&, Draft&)>& visit) {
+  for (const auto& [partition_key, other] : others_) {
+    if (other.draft != nullptr) visit(Bytes(partition_key), *other.draft);
+  }
 }
 
 bool OtherDrafts::is_guessing() const {
@@ -135,18 +160,19 @@ void OtherDrafts::close(Entry& entry) {
   other.journal_bytes = other.draft->journal().size();
   const auto& missing = other.draft->pages().missing();
   if (missing.empty()) return;
-  if (other.noted_pages == 0) want_spare_pages(*other.draft, read_set_.at(entry.first));
+  if (other.noted_pages == 0) want_spare_pages(*other.draft, *other.read);
   const auto fresh = std::span(missing).subspan(std::exchange(other.noted_pages, missing.size()));
-  needs_[entry.first].insert(fresh.begin(), fresh.end());
+  needs_[Bytes(entry.first)].insert(fresh.begin(), fresh.end());
 }
 
 std::vector<RegisterDecision> OtherDrafts::decisions(std::uint64_t holder) const {
   std::vector<RegisterDecision> out;
   for (const auto& [partition_key, other] : others_) {
-    if (other.draft->journal().empty()) continue;
-    out.push_back({.partition_key = partition_key,
+    if (other.draft == nullptr || other.draft->journal().empty()) continue;
+    check(other.read != nullptr, "only a run without guesses has decisions");
+    out.push_back({.partition_key = Bytes(partition_key),
                    .holder = holder,
-                   .revision = read_set_.at(partition_key).next_revision,
+                   .revision = other.read->next_revision,
                    .writes = other.draft->journal()});
   }
   return out;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "node/registers/draft.h"
@@ -26,6 +27,10 @@ class OtherDrafts {
   OtherDrafts& operator=(const OtherDrafts&) = delete;
   ~OtherDrafts() { home_.set_others(nullptr); }
 
+  /// Adds a borrowed register, like those of the read set. If `root` is not null, the draft moves
+  /// from it, and does not decode the entry's record. All arguments must outlive this object.
+  void lend(BytesView partition_key, const ReadEntry& entry, Register* root = nullptr);
+
   [[nodiscard]] Draft& open(BytesView partition_key);
   [[nodiscard]] bool announce(BytesView partition_key);
 
@@ -38,6 +43,8 @@ class OtherDrafts {
   /// Returns the registers and pages that the ended changes have missed. If there are any, the
   /// results of these changes mean nothing.
   [[nodiscard]] const Needs& needs() const { return needs_; }
+  /// Returns needs() without a copy. This object must not be used afterwards.
+  [[nodiscard]] Needs take_needs() { return std::move(needs_); }
   /// Returns true if the current change, or an earlier one, has missed a register or a page.
   [[nodiscard]] bool is_guessing() const;
   /// Returns true if a flush lies between the home's round and a register that was opened.
@@ -48,28 +55,29 @@ class OtherDrafts {
   [[nodiscard]] std::vector<RegisterDecision> decisions(std::uint64_t holder) const;
 
   /// Calls `visit` with the partition key and the draft of each opened register.
-  void for_each(const std::function<void(const Bytes&, Draft&)>& visit) {
-    for (const auto& [partition_key, other] : others_) visit(partition_key, *other.draft);
-  }
+  void for_each(const std::function<void(const Bytes&, Draft&)>& visit);
 
  private:
   struct Other {
-    std::unique_ptr<Draft> draft;
-    bool is_open = false;           // true if the current change uses it
-    std::size_t journal_bytes = 0;  // the size of the journal before the current change
-    std::size_t noted_pages = 0;    // how many of its missing pages are in needs_
+    const ReadEntry* read = nullptr;    // null for a guess
+    Register* root = nullptr;           // see lend()
+    std::unique_ptr<Draft> draft = {};  // null until the register is opened
+    bool is_open = false;               // true if the current change uses it
+    std::size_t journal_bytes = 0;      // the size of the journal before the current change
+    std::size_t noted_pages = 0;        // how many of its missing pages are in needs_
   };
-  using Entry = std::pair<const Bytes, Other>;
+  using Entry = std::pair<const BytesView, Other>;
 
-  [[nodiscard]] std::unique_ptr<Draft> make_draft(BytesView partition_key);
+  [[nodiscard]] std::unique_ptr<Draft> make_draft(const Other& other);
   void close(Entry& entry);
 
   Draft& home_;
   BytesView home_key_;
-  const ReadSet& read_set_;
-  std::map<Bytes, Other, std::less<>> others_;
+  // The borrowed registers and the guesses. The key of a guess points into needs_.
+  std::map<BytesView, Other> others_;
   std::vector<Entry*> open_;
   Needs needs_;
+  std::size_t borrowed_ = 0;
   std::size_t guesses_ = 0;
   std::size_t finished_bytes_ = 0;
   bool spans_flush_ = false;

@@ -105,9 +105,15 @@ bool QuorumReads::begin(std::uint64_t id, Group& group) {
   if (others.size() >= limits::quorum_read_registers) return false;
   std::vector<Subject> subjects;
   subjects.reserve(1 + others.size());
-  if (!add_subject(group, *bucket, home.partition_key, subjects)) return false;
-  for (const auto& [partition_key, pages] : others) {
-    if (!add_subject(group, *bucket, partition_key, subjects)) return false;
+  if (!add_subject(group, Bytes(home.partition_key), read.key, subjects)) return false;
+  while (!others.empty()) {
+    Bytes partition_key = std::move(others.extract(others.begin()).key());
+    auto key = encode_key({.token = view_->epoch->token(*bucket, partition_key),
+                           .bucket = bucket->id,
+                           .partition_key = partition_key});
+    if (!key || !add_subject(group, std::move(partition_key), *std::move(key), subjects)) {
+      return false;
+    }
   }
   group.subjects = subjects.size();
   group.is_decided = false;
@@ -128,12 +134,10 @@ bool QuorumReads::begin(std::uint64_t id, Group& group) {
 }
 
 /// Chooses the owners to ask about a register. Returns false if no majority is within reach.
-bool QuorumReads::add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
+bool QuorumReads::add_subject(const Group& group, Bytes partition_key, Bytes key,
                               std::vector<Subject>& subjects) {
-  const Token token = view_->epoch->token(bucket, partition_key);
-  auto key = encode_key({.token = token, .bucket = bucket.id, .partition_key = partition_key});
-  if (!key || partition_key.size() > limits::register_key_bytes) return false;
-  const auto placement = parts_.placements.of({.partition = view_->epoch->partition(token)});
+  if (partition_key.size() > limits::register_key_bytes) return false;
+  const auto placement = parts_.placements.of({.partition = partition_of(key)});
   const coordinator::Owners owners = owners_of(placement, parts_.questions.self);
   Places able = 0;
   Places unlikely = 0;
@@ -146,26 +150,26 @@ bool QuorumReads::add_subject(const Group& group, const Bucket& bucket, BytesVie
   }
   const auto quorum = transition::PlaceQuorum::of_register(owners.groups);
   const Places spared = group.is_race ? 0 : partners_.spare(owners, unlikely, quorum);
-  subjects.push_back({.partition_key = Bytes(partition_key),
-                      .key = *std::move(key),
+  subjects.push_back({.partition_key = std::move(partition_key),
+                      .key = std::move(key),
                       .configuration = placement.configuration,
                       .quorum = quorum,
                       .asked = able & ~spared});
   return quorum.is_reached(able & ~spared);
 }
 
-PartitionId QuorumReads::partition_of(const Subject& subject) const {
-  return view_->epoch->partition(Token{ByteReader(subject.key).u64_sorted()});
+PartitionId QuorumReads::partition_of(BytesView key) const {
+  return view_->epoch->partition(Token{ByteReader(key).u64_sorted()});
 }
 
 void QuorumReads::ask(std::uint64_t id, Group& group, std::size_t subject,
                       std::uint64_t flush_step) {
   const Subject& about = group.quorum_read.subject(subject);
-  const PartitionId partition = partition_of(about);
-  const auto owners = parts_.placements.of({.partition = partition}).owners;
+  const PartitionId partition = partition_of(about.key);
+  const auto owners = view_->epoch->holders(partition);
   const NodeId self = parts_.questions.self;
   const ShardIndex own_shard{static_cast<std::uint16_t>(partition.value % parts_.shards)};
-  const bool is_owner = std::ranges::count(owners, self, &coordinator::Owner::node) != 0;
+  const bool is_owner = std::ranges::count(owners, self) != 0;
   const Places asked = about.asked;
   // One owner sends the record, this node if it can. But in a race, that owner might be the last to
   // answer, and before a second try it may have refused.
@@ -174,7 +178,7 @@ void QuorumReads::ask(std::uint64_t id, Group& group, std::size_t subject,
   bool has_sender = is_owner;
   for (std::size_t place = 0; place < owners.size(); ++place) {
     if ((asked >> place & 1) == 0) continue;
-    const NodeId node = owners[place].node;
+    const NodeId node = owners[place];
     questions_.ask(node == self ? PeerLinks::Target{self, own_shard}
                                 : parts_.links.shard_of(node, partition).value(),
                    {.quorum_read = id, .subject = subject, .place = place, .node = node},
@@ -216,7 +220,7 @@ void QuorumReads::note_success(const Group& group, std::size_t last_subject) {
   partners_.note_time(parts_.clock.now() - group.began);
   if (!group.is_race) return;
   const Subject& last = group.quorum_read.subject(last_subject);
-  const auto placement = parts_.placements.of({.partition = partition_of(last)});
+  const auto placement = parts_.placements.of({.partition = partition_of(last.key)});
   if (placement.configuration != last.configuration) return;
   partners_.note_race(owners_of(placement, parts_.questions.self),
                       group.quorum_read.awaited(last_subject));

@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "base/small_vector.h"
 #include "node/common/alarm.h"
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/linearizable/read_partners.h"
@@ -63,7 +64,7 @@ class QuorumReads {
   void begin_all();
   void form_groups();
   [[nodiscard]] bool begin(std::uint64_t id, Group& group);
-  [[nodiscard]] bool add_subject(const Group& group, const Bucket& bucket, BytesView partition_key,
+  [[nodiscard]] bool add_subject(const Group& group, Bytes partition_key, Bytes key,
                                  std::vector<Subject>& subjects);
   void ask(std::uint64_t id, Group& group, std::size_t subject, std::uint64_t flush_step);
   void on_vote(const Questions::Ticket& ticket, const registers::QuorumRead::Vote* vote);
@@ -74,7 +75,7 @@ class QuorumReads {
   void answer(std::uint64_t id);
   void dismiss(std::uint64_t id);
   void release(std::uint64_t id);
-  [[nodiscard]] PartitionId partition_of(const Subject& subject) const;
+  [[nodiscard]] PartitionId partition_of(BytesView key) const;
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
@@ -83,8 +84,8 @@ class QuorumReads {
   coordinator::ReadPartners partners_;
   std::vector<service::FollowerRead> added_;
   coordinator::Slab<Group> groups_;
-  std::vector<std::uint64_t> due_;      // the groups whose quorum read has yet to begin
-  std::vector<std::uint64_t> decided_;  // those whose quorum read is no longer open
+  SmallVector<std::uint64_t, 8> due_;      // the groups whose quorum read has yet to begin
+  SmallVector<std::uint64_t, 8> decided_;  // those whose quorum read is no longer open
   std::size_t subjects_ = 0;
   std::size_t held_bytes_ = 0;
   std::uint64_t hedges_ = 0;

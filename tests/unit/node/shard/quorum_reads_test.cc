@@ -186,6 +186,20 @@ TEST_CASE_FIXTURE(Reader, "of the registers of a quorum read, only the first may
   CHECK(is_dismissed());
 }
 
+TEST_CASE_FIXTURE(Reader, "a quorum read of several registers gives each key its own value") {
+  for (std::size_t i = 0; i < 3; ++i) {
+    const Bytes value = "value" + std::to_string(i);
+    store_register(name(i), {.revision = 1, .entries = {{.revision = 1, .value = value}}});
+  }
+  store.sync();
+  read({name(2), name(0), name(1)});
+  // All three have the same ballot, and so the same digest. The first try learns the positions.
+  for (int turn = 0; turn < 3; ++turn) {
+    for (const Sent& each : sent()) vote(each, {.digest = digest, .changed = 10});
+  }
+  CHECK(outcome == "=value2=value0=value1");
+}
+
 TEST_CASE_FIXTURE(Reader, "a quorum read waits until the own copy is on the disk") {
   store_register(name(0), {.revision = 1, .entries = {{.revision = 1, .value = "one"}}});
   read({name(0)});
