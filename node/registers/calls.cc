@@ -216,7 +216,7 @@ void Calls::run_own(Run& run, Queued& each, bool may_run) {
   if (run.draft.is_stuck()) return;
   OtherDrafts others(run.draft, borrower_.home(), none);
   run.execute(each, others, may_run);
-  each.needs = others.needs();
+  each.needs = others.take_needs();
 }
 
 void Calls::run_passing(Run& run) {

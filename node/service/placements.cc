@@ -56,10 +56,13 @@ Placements::Handicap Placements::handicap_of(NodeId node, PartitionId partition)
 
 bool Placements::has_majority(PartitionId partition) {
   const auto owners = view_->epoch->readers(partition);
-  const auto answers = [&](NodeId node) {
-    return node == self_ || (links_.is_alive(node) && is_ready(node, partition));
-  };
-  return 2 * std::ranges::count_if(owners, answers) > std::ssize(owners);
+  auto lacking = std::ssize(owners) / 2 + 1 - std::ranges::count(owners, self_);
+  for (const NodeId node : owners) {
+    if (lacking > 0 && node != self_ && links_.is_alive(node) && is_ready(node, partition)) {
+      --lacking;
+    }
+  }
+  return lacking == 0;
 }
 
 bool Placements::has_reader_in_own_site(PartitionId partition) const {
