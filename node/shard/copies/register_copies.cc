@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/shard/copies/key_bucket.h"
+#include "storage/records/key.h"
 #include "storage/records/record.h"
 
 namespace coterie {
@@ -49,7 +50,7 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
       .rests = {.position = position, .generation = copy.generation(), .purged = copy.purged()}};
 }
 
-Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
+Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message, replica::Source source) {
   if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
   if (auto passed = check_flush_fence(held_.epoch(), message.key, message.flush_step); !passed) {
     return std::unexpected(passed.error());
@@ -63,8 +64,7 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   // The promise of a large register can fill the overlay by itself. Its delete must still get in.
   const bool shrinks = stored->value && message.record.size() < stored->value->size() / 2;
   if (!ready && !shrinks) return std::unexpected(ready.error());
-  auto taken = replica::take_register(copy, message.key, stored->value, message.record,
-                                      replica::Source::proposal);
+  auto taken = replica::take_register(copy, message.key, stored->value, message.record, source);
   if (!taken && taken.error().code == ErrorCode::unsure) {
     return held_.damaged(copy, message.key, taken.error());
   }
@@ -99,7 +99,11 @@ Result<coordinator::LocalReplica::Promised> RegisterCopies::promise(
 
 Result<coordinator::LocalMerged> RegisterCopies::accept(const wire::ReplicaWrite& message,
                                                         coordinator::Tag tag) {
-  const auto accepted = accept(message);
+  // This shard has just encoded a root. A page may be one that another node has put into the root.
+  const auto parts = decode_key(message.key);
+  const bool is_root = parts && parts->sort_key.empty();
+  const auto accepted =
+      accept(message, is_root ? replica::Source::own_proposal : replica::Source::proposal);
   if (!accepted) return std::unexpected(accepted.error());
   return coordinator::LocalMerged{
       .is_durable = gate_.durable_or_vote(accepted->position, Durability::commit, tag)};
