@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "base/limits.h"
 #include "base/planted.h"
@@ -73,6 +74,15 @@ Needed Groups::sure_of_each() const {
     }
     return out;
   });
+}
+
+bool PlaceQuorum::has_other_groups(Places answered) const {
+  if (is_planted("w plus pending")) {
+    const auto pending = static_cast<std::uint32_t>(std::popcount(second_ & ~first_));
+    return has(needed_.of_old + pending, answered & (first_ | second_));
+  }
+  return (second_ == 0 || has(needed_.of_new, answered & second_)) &&
+         lacking_in_sites(answered) == 0;
 }
 
 Groups groups_of(const Configuration& configuration, std::string_view own_site) {

@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "base/limits.h"
-#include "base/planted.h"
 #include "base/policy.h"
 #include "ring/stage.h"
 #include "ring/transition/configuration.h"
@@ -146,14 +145,8 @@ class PlaceQuorum {
     return std::min(of_first, static_cast<std::uint32_t>(std::popcount(answered & second_)));
   }
   [[nodiscard]] bool is_reached(Places answered) const {
-    if (is_planted("w plus pending")) {
-      const auto pending = static_cast<std::uint32_t>(std::popcount(second_ & ~first_));
-      return static_cast<std::uint32_t>(std::popcount(answered & (first_ | second_))) >=
-             needed_.of_old + pending;
-    }
-    return has(needed_.of_old, answered & first_) &&
-           (second_ == 0 || has(needed_.of_new, answered & second_)) &&
-           lacking_in_sites(answered) == 0;
+    if (!has(needed_.of_old, answered & first_)) return false;
+    return (second_ == 0 && site_count_ == 0) || has_other_groups(answered);
   }
   [[nodiscard]] bool is_reachable_without(Places lost) const { return spare(~lost) >= 0; }
   /// Returns how many answers can be removed from `answered`, in the worst case, without losing the
@@ -182,6 +175,8 @@ class PlaceQuorum {
   [[nodiscard]] bool counts_sites() const { return site_count_ != 0; }
 
  private:
+  /// Returns true if `answered` has enough of the second group, and a majority in each site.
+  [[nodiscard]] bool has_other_groups(Places answered) const;
   [[nodiscard]] std::span<const Places> sites() const { return {sites_.data(), site_count_}; }
   void need_majorities(std::span<const Places> sites) {
     for (const Places site : sites) sites_[site_count_++] = site;
