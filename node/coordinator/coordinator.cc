@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <vector>
 
 #include "node/coordinator/linearizable/apply_calls.h"
 
@@ -176,9 +175,9 @@ std::optional<Instant> Coordinator::next_wakeup() const {
 
 void Coordinator::on_time(const Now& now) {
   applies_.look_at_watches(now);
-  std::vector<Tag> due;
-  parts_.timers.advance(now.time, due);
-  for (const Tag tag : due) {
+  due_.clear();
+  parts_.timers.advance(now.time, due_);
+  for (const Tag tag : due_) {
     const TagParts parts = split(tag);
     const bool is_hedge = parts.purpose == Purpose::hedge || parts.purpose == Purpose::overdue;
     switch (parts.kind) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -162,6 +163,7 @@ class Coordinator {
   MergingPuts merging_puts_;
   Scans scans_;
   Applies applies_;
+  std::vector<Tag> due_;  // the timers that on_time() handles; kept only to reuse the memory
 };
 
 }  // namespace coterie::coordinator

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "node/coordinator/common/place_states.h"
 
 namespace coterie::coordinator {
 
@@ -49,21 +50,22 @@ Owners owners_of(const Placement& placement, NodeId self) {
                 .groups = placement.groups};
   owners.replicas = owners.new_replicas = owners.count;
   if (owners.groups.old_owners == 0) {
-    owners.groups.old_owners = (transition::Places{1} << owners.count) - 1;
+    owners.groups.old_owners = owners.without_fallbacks();
   } else {
     owners.replicas = static_cast<std::uint8_t>(std::popcount(owners.groups.old_owners));
     const auto new_owners = static_cast<std::uint8_t>(std::popcount(owners.groups.new_owners));
     owners.new_replicas = new_owners == 0 ? owners.replicas : new_owners;
   }
-  for (const Owner& owner : placement.owners) owners.nodes[owners.total++] = owner.node;
+  std::ranges::transform(placement.owners, owners.nodes.begin(), &Owner::node);
+  owners.total = owners.count;
   for (const NodeId fallback : placement.fallbacks) {
     if (owners.total == places_most) break;
     owners.nodes[owners.total++] = fallback;
   }
   owners.readable = static_cast<std::uint8_t>(owners.readers() + owners.total - owners.count);
   const auto end = owners.nodes.begin() + owners.total;
-  owners.self =
-      static_cast<std::uint8_t>(std::find(owners.nodes.begin(), end, self) - owners.nodes.begin());
+  owners.self = static_cast<std::uint8_t>(std::ranges::find(owners.nodes.begin(), end, self) -
+                                          owners.nodes.begin());
   return owners;
 }
 
@@ -109,12 +111,12 @@ PlaceOrder read_order(const Placement& placement, const Owners& owners, const Pe
   std::array<std::uint64_t, places_most> costs;
   PlaceOrder order{};
   std::size_t end = 0;
+  const transition::Places near = owners.groups.reading_sites().near();
   // Insertion sort is fast enough for so few owners. It does not allocate, and it keeps owners of
   // equal cost in ring order.
-  for (std::uint8_t place = 0; place < owners.count; ++place) {
-    if ((owners.groups.readers() >> place & 1) == 0) continue;
+  for (const std::uint8_t place : EachPlace(owners.groups.readers() & owners.without_fallbacks())) {
     const auto reach = static_cast<std::uint64_t>(placement.owners[place].reach);
-    const std::uint64_t far = ~owners.groups.reading_sites().near() >> place & 1;
+    const std::uint64_t far = ~near >> place & 1;
     costs[place] = place == owners.self
                        ? 0
                        : (reach + 1) << 33 | far << 32 | load.outstanding(owners.nodes[place]);

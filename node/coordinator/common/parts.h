@@ -182,11 +182,14 @@ struct Owners {
   /// Returns the quorum of a read. Every fallback that answers counts towards it.
   [[nodiscard]] transition::PlaceQuorum of_read(std::uint32_t r, SiteQuorum sites) const {
     if (total == count) return transition::PlaceQuorum::of_read(groups, r, sites);
-    const auto all = (transition::Places{1} << total) - 1;
-    const auto of_owners = (transition::Places{1} << count) - 1;
-    return {{r, r}, groups.readers() | (all & ~of_owners), 0};
+    return {{r, r}, groups.readers() | (all() & ~without_fallbacks()), 0};
   }
 
+  /// Returns the places of the owners and the fallbacks.
+  [[nodiscard]] transition::Places all() const { return (transition::Places{1} << total) - 1; }
+  [[nodiscard]] transition::Places without_fallbacks() const {
+    return (transition::Places{1} << count) - 1;
+  }
   [[nodiscard]] bool is_resizing() const { return replicas != new_replicas; }
   /// Returns the number of owners that answer reads.
   [[nodiscard]] std::uint8_t readers() const {

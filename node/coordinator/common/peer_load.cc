@@ -1,19 +1,15 @@
 #include "node/coordinator/common/peer_load.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 
 namespace coterie::coordinator {
 
-namespace {
-constexpr auto node_of = [](const std::pair<NodeId, std::uint32_t>& peer) { return peer.first; };
-}
-
 std::uint32_t& PeerLoad::count(NodeId peer) {
-  auto found = std::ranges::lower_bound(peers_, peer, {}, node_of);
-  if (found == peers_.end() || found->first != peer) found = peers_.insert(found, {peer, 0});
-  return found->second;
+  std::vector<Peer>& list = peers_[list_of(peer)];
+  for (Peer& known : list) {
+    if (known.node == peer) return known.outstanding;
+  }
+  return list.emplace_back(Peer{.node = peer}).outstanding;
 }
 
 void PeerLoad::settled(NodeId peer) {
@@ -23,8 +19,10 @@ void PeerLoad::settled(NodeId peer) {
 }
 
 std::uint32_t PeerLoad::outstanding(NodeId peer) const {
-  const auto found = std::ranges::lower_bound(peers_, peer, {}, node_of);
-  return found != peers_.end() && found->first == peer ? found->second : 0;
+  for (const Peer& known : peers_[list_of(peer)]) {
+    if (known.node == peer) return known.outstanding;
+  }
+  return 0;
 }
 
 }  // namespace coterie::coordinator

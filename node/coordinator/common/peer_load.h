@@ -1,7 +1,8 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -16,11 +17,17 @@ class PeerLoad {
   [[nodiscard]] std::uint32_t outstanding(NodeId peer) const;
 
  private:
+  struct Peer {
+    NodeId node;
+    std::uint32_t outstanding = 0;
+  };
+  static constexpr std::size_t lists = 64;
+
+  [[nodiscard]] static std::size_t list_of(NodeId peer) { return (peer.high ^ peer.low) % lists; }
   [[nodiscard]] std::uint32_t& count(NodeId peer);
 
-  // The number of unanswered requests to each peer, sorted by node id. A search is fast, because a
-  // cluster has few nodes.
-  std::vector<std::pair<NodeId, std::uint32_t>> peers_;
+  // A hash table. Node ids are random, so most lists have at most one peer.
+  std::array<std::vector<Peer>, lists> peers_;
 };
 
 }  // namespace coterie::coordinator

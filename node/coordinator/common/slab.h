@@ -1,8 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -26,12 +27,12 @@ class Slab {
     if (used_ >= most) return std::nullopt;
     if (free_.empty()) {
       free_.push_back(static_cast<std::uint32_t>(slots_.size()));
-      slots_.emplace_back();
+      slots_.push_back(std::make_unique<Slot>());
     }
     const std::uint32_t index = free_.back();
     free_.pop_back();
     ++used_;
-    Slot& slot = slots_[index];
+    Slot& slot = *slots_[index];
     slot.is_used = true;
     ++slot.serial;
     slot.value.reset();
@@ -42,13 +43,13 @@ class Slab {
   [[nodiscard]] T* find(std::uint64_t id) {
     const std::uint64_t index = id & ((1U << slot_bits) - 1);
     if (index >= slots_.size()) return nullptr;
-    Slot& slot = slots_[index];
+    Slot& slot = *slots_[index];
     return slot.is_used && slot.serial == id >> slot_bits ? &slot.value : nullptr;
   }
 
   void release(std::uint64_t id) {
     const auto index = static_cast<std::uint32_t>(id & ((1U << slot_bits) - 1));
-    slots_[index].is_used = false;
+    slots_[index]->is_used = false;
     free_.push_back(index);
     --used_;
   }
@@ -57,15 +58,15 @@ class Slab {
   template <class Visit>
   void for_each(const Visit& visit) {
     for (std::size_t index = 0; index < slots_.size(); ++index) {
-      const Slot& slot = slots_[index];
+      const Slot& slot = *slots_[index];
       if (slot.is_used) visit((std::uint64_t{slot.serial} << slot_bits) | index);
     }
   }
 
   template <class Visit>
   void look_at_each(const Visit& visit) const {
-    for (const Slot& slot : slots_) {
-      if (slot.is_used) visit(slot.value);
+    for (const auto& slot : slots_) {
+      if (slot->is_used) visit(std::as_const(slot->value));
     }
   }
 
@@ -80,7 +81,8 @@ class Slab {
     T value;
   };
 
-  std::deque<Slot> slots_;
+  // Slots never move. A deque would promise that too, but its index costs three times as much.
+  std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<std::uint32_t> free_;
   std::size_t used_ = 0;
 };

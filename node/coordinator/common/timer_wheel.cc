@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace coterie::coordinator {
 
@@ -12,6 +13,10 @@ void TimerWheel::put(const Entry& entry) {
   const std::int64_t at = std::clamp(entry.tick, current_ + 1, last);
   const auto slot = static_cast<std::size_t>(at) % slots;
   if (!next_ || at < *next_) next_ = at;
+  if (slots_[slot].capacity() == 0 && !spare_.empty()) {
+    slots_[slot] = std::move(spare_.back());
+    spare_.pop_back();
+  }
   slots_[slot].push_back(entry);
   occupied_[slot / 64] |= std::uint64_t{1} << slot % 64;
 }
@@ -70,15 +75,16 @@ void TimerWheel::advance(Instant now, std::vector<Tag>& due) {
     current_ = *next;
     const std::size_t slot = static_cast<std::size_t>(current_) % slots;
     occupied_[slot / 64] &= ~(std::uint64_t{1} << slot % 64);
-    moved_.swap(slots_[slot]);
-    for (const Entry& entry : moved_) {
+    std::vector<Entry> entries = std::exchange(slots_[slot], {});
+    for (const Entry& entry : entries) {
       if (entry.tick <= current_) {
         due.push_back(entry.tag);
       } else {
         put(entry);
       }
     }
-    moved_.clear();
+    entries.clear();
+    spare_.push_back(std::move(entries));
   }
   next_ = next_tick();
 }

@@ -42,8 +42,9 @@ class TimerWheel {
 
   std::array<std::vector<Entry>, slots> slots_;
   std::array<std::uint64_t, slots / 64> occupied_{};
-  // The timers of the slot that advance() is emptying. Kept between calls only to reuse the memory.
-  std::vector<Entry> moved_;
+  // The emptied lists of earlier slots. The next slots reuse their memory while it is in the cache.
+  // There are never more lists than slots.
+  std::vector<std::vector<Entry>> spare_;
   std::int64_t current_ = 0;  // the millisecond up to which due timers have been returned
   // The next millisecond whose slot has timers, or nullopt if the wheel is empty. Cached because it
   // is needed after each event.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <string>
 #include <utility>
 
@@ -30,6 +31,11 @@ void Gets::Operation::reset() {
   generation = Generation{UINT64_MAX};
   purged = Generation{0};
   restarts = 0;
+  reads = {};
+  repairs = {};
+  counted = 0;
+  included = 0;
+  maybe_bare = 0;
   // The operation used only the first `owners.total` entries, so the rest need no reset.
   std::fill_n(answers.begin(), owners.total, Answer{});
   is_repairing = false;
@@ -41,32 +47,23 @@ void Gets::Operation::reset() {
 }
 
 void Gets::Operation::note_silence(Instant now) {
-  const auto is_awaited = [this](std::size_t place) {
-    const Answer& of = answers[place];
-    return of.is_counted || of.read == Read::durable || of.repair == Repair::sent;
-  };
-  owners.waited_in_vain(is_awaited, waits, now);
+  const transition::Places awaited = counted | reads.in(Read::durable) | repairs.in(Repair::sent);
+  owners.waited_in_vain([awaited](std::size_t at) { return (awaited & only(at)) != 0; }, waits,
+                        now);
 }
 
-bool Gets::Operation::holds_result(std::size_t owner) const {
-  const Answer& answer = answers[owner];
+transition::Places Gets::Operation::differing() const {
+  transition::Places out = 0;
+  for (const std::uint8_t place : EachPlace(settled())) {
+    if (answers[place].digest != result.digest) out |= only(place);
+  }
+  return out;
+}
+
+transition::Places Gets::Operation::holders() const {
   // Read repair never writes to a fallback, so do not expect a fallback to hold the merged result.
   // It is enough that the result includes the fallback's record.
-  if (owners.is_fallback(owner)) return answer.read == Read::answered && answer.is_settled;
-  return answer.repair == Repair::done ||
-         (answer.read == Read::answered && answer.is_settled && answer.digest == result.digest);
-}
-
-transition::Places Gets::Operation::settled() const {
-  return owners.places_where([this](std::size_t place) {
-    return answers[place].read == Read::answered && answers[place].is_settled;
-  });
-}
-
-transition::Places Gets::Operation::hoped_for() const {
-  return owners.places_where([this](std::size_t place) {
-    return answers[place].read != Read::idle && answers[place].read != Read::failed;
-  });
+  return repairs.in(Repair::done) | (settled() & ~(differing() & owners.without_fallbacks()));
 }
 
 void Gets::start(const Start& start, const Now& now) {
@@ -115,21 +112,18 @@ void Gets::start(const Start& start, const Now& now) {
   parts_.hedges.earn();
   advance(*id, operation, now);
   // If the read has already finished, as most do with R = 1, it needs no timers.
-  if (operations_.find(*id) == nullptr) return;
-  parts_.watch(make_tag({.operation = *id, .kind = Kind::get, .purpose = Purpose::deadline}),
-               start.deadline, now.time);
-  add_hedge_timer(*id, operation, now);
+  if (operations_.find(*id) != nullptr) add_first_timer(*id, operation, now);
 }
 
 /// Advances a read as far as the answers received so far allow. This may finish the read.
 void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.is_repairing) return advance_repair(id, operation, now);
   for (;;) {
-    fetch_unsettled(id, operation, now);
+    const transition::Places unsettled = operation.reads.in(Read::answered) & ~operation.included;
+    for (const std::uint8_t owner : EachPlace(unsettled)) fetch(id, operation, owner, now);
     if (operation.quorum.is_reached(operation.settled())) {
       // The reader of a feed counts on this node's copy, because the node has noted a change.
-      const Read own = operation.answers[operation.owners.self].read;
-      if (operation.is_for_feed && own == Read::durable) return;
+      if (operation.is_for_feed && operation.reads.in(Read::durable) != 0) return;
       return begin_repair(id, operation, now);
     }
     if (operation.quorum.is_reached(operation.hoped_for())) return;
@@ -140,37 +134,27 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
   }
 }
 
-/// For each version that is known only by its digest, asks one owner for the record.
-void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& now) {
-  const auto asked_for = [&](std::uint64_t digest) {
-    return std::any_of(operation.answers.begin(),
-                       operation.answers.begin() + operation.owners.total, [&](const Answer& a) {
-                         if (a.read != Read::full) return false;
-                         // Do not ask twice for the same version. A digest of 0 means that we do
-                         // not know yet which version this owner will send. Assume that it is the
-                         // wanted one, unless the reply is overdue.
-                         return a.digest == digest || (a.digest == 0 && !operation.is_hedged);
-                       });
-  };
-  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (answer.read != Read::answered || answer.is_settled || asked_for(answer.digest)) continue;
-    ask(id, operation, owner, true, now);
+/// Asks for the record of an owner that has sent only its digest, unless another owner has been
+/// asked for the same version.
+void Gets::fetch(std::uint64_t id, Operation& operation, std::uint8_t owner, const Now& now) {
+  for (const std::uint8_t other : EachPlace(operation.reads.in(Read::full))) {
+    // A digest of 0 means that we do not know yet which version the other owner will send. Assume
+    // that it is the wanted one, unless the reply is overdue.
+    const std::uint64_t coming = operation.answers[other].digest;
+    if (coming == operation.answers[owner].digest || (coming == 0 && !operation.is_hedged)) return;
   }
+  ask(id, operation, owner, true, now);
 }
 
 bool Gets::ask_next(std::uint64_t id, Operation& operation, const Now& now) {
-  const auto begin = operation.answers.begin();
-  const bool full_comes =
-      operation.has_full || std::any_of(begin, begin + operation.owners.total,
-                                        [](const Answer& a) { return a.read == Read::full; });
+  const bool full_comes = operation.has_full || operation.reads.in(Read::full) != 0;
   const transition::Places useful =
       operation.quorum.counts_sites()
           ? operation.worth_asking(operation.settled(), operation.hoped_for())
           : ~transition::Places{0};
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
-    if (operation.answers[owner].read != Read::idle || (useful >> owner & 1) == 0) continue;
+    if (operation.reads[owner] != Read::idle || (useful >> owner & 1) == 0) continue;
     if (operation.owners.is_fallback(owner)) ++parts_.counters.stood_in;
     ask(id, operation, owner, !full_comes, now);
     return true;
@@ -181,9 +165,8 @@ bool Gets::ask_next(std::uint64_t id, Operation& operation, const Now& now) {
 void Gets::ask(std::uint64_t id, Operation& operation, std::uint8_t owner, bool is_full,
                const Now& now) {
   if (owner == operation.owners.self) return read_local(id, operation);
-  Answer& answer = operation.answers[owner];
-  answer.read = is_full ? Read::full : Read::digest;
-  answer.asked = now.time;
+  operation.reads.set(owner, is_full ? Read::full : Read::digest);
+  operation.answers[owner].asked = now.time;
   const Target target{.node = operation.owners.nodes[owner],
                       .tag = make_tag({.operation = id,
                                        .kind = Kind::get,
@@ -200,17 +183,17 @@ void Gets::ask(std::uint64_t id, Operation& operation, std::uint8_t owner, bool 
   if (refused != 0) {
     return drop(operation, owner, request_error(ErrorCode::closed, "an owner cannot be reached"));
   }
-  answer.is_counted = true;
+  operation.counted |= only(owner);
   parts_.load.sent(target.node);
 }
 
 void Gets::read_local(std::uint64_t id, Operation& operation) {
-  Answer& answer = operation.answers[operation.owners.self];
+  const std::uint8_t self = operation.owners.self;
   Result<LocalRead> local = parts_.local.read(
       {.partition = operation.partition, .configuration = operation.configuration}, operation.key,
-      std::nullopt, make_tag({.operation = id, .kind = Kind::get, .owner = operation.owners.self}));
-  if (!local) return drop(operation, operation.owners.self, local.error());
-  note_generations(operation, answer, local->generation, local->purged);
+      std::nullopt, make_tag({.operation = id, .kind = Kind::get, .owner = self}));
+  if (!local) return drop(operation, self, local.error());
+  note_generations(operation, self, local->generation, local->purged);
   if (operation.result.record.empty() && !local->record.empty()) {
     // Use the local record as the result; the store has already validated it. Copy a small record,
     // so that its buffer can go back to the pool now instead of when the get finishes.
@@ -222,45 +205,47 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
       give_back(std::move(local->record));
     }
     operation.result.digest = local->digest;
-    settle(operation, answer, local->digest);
+    settle(operation, self, local->digest);
   } else {
-    take_record(operation, answer, {.digest = local->digest, .record = local->record});
+    take_record(operation, self, {.digest = local->digest, .record = local->record});
   }
   const bool must_wait = !local->is_durable && operation.follower == nullptr;
-  if (answer.read == Read::answered && must_wait) answer.read = Read::durable;
+  if (operation.reads[self] == Read::answered && must_wait)
+    operation.reads.set(self, Read::durable);
 }
 
-void Gets::take_digest(Operation& operation, Answer& answer, std::uint64_t digest) {
-  answer.read = Read::answered;
-  answer.digest = digest;
-  answer.is_settled = digest == 0 || digest == operation.result.digest ||
-                      std::ranges::any_of(operation.asked(), [&](const Answer& other) {
-                        return other.is_settled && other.digest == digest;
-                      });
+void Gets::take_digest(Operation& operation, std::uint8_t owner, std::uint64_t digest) {
+  operation.reads.set(owner, Read::answered);
+  operation.answers[owner].digest = digest;
+  bool is_included = digest == 0 || digest == operation.result.digest;
+  for (const std::uint8_t other : EachPlace(operation.included)) {
+    is_included = is_included || operation.answers[other].digest == digest;
+  }
+  if (is_included) operation.included |= only(owner);
 }
 
-void Gets::take_record(Operation& operation, Answer& answer, const wire::ReplicaReadReply& reply) {
-  if (reply.record.empty() && reply.digest == 0) return settle(operation, answer, 0);
+void Gets::take_record(Operation& operation, std::uint8_t owner,
+                       const wire::ReplicaReadReply& reply) {
+  if (reply.record.empty() && reply.digest == 0) return settle(operation, owner, 0);
   const Result<std::uint64_t> digest =
       operation.result.add(operation.key, reply.record, operation.resolver);
   if (!digest) {
     ++parts_.counters.bad_answers;
-    answer.read = Read::failed;
+    operation.reads.set(owner, Read::failed);
     operation.last_error = "an owner sent a malformed record: " + digest.error().message;
     return;
   }
-  settle(operation, answer, *digest);
+  settle(operation, owner, *digest);
 }
 
 /// Counts an owner's answer towards R. Either the owner has no record, or its record (identified by
 /// `digest`) is already merged into the result.
-void Gets::settle(Operation& operation, Answer& answer, std::uint64_t digest) {
-  answer.read = Read::answered;
-  answer.digest = digest;
-  answer.is_settled = true;
+void Gets::settle(Operation& operation, std::uint8_t owner, std::uint64_t digest) {
+  operation.reads.set(owner, Read::answered);
+  operation.answers[owner].digest = digest;
   operation.has_full = true;
-  for (Answer& other : operation.asked()) {
-    if (other.read == Read::answered && other.digest == digest) other.is_settled = true;
+  for (const std::uint8_t place : EachPlace(operation.reads.in(Read::answered))) {
+    if (operation.answers[place].digest == digest) operation.included |= only(place);
   }
   parts_.held_bytes += operation.result.record.size();
   parts_.held_bytes -= operation.held_bytes;
@@ -271,20 +256,20 @@ void Gets::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaReadRe
                      const Now& now) {
   Operation* operation = find(tag, from);
   if (operation == nullptr) return;
-  Answer& answer = operation->answers[tag.owner];
+  const Answer& answer = operation->answers[tag.owner];
   const bool is_full = tag.purpose == Purpose::full;
-  if (answer.read != (is_full ? Read::full : Read::digest)) return;
+  if (operation->reads[tag.owner] != (is_full ? Read::full : Read::digest)) return;
   uncount(*operation, tag.owner);
   parts_.read_latency.add(now.time - answer.asked);
   parts_.owner_times.note(&OwnerTimes::Owner::reads, from, now.time - answer.asked);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
-  note_generations(*operation, answer, reply.generation, reply.purged);
+  note_generations(*operation, tag.owner, reply.generation, reply.purged);
   if (operation->is_repairing || !is_full) {
     // The merged result of a read does not change once read repair has begun. A later answer only
     // shows whether its owner has the same record as the result.
-    take_digest(*operation, answer, reply.digest);
+    take_digest(*operation, tag.owner, reply.digest);
   } else {
-    take_record(*operation, answer, reply);
+    take_record(*operation, tag.owner, reply);
   }
   advance(tag.operation, *operation, now);
 }
@@ -292,17 +277,17 @@ void Gets::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaReadRe
 void Gets::on_local_durable(const TagParts& tag, const Now& now) {
   if (tag.purpose == Purpose::repair) return on_repaired(tag, parts_.self, now);
   Operation* operation = find(tag, parts_.self);
-  if (operation == nullptr || operation->answers[tag.owner].read != Read::durable) return;
-  operation->answers[tag.owner].read = Read::answered;
+  if (operation == nullptr || operation->reads[tag.owner] != Read::durable) return;
+  operation->reads.set(tag.owner, Read::answered);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   advance(tag.operation, *operation, now);
 }
 
 void Gets::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
   Operation* operation = find(tag, from);
-  if (operation == nullptr || operation->answers[tag.owner].repair != Repair::sent) return;
+  if (operation == nullptr || operation->repairs[tag.owner] != Repair::sent) return;
   uncount(*operation, tag.owner);
-  operation->answers[tag.owner].repair = Repair::done;
+  operation->repairs.set(tag.owner, Repair::done);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   advance(tag.operation, *operation, now);
 }
@@ -310,14 +295,14 @@ void Gets::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
 void Gets::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
   Operation* operation = find(tag, from);
   if (operation == nullptr) return;
-  Answer& answer = operation->answers[tag.owner];
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (tag.purpose == Purpose::repair) {
-    if (answer.repair != Repair::sent) return;
-    answer.repair = Repair::failed;
+    if (operation->repairs[tag.owner] != Repair::sent) return;
+    operation->repairs.set(tag.owner, Repair::failed);
     operation->purged = std::max(operation->purged, Generation{error.generation});
   } else {
-    if (answer.read != (tag.purpose == Purpose::full ? Read::full : Read::digest)) return;
+    if (operation->reads[tag.owner] != (tag.purpose == Purpose::full ? Read::full : Read::digest))
+      return;
     if (error.code == ErrorCode::stale_configuration) {
       uncount(*operation, tag.owner);
       operation->is_stale = true;
@@ -336,15 +321,15 @@ void Gets::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
     if (!carried(operation.partition)) return;
     for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
       if (operation.owners.nodes[owner] != peer || owner == operation.owners.self) continue;
-      Answer& answer = operation.answers[owner];
+      const Read read = operation.reads[owner];
       const bool was_asked =
-          answer.is_counted && (answer.read == Read::digest || answer.read == Read::full);
-      const bool was_sent = answer.repair == Repair::sent;
+          (operation.counted & only(owner)) != 0 && (read == Read::digest || read == Read::full);
+      const bool was_sent = operation.repairs[owner] == Repair::sent;
       if (was_asked) {
         drop(operation, owner,
              request_error(ErrorCode::closed, "the connection to an owner was lost"));
       }
-      if (was_sent) answer.repair = Repair::failed;
+      if (was_sent) operation.repairs.set(owner, Repair::failed);
       uncount(operation, owner);
       if (!was_asked && !was_sent) return;
       operation.owners.waited_for(owner, operation.waits, now.time);
@@ -378,39 +363,39 @@ void Gets::on_deadline(std::uint64_t id, const Now& now) {
 void Gets::on_hedge(const TagParts& timer, const Now& now) {
   const std::uint64_t id = timer.operation;
   Operation* operation = operations_.find(id);
-  if (operation == nullptr || !parts_.may_hedge(timer, now.time)) return;
-  operation->is_hedged = true;
-  operation->note_silence(now.time);
-  const bool is_asked =
-      operation->is_repairing ? repair_another(id, *operation) : ask_next(id, *operation, now);
-  if (is_asked) ++parts_.counters.hedges;
-  advance(id, *operation, now);
+  if (operation == nullptr) return;
+  if (parts_.may_hedge(timer, now.time)) {
+    operation->is_hedged = true;
+    operation->note_silence(now.time);
+    const bool is_asked =
+        operation->is_repairing ? repair_another(id, *operation) : ask_next(id, *operation, now);
+    if (is_asked) ++parts_.counters.hedges;
+    advance(id, *operation, now);
+  }
+  // The read has no timer for its deadline yet; see add_first_timer().
+  if (timer.purpose == Purpose::hedge) on_deadline(id, now);
 }
 
 void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
-  Record record;
-  wire::GetReply reply{.weak = operation.is_weak};
-  Bytes context;
+  const bool is_found = !operation.result.record.empty();
+  const Result<Record> record =
+      is_found ? decode_checked_record(operation.result.record) : Result<Record>();
+  if (!record) return fail(id, operation, ErrorCode::internal, record.error().message);
+  Bytes context =
+      is_found ? context_of_read(operation.key, *record, operation.resolver, now) : Bytes();
   Bytes shown;
-  if (!operation.result.record.empty()) {
-    Result<Record> decoded = decode_checked_record(operation.result.record);
-    if (!decoded) return fail(id, operation, ErrorCode::internal, decoded.error().message);
-    record = std::move(*decoded);
-    context = context_of_read(operation.key, record, operation.resolver, now);
-    reply.context = context;
-    reply.siblings = visible(record, operation.resolver, now.wall, shown);
-  }
+  wire::GetReply reply{.context = context,
+                       .siblings = visible(*record, operation.resolver, now.wall, shown),
+                       .weak = operation.is_weak};
   if (operation.is_for_feed) reply.digest = operation.result.digest;
   reply.stand_ins = operation.stand_ins(operation.settled());
   if (operation.wants_evidence) {
     reply.evidence.agreed = !operation.differed;
-    for (std::size_t owner = 0; owner < operation.owners.total; ++owner) {
-      const Answer& answer = operation.answers[owner];
-      if (answer.read == Read::answered) {
-        reply.evidence.answered.push_back(operation.owners.nodes[owner]);
-      }
-      if (answer.repair == Repair::done) ++reply.evidence.repaired;
+    for (const std::uint8_t owner : EachPlace(operation.reads.in(Read::answered))) {
+      reply.evidence.answered.push_back(operation.owners.nodes[owner]);
     }
+    reply.evidence.repaired =
+        static_cast<std::uint16_t>(std::popcount(operation.repairs.in(Repair::done)));
   }
   if (operation.is_weak) ++parts_.counters.weak;
   const Answering answering(parts_, operation.waits);
@@ -422,8 +407,9 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
 
 void Gets::hand_over(std::uint64_t id, Operation& operation, const Now& now) {
   SeenRecord seen{.generation = operation.generation};
-  const Answer& own = operation.answers[operation.owners.self];
-  if (!own.is_settled || own.digest != operation.result.digest)
+  const std::uint8_t self = operation.owners.self;
+  if ((operation.included & only(self)) == 0 ||
+      operation.answers[self].digest != operation.result.digest)
     seen.record = operation.result.record;
   operation.follower->on_read(operation.follower_id, seen, now);
   release(id, operation);
@@ -445,58 +431,59 @@ Gets::Operation* Gets::find(const TagParts& tag, NodeId from) {
   return operation->owners.nodes[tag.owner] == from ? operation : nullptr;
 }
 
-void Gets::note_generations(Operation& operation, Answer& answer, Generation generation,
+void Gets::note_generations(Operation& operation, std::uint8_t owner, Generation generation,
                             Generation purged) {
-  answer.generation = generation;
+  operation.answers[owner].generation = generation;
   operation.generation = std::min(operation.generation, generation);
   operation.purged = std::max(operation.purged, purged);
 }
 
 void Gets::drop(Operation& operation, std::uint8_t owner, const Error& error) {
-  Answer& answer = operation.answers[owner];
-  answer.read = Read::failed;
-  answer.may_be_bare = error.code == ErrorCode::unsure || error.code == ErrorCode::corrupt;
+  operation.reads.set(owner, Read::failed);
+  const bool may_be_bare = error.code == ErrorCode::unsure || error.code == ErrorCode::corrupt;
+  if (may_be_bare) operation.maybe_bare |= only(owner);
   // An owner that is away must not hide an owner that cannot read its record, nor the reverse.
-  const bool has_other_cause = std::ranges::any_of(operation.asked(), [&](const Answer& other) {
-    return other.read == Read::failed && other.may_be_bare != answer.may_be_bare;
-  });
+  const bool has_other_cause = (operation.reads.in(Read::failed) &
+                                (may_be_bare ? ~operation.maybe_bare : operation.maybe_bare)) != 0;
   if (!has_other_cause) operation.last_error.clear();
   operation.last_error += (operation.last_error.empty() ? "" : "; ") + error.message;
 }
 
-void Gets::add_hedge_timer(std::uint64_t id, const Operation& operation, const Now& now) {
+/// Most reads end before their hedge is due, so they need no second timer for their deadline.
+void Gets::add_first_timer(std::uint64_t id, const Operation& operation, const Now& now) {
+  if (add_hedge_timer(id, operation, now)) return;
+  parts_.watch(make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::deadline}),
+               operation.deadline, now.time);
+}
+
+/// Returns false if the deadline comes before a hedge would be due.
+bool Gets::add_hedge_timer(std::uint64_t id, const Operation& operation, const Now& now) {
   const Instant when = now.time + std::max(parts_.read_latency.p95(), hedge_delay_least);
-  if (when >= operation.deadline) return;
+  if (when >= operation.deadline) return false;
   parts_.timers.add(when,
                     make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::hedge}));
+  return true;
 }
 
 void Gets::uncount(Operation& operation, std::size_t owner) {
-  Answer& answer = operation.answers[owner];
-  if (answer.is_counted) parts_.load.settled(operation.owners.nodes[owner]);
-  answer.is_counted = false;
+  if ((operation.counted & only(owner)) != 0) parts_.load.settled(operation.owners.nodes[owner]);
+  operation.counted &= ~only(owner);
 }
 
 void Gets::release(std::uint64_t id, Operation& operation) {
-  for (std::size_t owner = 0; owner < operation.owners.total; ++owner) uncount(operation, owner);
+  for (const std::uint8_t owner : EachPlace(operation.counted)) uncount(operation, owner);
   parts_.held_bytes -= operation.held_bytes;
   recycle(operation.key);
   recycle(operation.result.record);
   operations_.release(id);
 }
 
-/// Returns true if the answers differ, and some owners were read before a purge and others after
-/// it. Merging such answers could bring back deleted values.
-bool Gets::mixes_purges(const Operation& operation) const {
-  bool differs = false;
-  bool is_old = false;
-  for (std::size_t owner = 0; owner < operation.owners.total; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (answer.read != Read::answered || !answer.is_settled) continue;
-    differs = differs || answer.digest != operation.result.digest;
-    is_old = is_old || answer.generation < operation.purged;
+/// Returns true if some owners were read before a purge that another owner has reported.
+bool Gets::predates_purge(const Operation& operation) {
+  for (const std::uint8_t owner : EachPlace(operation.settled())) {
+    if (operation.answers[owner].generation < operation.purged) return true;
   }
-  return differs && is_old;
+  return false;
 }
 
 /// Retries a read that overlapped with a purge. The retry is a new operation, so late answers to
@@ -518,11 +505,10 @@ void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
   static_cast<ReadPlan&>(again) = static_cast<const ReadPlan&>(operation);
   again.purged = operation.purged;
   again.restarts = static_cast<std::uint8_t>(operation.restarts + 1);
-  for (std::size_t owner = 0; owner < operation.owners.total; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (operation.restarts == 0 || answer.read != Read::answered) continue;
-    if (answer.generation >= operation.purged) continue;
-    again.answers[owner].read = Read::failed;
+  for (const std::uint8_t owner : EachPlace(operation.reads.in(Read::answered))) {
+    if (operation.restarts == 0 || operation.answers[owner].generation >= operation.purged)
+      continue;
+    again.reads.set(owner, Read::failed);
     if (owner == operation.owners.self) {
       parts_.local.heard_of_purge(operation.partition, operation.purged);
     }
@@ -552,24 +538,22 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 
 /// Starts the retry of a read. Answers to earlier attempts are not reused.
 void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
-  parts_.watch(make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::deadline}),
-               operation.deadline, now.time);
-  add_hedge_timer(id, operation, now);
+  add_first_timer(id, operation, now);
   advance(id, operation, now);
 }
 
 /// Begins read repair. By now the records of R owners have been merged into the read's result.
 void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) {
-  if (mixes_purges(operation)) return restart(id, operation, now);
+  const transition::Places differing = operation.differing();
+  // Merging different answers from before and after a purge could bring back deleted values.
+  if (differing != 0 && predates_purge(operation)) return restart(id, operation, now);
   if (operation.follower != nullptr) return hand_over(id, operation, now);
   operation.is_repairing = true;
-  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (answer.read != Read::answered || !answer.is_settled) continue;
-    if (answer.digest != operation.result.digest) operation.differed = true;
-    if (!operation.holds_result(owner)) repair(id, operation, owner);
-  }
+  operation.differed = differing != 0;
   if (operation.differed) {
+    for (const std::uint8_t owner : EachPlace(differing & operation.owners.without_fallbacks())) {
+      repair(id, operation, owner);
+    }
     ++parts_.counters.mismatches;
     add_hedge_timer(id, operation, now);
   }
@@ -581,13 +565,8 @@ void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) 
 /// only keeps later reads from returning an older version. A read for a feed fails instead.
 void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now) {
   for (;;) {
-    transition::Places holders = 0;
-    transition::Places hoped_for = 0;
-    transition::Places bit = 1;
-    for (std::size_t owner = 0; owner < operation.owners.total; ++owner, bit <<= 1) {
-      if (operation.holds_result(owner)) holders |= bit;
-      if (operation.answers[owner].repair == Repair::sent) hoped_for |= bit;
-    }
+    const transition::Places holders = operation.holders();
+    const transition::Places hoped_for = operation.repairs.in(Repair::sent);
     if (are_enough_holders(operation, holders)) return answer(id, operation, now);
     // An owner has run a purge since it answered this read. Repairing that owner with the merged
     // record could bring back deleted values, so restart the read.
@@ -620,16 +599,15 @@ bool Gets::repair_another(std::uint64_t id, Operation& operation) {
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {
     const std::uint8_t owner = operation.order[i];
     if (operation.owners.is_fallback(owner)) break;
-    const Answer& answer = operation.answers[owner];
-    if (answer.repair != Repair::none || answer.read == Read::failed) continue;
-    if (operation.holds_result(owner) || (operation.quorum.worth_asking(0) >> owner & 1) == 0)
+    if (operation.repairs[owner] != Repair::none || operation.reads[owner] == Read::failed)
       continue;
+    if ((operation.quorum.worth_asking(0) & ~operation.holders() & only(owner)) == 0) continue;
     repair(id, operation, owner);
     return true;
   }
   for (std::uint8_t owner = 0; operation.is_for_feed && owner < operation.owners.count; ++owner) {
     const bool answers_reads = (operation.owners.groups.readers() >> owner & 1) != 0;
-    if (answers_reads || operation.answers[owner].repair != Repair::none) continue;
+    if (answers_reads || operation.repairs[owner] != Repair::none) continue;
     repair(id, operation, owner);
     return true;
   }
@@ -641,21 +619,15 @@ bool Gets::repair_another(std::uint64_t id, Operation& operation) {
 /// write. If its result replaced a damaged record, the copy would count as complete, and a later
 /// read of R owners could miss that write too.
 bool Gets::may_replace_damaged(const Operation& operation) {
-  std::size_t answered = 0;
-  for (std::size_t owner = 0; owner < operation.owners.count; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (answer.read == Read::answered && answer.is_settled) ++answered;
-  }
+  const int answered = std::popcount(operation.settled() & operation.owners.without_fallbacks());
   return answered + operation.w > operation.owners.readers();
 }
 
 void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   ++parts_.counters.repairs;
-  Answer& answer = operation.answers[owner];
   const bool may_replace = may_replace_damaged(operation);
-  if (owner == operation.owners.self && !may_replace && answer.read != Read::answered) {
-    answer.repair = Repair::failed;
-    return;
+  if (owner == operation.owners.self && !may_replace && operation.reads[owner] != Read::answered) {
+    return operation.repairs.set(owner, Repair::failed);
   }
   const wire::ReplicaScope scope{.partition = operation.partition,
                                  .configuration = operation.configuration,
@@ -665,8 +637,8 @@ void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   if (owner == operation.owners.self) {
     const Result<LocalMerged> merged =
         parts_.local.merge(scope, operation.key, operation.result.record, operation.resolver, tag);
-    answer.repair = !merged ? Repair::failed : merged->is_durable ? Repair::done : Repair::sent;
-    return;
+    if (!merged) return operation.repairs.set(owner, Repair::failed);
+    return operation.repairs.set(owner, merged->is_durable ? Repair::done : Repair::sent);
   }
   const Target target{.node = operation.owners.nodes[owner], .tag = tag};
   const std::uint32_t refused =
@@ -679,9 +651,9 @@ void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
                                                               : wire::Durability::interval,
                                             .is_repair = may_replace},
                          operation.deadline);
-  answer.repair = refused == 0 ? Repair::sent : Repair::failed;
-  if (refused != 0 || answer.is_counted) return;
-  answer.is_counted = true;
+  operation.repairs.set(owner, refused == 0 ? Repair::sent : Repair::failed);
+  if (refused != 0 || (operation.counted & only(owner)) != 0) return;
+  operation.counted |= only(owner);
   parts_.load.sent(target.node);
 }
 
@@ -690,13 +662,11 @@ void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
 /// owners' answers differed, repairs also go to the owners that were not asked.
 void Gets::repair_rest(std::uint64_t id, Operation& operation) {
   if (operation.result.record.empty()) return;
-  for (std::uint8_t owner = 0; owner < operation.owners.count; ++owner) {
-    const Answer& answer = operation.answers[owner];
-    if (answer.repair != Repair::none || operation.holds_result(owner)) continue;
-    const bool is_asked_for = answer.may_be_bare || answer.read == Read::answered ||
-                              (operation.differed && answer.read != Read::failed);
-    if (is_asked_for) repair(id, operation, owner);
-  }
+  transition::Places due = operation.maybe_bare | operation.reads.in(Read::answered);
+  if (operation.differed) due |= ~operation.reads.in(Read::failed);
+  due &= operation.owners.without_fallbacks() & operation.repairs.in(Repair::none);
+  for (const std::uint8_t owner : EachPlace(due & ~operation.holders()))
+    repair(id, operation, owner);
 }
 
 }  // namespace coterie::coordinator

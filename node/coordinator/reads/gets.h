@@ -2,11 +2,11 @@
 
 #include <array>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/common/place_states.h"
 #include "node/coordinator/reads/merged_record.h"
 #include "node/coordinator/reads/read_plan.h"
 #include "ring/bucket.h"
@@ -79,17 +79,6 @@ class Gets {
   enum class Repair : std::uint8_t { none, sent, done, failed };
 
   struct Answer {
-    Read read = Read::idle;
-    Repair repair = Repair::none;
-    // True while the read or repair is included in the count of unanswered requests to this node
-    // (PeerLoad).
-    bool is_counted = false;
-    // True if the owner's version of the record has been merged into the read's result, or if the
-    // owner has no record.
-    bool is_settled = false;
-    // True if the owner's copy is damaged or may lack data. Such a copy is repaired after the
-    // client has been answered.
-    bool may_be_bare = false;
     // The digest of the owner's record. 0 if it is not known yet or the owner has no record.
     std::uint64_t digest = 0;
     Generation generation;  // the generation of the owner's copy when it was read
@@ -115,6 +104,15 @@ class Gets {
     // The lowest purge generation in the owners' answers. Repairs of this key are stamped with it.
     Generation generation;
     Generation purged;  // the generation of the latest purge that an owner has reported
+    PlaceStates<Read, Read::failed> reads;
+    PlaceStates<Repair, Repair::failed> repairs;
+    // The nodes whose read or repair is included in the count of unanswered requests (PeerLoad).
+    transition::Places counted = 0;
+    // The nodes whose version of the record has been merged into `result`, or that have no record.
+    transition::Places included = 0;
+    // The owners whose copy is damaged or may lack data. Such a copy is repaired after the client
+    // has been answered.
+    transition::Places maybe_bare = 0;
     std::array<Answer, places_most> answers{};
     std::uint8_t restarts = 0;
     bool is_stale = false;  // an owner has refused the read, because it knows a later configuration
@@ -127,27 +125,30 @@ class Gets {
     void reset();
     /// Records the time up to `now` as spent waiting for a node that has not answered.
     void note_silence(Instant now);
-    /// Returns the part of `answers` that is in use: one entry per node that the read may ask.
-    [[nodiscard]] std::span<Answer> asked() { return std::span(answers).first(owners.total); }
-    [[nodiscard]] bool holds_result(std::size_t owner) const;
     /// Returns the nodes whose answer is already part of the read's result: their record has been
     /// merged, or they reported having no record.
-    [[nodiscard]] transition::Places settled() const;
+    [[nodiscard]] transition::Places settled() const { return reads.in(Read::answered)&included; }
     /// Returns the nodes that have answered or may still answer.
-    [[nodiscard]] transition::Places hoped_for() const;
+    [[nodiscard]] transition::Places hoped_for() const {
+      return ~(reads.in(Read::idle) | reads.in(Read::failed));
+    }
+    /// Returns the settled nodes whose record is not the read's result.
+    [[nodiscard]] transition::Places differing() const;
+    /// Returns the nodes that hold the read's result.
+    [[nodiscard]] transition::Places holders() const;
   };
 
   [[nodiscard]] Operation* find(const TagParts& tag, NodeId from);
   void advance(std::uint64_t id, Operation& operation, const Now& now);
-  void fetch_unsettled(std::uint64_t id, Operation& operation, const Now& now);
+  void fetch(std::uint64_t id, Operation& operation, std::uint8_t owner, const Now& now);
   [[nodiscard]] bool ask_next(std::uint64_t id, Operation& operation, const Now& now);
   void ask(std::uint64_t id, Operation& operation, std::uint8_t owner, bool is_full,
            const Now& now);
   void read_local(std::uint64_t id, Operation& operation);
-  void take_digest(Operation& operation, Answer& answer, std::uint64_t digest);
-  void take_record(Operation& operation, Answer& answer, const wire::ReplicaReadReply& reply);
-  void settle(Operation& operation, Answer& answer, std::uint64_t digest);
-  [[nodiscard]] bool mixes_purges(const Operation& operation) const;
+  void take_digest(Operation& operation, std::uint8_t owner, std::uint64_t digest);
+  void take_record(Operation& operation, std::uint8_t owner, const wire::ReplicaReadReply& reply);
+  void settle(Operation& operation, std::uint8_t owner, std::uint64_t digest);
+  [[nodiscard]] static bool predates_purge(const Operation& operation);
   void restart(std::uint64_t id, Operation& operation, const Now& now);
   [[nodiscard]] bool move_on(std::uint64_t id, Operation& operation, const Now& now);
   void begin(std::uint64_t id, Operation& operation, const Now& now);
@@ -162,10 +163,11 @@ class Gets {
   void answer(std::uint64_t id, Operation& operation, const Now& now);
   void hand_over(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
-  void note_generations(Operation& operation, Answer& answer, Generation generation,
+  void note_generations(Operation& operation, std::uint8_t owner, Generation generation,
                         Generation purged);
   void drop(Operation& operation, std::uint8_t owner, const Error& error);
-  void add_hedge_timer(std::uint64_t id, const Operation& operation, const Now& now);
+  void add_first_timer(std::uint64_t id, const Operation& operation, const Now& now);
+  bool add_hedge_timer(std::uint64_t id, const Operation& operation, const Now& now);
   void uncount(Operation& operation, std::size_t owner);
   void release(std::uint64_t id, Operation& operation);
 

@@ -39,9 +39,9 @@ void ReadPlan::plan(const Placement& placement, const Owners& among, const Asked
 }
 
 std::uint16_t ReadPlan::stand_ins(transition::Places answered) const {
-  const auto of_owners = (transition::Places{1} << owners.count) - 1;
-  if (quorum.is_reached(answered & of_owners)) return 0;
-  return static_cast<std::uint16_t>(std::popcount(answered & ~of_owners));
+  const transition::Places fallbacks = answered & ~owners.without_fallbacks();
+  if (fallbacks == 0 || quorum.is_reached(answered & ~fallbacks)) return 0;
+  return static_cast<std::uint16_t>(std::popcount(fallbacks));
 }
 
 std::string ReadPlan::too_few(transition::Places hoped_for, const AskedRead& asked,

@@ -4,14 +4,15 @@
 #include <cstdint>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/common/place_states.h"
 #include "ring/transition/place_quorum.h"
 
 namespace coterie::coordinator {
 
 /// The answer of one node to a put.
 enum class Vote : std::uint8_t {
-  idle,  // the node is a fallback that has not been asked yet
   waiting,
+  idle,  // the node is a fallback that has not been asked yet
   yes,
   no,
 };
@@ -20,13 +21,12 @@ enum class Vote : std::uint8_t {
 /// write, whether W can still be reached, and which owner the next fallback should stand in for.
 struct PutVotes {
   Owners owners;
-  std::array<Vote, places_most> votes{};
+  PlaceStates<Vote, Vote::no> votes;
   // For each fallback, the index of the owner that it replaces.
   std::array<std::uint8_t, places_most> stands_for{};
   transition::PlaceQuorum quorum;
   // Each of the next fields is a set of nodes. Bit i stands for owners.nodes[i].
   transition::Places yes = 0;
-  transition::Places no = 0;
   transition::Places late = 0;  // nodes that have not answered within limits::stand_in_patience
 
   void reset();
@@ -38,12 +38,16 @@ struct PutVotes {
   /// Marks all nodes that have not answered yet as late.
   void note_late();
 
-  [[nodiscard]] bool is_waiting() const;
+  /// Returns the nodes that have been asked, and have not answered yet.
+  [[nodiscard]] transition::Places waiting() const { return votes.in(Vote::waiting)&owners.all(); }
+  [[nodiscard]] bool is_waiting() const { return waiting() != 0; }
   /// Returns how many fallbacks hold the write, or 0 if the owners alone reach W.
   [[nodiscard]] std::uint8_t stand_ins() const;
   /// Returns the set of nodes that hold the write or may still confirm it. Nodes that are late
   /// count only if `with_late` is true.
-  [[nodiscard]] transition::Places hoped_for(bool with_late) const;
+  [[nodiscard]] transition::Places hoped_for(bool with_late) const {
+    return yes | (with_late ? waiting() : waiting() & ~late);
+  }
   /// Returns the index of the owner that the next fallback should stand in for: one that has not
   /// confirmed the write and whose vote is needed to reach W.
   [[nodiscard]] std::uint8_t lacking() const;

@@ -119,16 +119,17 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
                    .message = "this node has too many operations in progress; nothing was executed",
                    .retry_after_ms = unavailable_retry_ms});
   }
+  Operation& operation = *operations_.find(*id);
   Result<LocalMinted> minted = parts_.local.mint(
       {.partition = start.placement.partition, .configuration = start.placement.configuration},
       {.key = start.key,
        .put = start.put,
        .expires_ms = expiry_of(start.put, start.bucket, now.wall),
        .resolver = start.bucket.resolver,
-       .durability = operations_.find(*id)->durability,
+       .durability = operation.durability,
        .now = now.wall,
        .intended = owners.nodes[0],
-       .owners = operations_.find(*id)->owners_needed,
+       .owners = operation.owners_needed,
        .is_restore = start.bucket.is_staging(),
        .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
        .seen = start.seen,
@@ -139,16 +140,15 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
     return refuse(start.client, not_executed(minted.error()));
   }
   if (!start.put.id.is_zero()) {
-    memory_.add({.id = start.put.id,
-                 .key_hash = hash64(start.key),
-                 .dot = minted->dot,
-                 .timestamp = minted->timestamp,
-                 .operation = *id,
-                 .until = now.time + limits::request_id_memory,
-                 .siblings = minted->siblings});
+    operation.remembered = memory_.add({.id = start.put.id,
+                                        .key_hash = hash64(start.key),
+                                        .dot = minted->dot,
+                                        .timestamp = minted->timestamp,
+                                        .operation = *id,
+                                        .until = now.time + limits::request_id_memory,
+                                        .siblings = minted->siblings});
     if (start.put.is_change) outcomes_.add(start.put.id, minted->outcomes);
   }
-  Operation& operation = *operations_.find(*id);
   // The put may wait a long time for slow owners. Copy the context rather than move it, so that the
   // put does not hold on to an oversized buffer.
   operation.context.assign(minted->context);
@@ -156,7 +156,7 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
   operation.outcomes = std::move(minted->outcomes);
   operation.siblings = minted->siblings;
   operation.dot = minted->dot;
-  replicate(*id,
+  replicate(*id, operation,
             {.record = minted->record,
              .generation = minted->generation,
              .is_durable = minted->is_durable},
@@ -246,8 +246,9 @@ void Puts::send_again(const Start& start, const Owners& owners, Needed w,
     operations_.release(*id);
   } else if (is_here) {
     known.operation = *id;
+    operation.remembered = memory_.serial_of(known);
     replicate(
-        *id,
+        *id, operation,
         {.record = local->record, .generation = local->generation, .is_durable = local->is_durable},
         now);
   } else {
@@ -267,7 +268,7 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.clients.push_back(start.client);
   operation.deadline = start.deadline;
   operation.waits = {.since = now.time};
-  operation.request = start.put.id;
+  operation.remembered = 0;
   operation.partition = start.placement.partition;
   operation.configuration = start.placement.configuration;
   operation.bucket = start.bucket.id;
@@ -282,8 +283,8 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   return id;
 }
 
-void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
-  Operation& operation = *operations_.find(id);
+void Puts::replicate(std::uint64_t id, Operation& operation, const Message& message,
+                     const Now& now) {
   operation.sent = now.time;
   operation.until = std::max<Instant>(operation.deadline, now.time + limits::owner_patience);
   const Owners& owners = operation.owners;
@@ -544,7 +545,7 @@ void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak)
       if (operation.votes[place] != Vote::yes) continue;
       reply.evidence.answered.push_back(operation.owners.nodes[place]);
     }
-    reply.evidence.agreed = operation.no == 0;
+    reply.evidence.agreed = operation.votes.in(Vote::no) == 0;
     reply.evidence.hints = static_cast<std::uint16_t>(operation.hints + reply.stand_ins);
   }
   const Answering answering(parts_, operation.waits);
@@ -563,9 +564,10 @@ void Puts::give_up(Operation& operation, std::string_view why) {
 /// Sends the write to as many fallbacks as are needed to make up for nodes that have failed or are
 /// late. Returns true if the write can still get W acknowledgements.
 bool Puts::can_reach_w(std::uint64_t id, Operation& operation) {
-  while (!operation.quorum.is_reached(operation.hoped_for(false)) && stand_in(id, operation)) {
+  while (!operation.quorum.is_reached(operation.hoped_for(false))) {
+    if (!stand_in(id, operation)) return operation.quorum.is_reached(operation.hoped_for(true));
   }
-  return operation.quorum.is_reached(operation.hoped_for(true));
+  return true;
 }
 
 /// Asks the next fallback to keep the write for an owner that lacks it. Returns false if there is
@@ -664,7 +666,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     renew_w(again, owners);
     again.place(owners, again.w);
     if (is_planted("carried votes")) again.yes = operation.yes;
-    if (RequestMemory::Entry* entry = memory_.find(again.request, Instant::min());
+    if (RequestMemory::Entry* entry = memory_.with_serial(again.remembered);
         entry != nullptr && entry->operation == id) {
       entry->operation = next;
     }
@@ -700,7 +702,7 @@ void Puts::send_moved(std::uint64_t id, Operation& operation, bool has_left, con
     return finish(id, operation);
   }
   replicate(
-      id,
+      id, operation,
       {.record = local->record, .generation = local->generation, .is_durable = local->is_durable},
       now);
 }
@@ -726,9 +728,7 @@ void Puts::refuse(ClientHandle client, const Error& error) {
 }
 
 void Puts::give_up_waiting(Operation& operation) {
-  for (std::size_t place = 0; place < operation.owners.total; ++place) {
-    if (operation.votes[place] == Vote::waiting) vote(operation, place, Vote::no);
-  }
+  for (const std::uint8_t place : EachPlace(operation.waiting())) vote(operation, place, Vote::no);
 }
 
 /// Records how many nodes acknowledged a finished put, in case the client retries it. If the
@@ -757,10 +757,9 @@ void Puts::finish(std::uint64_t id, Operation& operation) {
         (operation.yes & operation.keepers & operation.owners.groups.beside(place)) != 0;
     if ((operation.hinted >> place & 1) != 0 && !has_arrived) leave_hint(operation, place);
   }
-  if (!operation.request.is_zero()) {
-    RequestMemory::Entry* entry = memory_.find(operation.request, Instant::min());
-    if (entry != nullptr) remember(*entry, operation);
-    if (entry != nullptr && entry->operation == id) entry->operation = 0;
+  if (RequestMemory::Entry* entry = memory_.with_serial(operation.remembered)) {
+    remember(*entry, operation);
+    if (entry->operation == id) entry->operation = 0;
   }
   recycle(operation.context);
   recycle(operation.outcomes);

@@ -65,7 +65,7 @@ class Puts {
     Bytes key;
     Instant deadline;  // the latest deadline of the clients that wait for this put
     Waits waits;
-    RequestId request;
+    std::uint64_t remembered = 0;  // its serial number in RequestMemory; 0 if it has no request id
     PartitionId partition;
     Dot dot;
     BucketId bucket;
@@ -125,7 +125,7 @@ class Puts {
                   RequestMemory::Entry& known, const Now& now);
   [[nodiscard]] std::optional<std::uint64_t> begin(const Start& start, const Owners& owners,
                                                    transition::Needed w, const Now& now);
-  void replicate(std::uint64_t id, const Message& message, const Now& now);
+  void replicate(std::uint64_t id, Operation& operation, const Message& message, const Now& now);
   [[nodiscard]] bool send_current(const TagParts& tag, Operation& operation, Generation purged);
   [[nodiscard]] bool send_record(const TagParts& tag, Operation& operation, Generation least);
   // The functions from here to drop() continue a put under a later configuration.

@@ -69,13 +69,23 @@ RequestMemory::Entry* RequestMemory::find(RequestId id, Instant now) {
   return count_ > 0 && find_place(id, place) ? &ring_[place.entry] : nullptr;
 }
 
-void RequestMemory::add(const Entry& entry) {
+std::uint64_t RequestMemory::add(const Entry& entry) {
   if (count_ == most_) drop_oldest();
   if (count_ == ring_.size()) grow();
-  const std::size_t at = (first_ + count_) % ring_.size();
-  ring_[at] = entry;
-  ++count_;
-  insert(entry.id, at);
+  const std::size_t last = (first_ + count_) % ring_.size();
+  ring_[last] = entry;
+  insert(entry.id, last);
+  return first_serial_ + count_++;
+}
+
+std::uint64_t RequestMemory::serial_of(const Entry& entry) const {
+  const auto index = static_cast<std::size_t>(&entry - ring_.data());
+  return first_serial_ + (index + ring_.size() - first_) % ring_.size();
+}
+
+RequestMemory::Entry* RequestMemory::with_serial(std::uint64_t serial) {
+  if (serial < first_serial_ || serial - first_serial_ >= count_) return nullptr;
+  return &ring_[(first_ + serial - first_serial_) % ring_.size()];
 }
 
 void RequestMemory::insert(RequestId id, std::size_t entry) {
@@ -126,6 +136,7 @@ void RequestMemory::drop_oldest() {
   Place place;
   check(find_place(ring_[first_].id, place), "what is remembered can be found");
   first_ = (first_ + 1) % ring_.size();
+  ++first_serial_;
   --count_;
   remove(place);
   // The oldest entry will be removed next, so prefetch its part of the hash table.

@@ -44,7 +44,12 @@ class RequestMemory {
   /// forgotten. The result is valid until the next add().
   [[nodiscard]] Entry* find(RequestId id, Instant now);
   /// Adds an entry, whose id must not be present yet. Evicts the oldest entry if there is no room.
-  void add(const Entry& entry);
+  /// Returns the entry's serial number, which is never 0 and is never used again.
+  std::uint64_t add(const Entry& entry);
+  /// Returns the serial number of an entry that find() has returned.
+  [[nodiscard]] std::uint64_t serial_of(const Entry& entry) const;
+  /// Returns the entry with this serial number without a search, or null if it is forgotten.
+  [[nodiscard]] Entry* with_serial(std::uint64_t serial);
   [[nodiscard]] std::size_t size() const { return count_; }
 
  private:
@@ -75,6 +80,7 @@ class RequestMemory {
   std::vector<Entry> ring_;  // a ring buffer; the oldest entry is at first_
   std::size_t first_ = 0;
   std::size_t count_ = 0;
+  std::uint64_t first_serial_ = 1;  // the serial number of the oldest entry
   /// A hash table that finds the entry for a request id. If the bucket that an id hashes to is
   /// full, the id goes into the next bucket with room (linear probing). Invariant: all buckets that
   /// an id has skipped in this way are full.

@@ -288,6 +288,17 @@ TEST_CASE("at its deadline a read is expired; what comes later is ignored") {
   CHECK(cluster.nodes[0]->coordinator().operations() == 0);
 }
 
+TEST_CASE("a read whose hedge was due expires at its deadline") {
+  Cluster cluster(3, 2, 2);
+  const std::uint64_t client = cluster.get(0, key, {.deadline = 600ms});
+  for (int i = 0; i < 599; ++i) cluster.pass(1ms);
+  CHECK(cluster.answer(client).times == 0);
+  cluster.pass(2ms);
+  REQUIRE(cluster.answer(client).times == 1);
+  CHECK(cluster.answer(client).code() == ErrorCode::expired);
+  CHECK(cluster.nodes[0]->coordinator().operations() == 0);
+}
+
 TEST_CASE("answers that come twice, or from another owner, do not make a quorum") {
   Cluster cluster(3, 3, 1);
   const std::uint64_t client = cluster.get(0, key);

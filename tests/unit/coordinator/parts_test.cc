@@ -10,6 +10,7 @@
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/latency_tracker.h"
 #include "node/coordinator/common/peer_load.h"
+#include "node/coordinator/common/place_states.h"
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/common/timer_wheel.h"
 #include "node/coordinator/writes/request_memory.h"
@@ -138,6 +139,41 @@ TEST_CASE("requests are remembered as a map with a bound would") {
   }
 }
 
+TEST_CASE("a serial number finds its request until that is forgotten") {
+  constexpr std::uint64_t most = 100;  // the memory grows once, and then wraps around
+  RequestMemory memory(most);
+  CHECK(memory.with_serial(0) == nullptr);
+  std::vector<std::uint64_t> serials;
+  for (std::uint64_t last = 0; last < 3 * most; ++last) {
+    serials.push_back(memory.add({.id = {.high = 1, .low = last}, .until = Instant(2s)}));
+    for (std::uint64_t i = 0; i <= last; ++i) {
+      const RequestMemory::Entry* entry = memory.with_serial(serials[i]);
+      REQUIRE((entry != nullptr) == (last - i < most));
+      REQUIRE(entry == memory.find({.high = 1, .low = i}, Instant(1s)));
+      if (entry != nullptr) REQUIRE(memory.serial_of(*entry) == serials[i]);
+    }
+  }
+  CHECK(memory.with_serial(0) == nullptr);
+  CHECK(memory.find({.high = 1, .low = 3 * most - 1}, Instant(2s)) == nullptr);
+  CHECK(memory.with_serial(serials.back()) == nullptr);
+}
+
+TEST_CASE("each place is in the set of its state, and in no other") {
+  enum class State : std::uint8_t { idle, asked, done };
+  PlaceStates<State, State::done> states;
+  states.set(1, State::asked);
+  states.set(places_most - 1, State::asked);
+  states.set(4, State::asked);
+  states.set(4, State::done);
+  CHECK(states[0] == State::idle);
+  CHECK(states[4] == State::done);
+  CHECK(states.in(State::done) == only(4));
+  CHECK(states.in(State::idle) == ~(only(1) | only(4) | only(places_most - 1)));
+  std::vector<std::size_t> asked;
+  for (const std::uint8_t place : EachPlace(states.in(State::asked))) asked.push_back(place);
+  CHECK(asked == std::vector<std::size_t>{1, places_most - 1});
+}
+
 TEST_CASE("the 95th percentile is within a sixth, and follows what changes") {
   LatencyTracker tracker;
   CHECK(tracker.p95() == LatencyTracker::unknown);
@@ -174,6 +210,14 @@ TEST_CASE("outstanding requests are counted a peer") {
   CHECK(load.outstanding(a) == 1);
   CHECK(load.outstanding(b) == 1);
   CHECK(load.outstanding(NodeId{.high = 9, .low = 9}) == 0);
+
+  // So many peers share the lists of the hash table.
+  for (std::uint64_t peer = 0; peer < 200; ++peer) {
+    for (std::uint64_t i = 0; i < peer % 7; ++i) load.sent({.high = 5, .low = peer});
+  }
+  for (std::uint64_t peer = 0; peer < 200; ++peer) {
+    CHECK(load.outstanding({.high = 5, .low = peer}) == peer % 7);
+  }
 }
 
 TEST_CASE("quorums by number and by name") {
