@@ -67,8 +67,8 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
-    /// True if the request was admitted before, and has waited since. It is not counted again.
-    /// Reasons 3 and 6 do not apply to it, and reason 5 only if it is a read.
+    /// True if the request was admitted before, and now continues after a wait. It is already
+    /// counted as in flight. So admit() checks only the disk, the deadline and, for a read, memory.
     bool is_resumed = false;
   };
   /// What an admitted request holds until finish().
@@ -103,6 +103,9 @@ class Admission {
   /// How long the request has been queued is known only as a range (see Arrival). The longest
   /// possible wait is used to detect overload. But the request is refused for its delay only if
   /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
+  ///
+  /// Each caller knows most fields of `request` at compile time, so inlining removes most checks.
+  /// The attribute is needed because g++ stops inlining in a unit as large as this library.
   [[nodiscard, gnu::always_inline]] Result<void> admit(const Request& request,
                                                        ConnectionLoad& connection, Instant now) {
     if (request.backlog >= Backlog::clients_wait) return disk_refusal();
@@ -110,7 +113,8 @@ class Admission {
       if (auto in_time = check_window(request.not_after_ms, wall_ms()); !in_time) return in_time;
     }
     if (request.deadline <= now) return expire();
-    // A write that was parked frees its memory when it ends, but a read takes its memory only now.
+    // A resumed write already holds its memory, and frees it by finishing. A resumed read has yet
+    // to allocate its answer, so it is refused like a new request.
     if ((!request.is_resumed || request.only_reads) && parts_.memory.is_short()) {
       return std::unexpected(MemoryGauge::refusal());
     }
@@ -129,9 +133,10 @@ class Admission {
   void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
              std::move_only_function<void()> resume);
 
-  /// Returns false if there is no memory for the large answer to a read. Then answer with
-  /// MemoryGauge::refusal(). admit() cannot decide this, because it does not know the answer's
-  /// size. Only reads are refused so late, because a client can safely repeat them.
+  /// Returns false if the answer to a read is large, and the process has no memory to send it. The
+  /// caller must then send MemoryGauge::refusal() instead. admit() cannot check this, because the
+  /// answer's size is not known yet. The answer to a write is always sent, because the write has
+  /// already been executed.
   [[nodiscard]] bool may_answer(std::size_t bytes, bool is_read) {
     return bytes <= MemoryGauge::small_answer_bytes || !is_read || may_send_large(bytes);
   }

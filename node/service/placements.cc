@@ -138,7 +138,9 @@ coordinator::Placement Placements::of(const Asked& asked) {
 std::vector<PeerLinks::Target> Placements::others(const Asked& asked, bool prefers_own_site) {
   std::vector<PeerLinks::Target> near;
   std::vector<PeerLinks::Target> far;
-  for (const auto node : view_->epoch->readers(asked.partition)) {
+  const auto readers = view_->epoch->readers(asked.partition);
+  near.reserve(readers.size());
+  for (const auto node : readers) {
     const auto target = links_.shard_of(node, asked.partition);
     if (!target || (asked.is_local && is_elsewhere(node))) continue;
     // A put may not be able to leave a silent owner, so a suspicion counts for it.

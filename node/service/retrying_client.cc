@@ -74,6 +74,16 @@ Error decode_error(BytesView body) {
   return wire::to_error(*error);
 }
 
+template <class Reply>
+void call_back(LocalClient::Then<Reply>& then, Result<AnyReply>& reply) {
+  if (!reply) return then(std::unexpected(std::move(reply.error())));
+  auto* fitting = std::get_if<Reply>(&*reply);
+  if (fitting == nullptr) {
+    return then(fail(ErrorCode::unknown_outcome, "the owner sent a reply of the wrong kind"));
+  }
+  then(std::move(*fitting));
+}
+
 }  // namespace
 
 RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id,
@@ -104,14 +114,7 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
   pending.call = std::move(call);
   pending.plain = std::move(plain);
   pending.runs_once = pending.plain && runs_only_once(pending.plain->request());
-  pending.then = [typed = std::move(then)](Result<AnyReply> reply) mutable {
-    if (!reply) return typed(std::unexpected(reply.error()));
-    auto* fitting = std::get_if<Reply>(&*reply);
-    if (fitting == nullptr) {
-      return typed(fail(ErrorCode::unknown_outcome, "the owner sent a reply of the wrong kind"));
-    }
-    typed(std::move(*fitting));
-  };
+  pending.then.emplace<Then<Reply>>(std::move(then));
   pending.began = parts_.turns.began();
   try_once(*id);
 }
@@ -319,20 +322,20 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
 }
 
 void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
-  Pending ended = std::move(*pending_.find(id));
+  // The callback may start a request that takes the same slot.
+  Pending& pending = *pending_.find(id);
+  Call call = std::move(pending.call);
+  auto then = std::move(pending.then);
+  pending.plain.reset();
+  if (pending.number != 0) pending.numbers->finish(pending.number);
   pending_.release(id);
-  if (ended.number != 0) ended.numbers->finish(ended.number);
-  Fallback* fallback = ended.call.fallback;
-  if (!reply && fallback != nullptr && reply.error().code == ErrorCode::too_large &&
-      reply.error().reason == ErrorReason::exceeds_round) {
-    return fallback->apply(
-        std::move(ended.call),
-        [then = std::move(ended.then)](const Result<wire::ApplyReply>& answer) mutable {
-          answer ? then(AnyReply(*answer)) : then(std::unexpected(answer.error()));
-        });
+  if (Fallback* fallback = call.fallback; !reply && fallback != nullptr &&
+                                          reply.error().code == ErrorCode::too_large &&
+                                          reply.error().reason == ErrorReason::exceeds_round) {
+    return fallback->apply(std::move(call), std::get<Then<wire::ApplyReply>>(std::move(then)));
   }
-  give_back(std::move(ended.call.arguments));
-  ended.then(std::move(reply));
+  give_back(std::move(call.arguments));
+  std::visit([&reply](auto& typed) { call_back(typed, reply); }, then);
 }
 
 ConnectionLoad* RetryingClient::load(ConnectionId connection) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "base/env/turns.h"
@@ -61,23 +62,29 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] std::string_view name() const override { return name_; }
 
  private:
-  struct Pending {
-    Call call;                          // the function call to send, for an apply
-    std::optional<OwnedRequest> plain;  // the request to send, for a get, put or scan
-    std::move_only_function<void(Result<AnyReply>)> then;
-    Instant began;
+  /// The state of a request's attempts.
+  struct Attempts {
     // The sequence number of a request that changes a register. Owners use it to recognise retries.
     // It is 0 until `numbers` assigns it, and stays 0 for other requests.
     std::uint64_t number = 0;
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
-    bool runs_once = false;                 // a change that no second attempt can replace
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
     ConnectionLoad load;
-    void reset() { *this = {}; }
+  };
+  struct Pending : Attempts {
+    Call call;                          // the function call to send, for an apply
+    std::optional<OwnedRequest> plain;  // the request to send, for a get, put or scan
+    std::variant<Then<wire::GetReply>, Then<wire::PutReply>, Then<wire::ScanReply>,
+                 Then<wire::ApplyReply>>
+        then;
+    Instant began;
+    bool runs_once = false;  // a change that no second attempt can replace
+    // start() sets the other members.
+    void reset() { static_cast<Attempts&>(*this) = {}; }
   };
   struct Arrived {
     std::uint64_t id = 0;
@@ -105,9 +112,10 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   std::uint64_t id_;
   std::shared_ptr<ChangeNumbers> shared_numbers_;
   std::unique_ptr<ChangeNumbers> own_numbers_;  // made at its first use
-  // For each group of keys, the time until which its reads go to the first owner. Reads of a key
-  // that changes all the time would otherwise be tried twice. limits::register_guest_groups is the
-  // number of groups, and limits::register_guest_pause is the length of a pause.
+  // A follower refuses to read a key that is being changed, and the read is then repeated at the
+  // first owner. To avoid two attempts for each read of a busy key, further reads skip the follower
+  // for limits::register_guest_pause. Keys are hashed into limits::register_guest_groups groups,
+  // and this vector holds the end of each group's pause.
   std::vector<Instant> follower_pauses_;
   coordinator::Slab<Pending> pending_;
   // Answers are queued here and delivered by a later event, because their callbacks may send new
