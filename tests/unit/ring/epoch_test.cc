@@ -5,12 +5,28 @@
 #include <algorithm>
 #include <functional>
 #include <set>
+#include <string>
 
 #include "base/limits.h"
 #include "tests/unit/ring/epoch_samples.h"
 
 using namespace coterie;
 using namespace coterie::epoch_samples;
+
+TEST_CASE("a bucket is found by its id, also if the ids have the same low bits") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  for (std::uint32_t i = 1; i <= 30; ++i) {
+    Bucket more = contents.buckets.back();
+    more.id = BucketId{i * 1024};
+    more.name = "more" + std::to_string(i);
+    contents.buckets.push_back(more);
+  }
+  const auto epoch = Epoch::make(contents);
+  REQUIRE(epoch);
+  for (const Bucket& bucket : epoch->buckets()) CHECK(epoch->bucket(bucket.id) == &bucket);
+  CHECK(epoch->bucket(BucketId{31 * 1024}) == nullptr);
+  CHECK(epoch->bucket(BucketId{0}) == nullptr);
+}
 
 TEST_CASE("lookups agree with the contents") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
