@@ -445,12 +445,26 @@ std::vector<NodeId> PeerLinks::lost_nodes() const {
 
 bool PeerLinks::can_send(const Target& to) {
   const Peer* known = peer(to.node);
-  if (known == nullptr) return false;
-  Link& link = this->link(known, to);
-  if (has_ended(to, link, known->is_dead) || link.leaves_by) return false;
+  return known != nullptr && can_send(*known, link(known, to));
+}
+
+bool PeerLinks::can_send(const Peer& known, Link& link) {
+  if (has_ended(link.target, link, known.is_dead) || link.leaves_by) return false;
   if (link.is_open) return true;
-  if (known->is_dead) return false;
-  return link.connection.value != 0 || (known->has_address && clock_.now() >= link.retry_at);
+  if (known.is_dead) return false;
+  return link.connection.value != 0 || (known.has_address && clock_.now() >= link.retry_at);
+}
+
+PeerLinks::Health PeerLinks::health_of(NodeId node, PartitionId partition) {
+  const Peer* known = peer(node);
+  if (known == nullptr || known->shards == 0) return {};
+  const ShardIndex shard{static_cast<std::uint16_t>(partition.value % known->shards)};
+  Link& link = this->link(known, {.node = node, .shard = shard});
+  // can_send() comes first, because it may close the link.
+  return {.can_send = can_send(*known, link),
+          .is_alive = known->is_alive,
+          .is_connected = is_connected(*known),
+          .is_doubted = link.is_doubted};
 }
 
 bool PeerLinks::is_alive(NodeId node) const {

@@ -89,6 +89,15 @@ class PeerLinks {
   /// no links, gossip decides.
   [[nodiscard]] std::vector<NodeId> lost_nodes() const;
 
+  struct Health {
+    bool can_send = false;
+    bool is_alive = false;
+    bool is_connected = false;
+    bool is_doubted = false;
+  };
+  /// Returns the results of the functions with these names, for the shard of `node` that holds the
+  /// partition. It looks the node up only once. All are false if shard_of() finds no shard.
+  [[nodiscard]] Health health_of(NodeId node, PartitionId partition);
   [[nodiscard]] bool is_connected(NodeId node) const;
   /// Returns true if the node is alive according to the view.
   [[nodiscard]] bool is_alive(NodeId node) const;
@@ -205,6 +214,7 @@ class PeerLinks {
   Link& link(const Peer* known, const Target& target);
   Link& make_link(const Peer* known, const Target& target);
   [[nodiscard]] static bool is_connected(const Peer& peer);
+  [[nodiscard]] bool can_send(const Peer& known, Link& link);
   [[nodiscard]] const Link* find(const Target& target) const;
   void dial(const Target& target, Link& link);
   void probe(Link& link);

@@ -175,15 +175,14 @@ void Placements::note_hints_full(NodeId fallback) {
 /// partition matters, because the node's other shards may already have stopped or may not have
 /// started yet.
 coordinator::Reach Placements::reach_of(NodeId node, PartitionId partition) {
-  const auto target = links_.shard_of(node, partition);
+  const PeerLinks::Health health = links_.health_of(node, partition);
   // Even a live node counts as unreachable if nothing can be sent to it right now. The coordinator
   // must learn this before it mints a dot for a write.
-  if (!target || !links_.can_send(*target)) return coordinator::Reach::none;
-  const bool is_alive = links_.is_alive(node);
-  if (!is_alive && !links_.is_connected(node)) return coordinator::Reach::none;
-  if (links_.is_doubted(*target)) return coordinator::Reach::silent;
-  return is_alive && !links_.is_slow(node) ? coordinator::Reach::good
-                                           : coordinator::Reach::doubtful;
+  if (!health.can_send) return coordinator::Reach::none;
+  if (!health.is_alive && !health.is_connected) return coordinator::Reach::none;
+  if (health.is_doubted) return coordinator::Reach::silent;
+  return health.is_alive && !links_.is_slow(node) ? coordinator::Reach::good
+                                                  : coordinator::Reach::doubtful;
 }
 
 const std::vector<NodeId>& Placements::fallbacks_of(PartitionId partition) {

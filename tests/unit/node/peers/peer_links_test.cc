@@ -309,6 +309,31 @@ TEST_CASE("quick answers need no probes, and a long request does not make its li
   CHECK_FALSE(world.links.is_doubted(world.two));
 }
 
+TEST_CASE("the health of a partition's link follows that link") {
+  World world;
+  world.use_two();
+  const auto health = [&](std::uint32_t partition) {
+    return world.links.health_of(node_id(2), PartitionId{partition});
+  };
+  CHECK(health(3).can_send);
+  CHECK(health(3).is_alive);
+  CHECK(health(3).is_connected);
+  CHECK_FALSE(health(3).is_doubted);
+
+  REQUIRE(world.links.send(world.two, "b"));
+  world.pass(4s);
+  const PeerLinks::Health lapsed = health(3);
+  CHECK_FALSE(lapsed.can_send);
+  CHECK_FALSE(lapsed.is_connected);
+  CHECK(lapsed.is_doubted);
+  CHECK(health(2).can_send);
+  CHECK_FALSE(health(2).is_doubted);
+
+  world.links.set_view(view(wire::Liveness::suspect));
+  CHECK_FALSE(health(2).is_alive);
+  CHECK_FALSE(world.links.health_of(node_id(9), PartitionId{0}).can_send);
+}
+
 TEST_CASE("a silent link stays doubted while it is opened again, until the node answers") {
   World world;
   world.use_two();
