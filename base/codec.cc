@@ -61,20 +61,19 @@ void append_written(Bytes& out, std::size_t size, Write write) {
                  [bytes](RoomyWriter writer) { writer.sized(bytes); });
 }
 
-/// Reads the rest of a varint whose first byte says that more bytes follow.
-std::uint64_t ByteReader::long_varint(std::uint8_t first) {
+ByteReader::LongVarint ByteReader::long_varint(std::uint8_t first, BytesView rest) {
+  ByteReader reader(rest);
   std::uint64_t value = first & 0x7fU;
   for (int shift = 7; shift < 64; shift += 7) {
-    const std::uint64_t byte = u8();
+    const std::uint64_t byte = reader.u8();
     value |= (byte & 0x7fU) << shift;
     if (byte >= 0x80) continue;
     // Refuse a last byte of zero. It adds nothing to the number, and each number has exactly one
     // valid encoding. A read past the end gives zero, too.
     if (byte == 0 || (shift == 63 && byte > 1)) break;
-    return value;
+    return {.value = value, .end = reader.at_};
   }
-  refuse();
-  return 0;
+  return {.end = reader.at_};
 }
 
 }  // namespace coterie

@@ -52,6 +52,9 @@ class RoomyWriter {
   void u16(std::uint16_t value) { number(value); }
   void u32(std::uint32_t value) { number(value); }
   void u64(std::uint64_t value) { number(value); }
+  void u64_sorted(std::uint64_t value) { number(__builtin_bswap64(value)); }
+  void u32_sorted(std::uint32_t value) { number(__builtin_bswap32(value)); }
+  void u16_sorted(std::uint16_t value) { number(__builtin_bswap16(value)); }
   void varint(std::uint64_t value) {
     for (; value >= 0x80; value >>= 7) *at_++ = static_cast<char>(value | 0x80);
     *at_++ = static_cast<char>(value);
@@ -97,7 +100,11 @@ class ByteReader {
   [[gnu::always_inline]] std::uint16_t u16_sorted() { return __builtin_bswap16(u16()); }
   [[gnu::always_inline]] std::uint64_t varint() {
     const std::uint8_t first = u8();
-    return first < 0x80 ? first : long_varint(first);
+    if (first < 0x80) return first;
+    const LongVarint rest = long_varint(first, {at_, readable()});
+    at_ = rest.end;
+    if (rest.value == 0) refuse();
+    return rest.value;
   }
   /// Reads the next `size` bytes. The result points into the input.
   [[gnu::always_inline]] BytesView raw(std::size_t size) {
@@ -141,7 +148,13 @@ class ByteReader {
     at_ += sizeof value;
     return value;
   }
-  std::uint64_t long_varint(std::uint8_t first);
+  struct LongVarint {
+    std::uint64_t value = 0;  // 0 if the varint is malformed
+    const char* end = nullptr;
+  };
+  /// Reads the rest of a varint whose first byte says that more bytes follow. It is static, so that
+  /// the caller's reader can stay in registers.
+  static LongVarint long_varint(std::uint8_t first, BytesView rest);
 
   const char* at_;
   const char* limit_;  // `end_`, or `at_` after a failure, so that a read needs only one comparison
