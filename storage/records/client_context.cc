@@ -1,6 +1,5 @@
-#include <optional>
-#include <utility>
-#include <vector>
+#include <cstddef>
+#include <cstdint>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -14,7 +13,6 @@ namespace {
 
 constexpr std::uint8_t context_format = 1;
 constexpr std::size_t context_checksum_bytes = 8;
-constexpr std::size_t client_entry_least = 9;
 constexpr std::size_t fixed_bytes = 1 + 8 + 8 + 3 + context_checksum_bytes;
 constexpr std::size_t entry_most = 8 + 9;
 
@@ -43,11 +41,7 @@ Bytes encode_context(BytesView key, const ClientContext& context) {
     writer.u8(context_format);
     writer.u64(hash64(key, key_seed));
     writer.u64(context.greatest.value);
-    writer.varint(context.seen.size());
-    for (const auto& [actor, sequence] : context.seen.entries()) {
-      writer.u64(actor.value);
-      writer.varint(sequence);
-    }
+    context.seen.write(writer);
     writer.u64(context_checksum({begin, writer.at()}));
     return writer.at() - begin;
   });
@@ -70,26 +64,15 @@ Result<ClientContext> decode_context(BytesView key, BytesView bytes) {
   const std::uint64_t bound_to = reader.u64();
   ClientContext context;
   context.greatest.value = reader.u64();
-  const std::uint64_t count = reader.varint();
-  if (count > limits::context_actors || count > reader.left() / client_entry_least) {
-    return std::unexpected(no_context());
-  }
-  VersionVector::Entries entries;
-  entries.reserve(count);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    const ActorId actor{reader.u64()};
-    entries.emplace_back(actor, reader.varint());
-  }
-  std::optional<VersionVector> seen = VersionVector::from_sorted(std::move(entries));
+  if (!context.seen.read(reader)) return std::unexpected(no_context());
   // A client may forge a timestamp far in the future. If the node accepted it, no later write could
   // get a greater one.
   const bool is_possible = context.greatest.value <= limits::timestamp_most;
-  if (!reader.finished() || !seen || !is_possible) return std::unexpected(no_context());
+  if (!reader.finished() || !is_possible) return std::unexpected(no_context());
   if (bound_to != hash64(key, key_seed)) {
     return fail(ErrorCode::wrong_context,
                 "the context belongs to another key; read this key first and use its context");
   }
-  context.seen = *std::move(seen);
   return context;
 }
 

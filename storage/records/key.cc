@@ -10,11 +10,20 @@
 namespace coterie {
 namespace {
 
-void write_prefix(ByteWriter& writer, Token token, BucketId bucket, BytesView partition_key) {
-  writer.u64_sorted(token.value);
-  writer.u32_sorted(bucket.value);
-  writer.u16_sorted(static_cast<std::uint16_t>(partition_key.size()));
-  writer.raw(partition_key);
+/// Encodes a key whose parts have valid sizes.
+Bytes joined_key(const KeyParts& parts) {
+  const std::size_t size = key_overhead_bytes + parts.partition_key.size() + parts.sort_key.size();
+  Bytes out = spare_buffer();
+  out.resize_and_overwrite(size, [&](char* begin, std::size_t) {
+    RoomyWriter writer(begin);
+    writer.u64_sorted(parts.token.value);
+    writer.u32_sorted(parts.bucket.value);
+    writer.u16_sorted(static_cast<std::uint16_t>(parts.partition_key.size()));
+    writer.raw(parts.partition_key);
+    writer.raw(parts.sort_key);
+    return size;
+  });
+  return out;
 }
 
 /// Returns the end of the range of all keys that begin with `prefix`. Empty if the range has no
@@ -42,12 +51,7 @@ Result<Bytes> encode_key(const KeyParts& parts) {
     return fail(ErrorCode::too_large,
                 "the key is longer than " + std::to_string(limits::key_bytes) + " bytes");
   }
-  Bytes out = spare_buffer();
-  out.reserve(key_overhead_bytes + parts.partition_key.size() + parts.sort_key.size());
-  ByteWriter writer(out);
-  write_prefix(writer, parts.token, parts.bucket, parts.partition_key);
-  writer.raw(parts.sort_key);
-  return out;
+  return joined_key(parts);
 }
 
 Result<KeyParts> decode_key(BytesView key) {
@@ -72,8 +76,8 @@ KeyRange range_of(Token token, BucketId bucket, BytesView partition_key) {
     range.from = range.to = token_bytes(token.value);
     return range;
   }
-  ByteWriter writer(range.from);
-  write_prefix(writer, token, bucket, partition_key);
+  range.from = joined_key(
+      {.token = token, .bucket = bucket, .partition_key = partition_key, .sort_key = {}});
   range.to = above(range.from);
   return range;
 }

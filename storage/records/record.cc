@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <optional>
 #include <span>
 #include <utility>
 
@@ -25,7 +24,6 @@ constexpr std::uint8_t flags_known = flag_delete | flag_expires | flag_request;
 
 // The minimum encoded size of each kind of entry. The decoder uses these sizes to reject an entry
 // count that is too large for the remaining input.
-constexpr std::size_t context_entry_least = 9;
 constexpr std::size_t dot_least = 2;
 constexpr std::size_t content_least = 10;
 constexpr std::size_t field_least = 2;
@@ -73,11 +71,7 @@ std::size_t version_bytes(const Record& record) {
 }
 
 void write_version(RoomyWriter& writer, const Record& record) {
-  writer.varint(record.context.size());
-  for (const auto& [actor, sequence] : record.context.entries()) {
-    writer.u64(actor.value);
-    writer.varint(sequence);
-  }
+  record.context.write(writer);
   writer.varint(record.siblings.size());
   ActorPlaces places(record.context);
   for (const Sibling& sibling : record.siblings) {
@@ -115,21 +109,6 @@ void write_content(RoomyWriter& writer, const Sibling& sibling) {
     writer.u64(sibling.request.low);
   }
   writer.sized(sibling.value);
-}
-
-bool read_context(ByteReader& reader, Record& record) {
-  const std::uint64_t count = reader.varint();
-  if (count > limits::context_actors || count > reader.left() / context_entry_least) return false;
-  VersionVector::Entries entries;
-  entries.reserve(count);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    const ActorId actor{reader.u64()};
-    entries.emplace_back(actor, reader.varint());
-  }
-  std::optional<VersionVector> context = VersionVector::from_sorted(std::move(entries));
-  if (!context) return false;
-  record.context = *std::move(context);
-  return reader.ok();
 }
 
 bool read_dots(ByteReader& reader, std::size_t contents, Record& record) {
@@ -181,22 +160,19 @@ bool read_content(ByteReader& reader, Sibling& sibling) {
 bool read_record(BytesView body, Record& record) {
   ByteReader reader(body);
   ByteReader version(reader.sized());
-  bool ok = reader.ok() && read_context(version, record) &&
+  bool ok = reader.ok() && record.context.read(version) &&
             read_dots(version, reader.left(), record) && read_fields(version, record) &&
             version.finished();
   for (Sibling& sibling : record.siblings) ok = ok && read_content(reader, sibling);
   return ok && reader.finished();
 }
 
-/// Validates a stored record, and returns its body: the bytes after the record's kind and before
-/// its checksum.
-Result<BytesView> open(BytesView key, BytesView bytes) {
-  const auto opened = open_record(key, bytes);
-  if (!opened) return std::unexpected(opened.error());
-  if (opened->kind != RecordKind::versions) {
-    return fail(ErrorCode::unsupported_version, "the record belongs to a linearizable bucket");
-  }
-  return opened->rest;
+/// Decodes the bytes between a record's kind and its checksum. `malformed` is the error's message.
+[[gnu::flatten]] Result<Record> decode_body(BytesView body, const char* malformed) {
+  // With a single return, the record is built in its final place and never moved.
+  Result<Record> out;
+  if (!read_record(body, *out)) out = fail(ErrorCode::corrupt, malformed);
+  return out;
 }
 
 std::uint64_t digest_of_version(BytesView version) {
@@ -213,8 +189,9 @@ Result<OpenedRecord> open_record(BytesView key, BytesView bytes) {
   if (bytes.size() < head_bytes + checksum_bytes) {
     return fail(ErrorCode::corrupt, "the record is incomplete");
   }
-  const BytesView body = bytes.substr(0, bytes.size() - checksum_bytes);
-  if (ByteReader(bytes.substr(body.size())).u64() != record_checksum(key, body)) {
+  ByteReader whole(bytes);
+  const BytesView body = whole.raw(bytes.size() - checksum_bytes);
+  if (whole.u64() != record_checksum(key, body)) {
     return fail(ErrorCode::corrupt, "the checksum of the record is wrong");
   }
   ByteReader reader(body);
@@ -225,7 +202,7 @@ Result<OpenedRecord> open_record(BytesView key, BytesView bytes) {
                                                     std::to_string(format) + ", kind " +
                                                     std::to_string(kind));
   }
-  return OpenedRecord{.kind = static_cast<RecordKind>(kind), .rest = body.substr(head_bytes)};
+  return OpenedRecord{.kind = static_cast<RecordKind>(kind), .rest = reader.raw(reader.left())};
 }
 
 Bytes encode_record(BytesView key, const Record& record) {
@@ -249,26 +226,23 @@ Bytes encode_record(BytesView key, const Record& record) {
   return out;
 }
 
-[[gnu::flatten]] Result<Record> decode_record(BytesView key, BytesView bytes) {
-  const Result<BytesView> rest = open(key, bytes);
-  if (!rest) return std::unexpected(rest.error());
-  Result<Record> out;
-  if (!read_record(*rest, *out)) {
-    return fail(ErrorCode::corrupt, "the record is malformed although its checksum is right");
+Result<Record> decode_record(BytesView key, BytesView bytes) {
+  const auto opened = open_record(key, bytes);
+  if (!opened) return std::unexpected(opened.error());
+  if (opened->kind != RecordKind::versions) {
+    return fail(ErrorCode::unsupported_version, "the record belongs to a linearizable bucket");
   }
-  return out;
+  return decode_body(opened->rest, "the record is malformed although its checksum is right");
 }
 
-[[gnu::flatten]] Result<Record> decode_checked_record(BytesView bytes) {
+Result<Record> decode_checked_record(BytesView bytes) {
+  const char* const malformed = "the record is malformed, or is a register";
   ByteReader reader(bytes);
   const bool has_siblings = reader.u8() == record_format &&
                             reader.u8() == std::to_underlying(RecordKind::versions) &&
                             reader.left() >= checksum_bytes;
-  Result<Record> out;
-  if (!has_siblings || !read_record(reader.raw(reader.left() - checksum_bytes), *out)) {
-    return fail(ErrorCode::corrupt, "the record is malformed, or is a register");
-  }
-  return out;
+  if (!has_siblings) return fail(ErrorCode::corrupt, malformed);
+  return decode_body(reader.raw(reader.left() - checksum_bytes), malformed);
 }
 
 Bytes outline_of(BytesView key, BytesView bytes) {

@@ -2,16 +2,51 @@
 
 #include <algorithm>
 
+#include "base/codec.h"
+#include "base/limits.h"
+
 namespace coterie {
+namespace {
+
+constexpr std::size_t vector_entry_least = 9;
+
+/// Returns true if `entry` may come after the `earlier` entries of a vector.
+bool may_follow(std::span<const VersionVector::Entry> earlier, const VersionVector::Entry& entry) {
+  return entry.second != 0 && entry.second <= sequence_most &&
+         (earlier.empty() || earlier.back().first < entry.first);
+}
+
+}  // namespace
 
 std::optional<VersionVector> VersionVector::from_sorted(Entries entries) {
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (entries[i].second == 0 || entries[i].second > sequence_most) return std::nullopt;
-    if (i > 0 && entries[i - 1].first >= entries[i].first) return std::nullopt;
+    if (!may_follow({entries.data(), i}, entries[i])) return std::nullopt;
   }
   VersionVector out;
   out.entries_ = std::move(entries);
   return out;
+}
+
+void VersionVector::write(RoomyWriter& writer) const {
+  writer.varint(size());
+  for (const auto& [actor, sequence] : entries_) {
+    writer.u64(actor.value);
+    writer.varint(sequence);
+  }
+}
+
+bool VersionVector::read(ByteReader& reader) {
+  const std::uint64_t count = reader.varint();
+  if (count > limits::context_actors || count * vector_entry_least > reader.left()) return false;
+  entries_.clear();
+  entries_.reserve(count);
+  for (std::uint64_t i = 0; i < count; ++i) {
+    const ActorId actor{reader.u64()};
+    const Entry entry(actor, reader.varint());
+    if (!may_follow(entries(), entry)) return false;
+    entries_.push_back(entry);
+  }
+  return reader.ok();
 }
 
 std::uint64_t VersionVector::sequence(ActorId actor) const {

@@ -12,6 +12,9 @@
 
 namespace coterie {
 
+class ByteReader;
+class RoomyWriter;
+
 /// Uniquely identifies one write.
 struct Dot {
   ActorId actor;
@@ -35,6 +38,13 @@ class VersionVector {
   /// Builds a version vector from `entries`. Returns nullopt unless the actors are in strictly
   /// ascending order and every sequence number is between 1 and sequence_most.
   [[nodiscard]] static std::optional<VersionVector> from_sorted(Entries entries);
+
+  /// Writes the number of entries, and then each actor with its sequence number.
+  void write(RoomyWriter& writer) const;
+  /// Replaces the entries by those that write() wrote. Returns false if they are cut short, are
+  /// more than limits::context_actors, or break the rules of from_sorted(). The vector must then
+  /// not be used.
+  [[nodiscard]] bool read(ByteReader& reader);
 
   [[nodiscard]] bool covers(const Dot& dot) const { return dot.sequence <= sequence(dot.actor); }
   /// Returns true if, for every actor, this vector's sequence number is at least that of `other`.

@@ -2,6 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include <initializer_list>
+
+#include "base/codec.h"
+
 using namespace coterie;
 
 namespace {
@@ -65,4 +69,25 @@ TEST_CASE("entries from outside must be sorted and count from one") {
   CHECK_FALSE(VersionVector::from_sorted({{a, sequence_most + 1}}).has_value());
   CHECK_FALSE(VersionVector::from_sorted({{b, 1}, {a, 1}}).has_value());
   CHECK_FALSE(VersionVector::from_sorted({{a, 1}, {a, 2}}).has_value());
+}
+
+TEST_CASE("encoded entries must keep the same rules") {
+  const auto is_read = [](std::initializer_list<Entry> entries) {
+    Bytes bytes;
+    ByteWriter writer(bytes);
+    writer.varint(entries.size());
+    for (const auto& [actor, sequence] : entries) {
+      writer.u64(actor.value);
+      writer.varint(sequence);
+    }
+    ByteReader reader(bytes);
+    VersionVector read = vector_of({{c, 1}});
+    return read.read(reader) && reader.finished() && read == vector_of(entries);
+  };
+  CHECK(is_read({}));
+  CHECK(is_read({{a, 1}, {b, sequence_most}}));
+  CHECK_FALSE(is_read({{a, 0}}));
+  CHECK_FALSE(is_read({{a, sequence_most + 1}}));
+  CHECK_FALSE(is_read({{b, 1}, {a, 1}}));
+  CHECK_FALSE(is_read({{a, 1}, {a, 2}}));
 }
