@@ -70,6 +70,8 @@ struct Write {
   /// The weight of the old record (storage/counts/weight.h). Without it, the store reads that
   /// record again.
   std::optional<Weight> old_weight = {};
+  /// The weight of `value`. Without it, the store decodes the value.
+  std::optional<Weight> new_weight = {};
 };
 
 inline bool needs_room(const Write& write) {

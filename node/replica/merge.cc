@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/replica/register_votes.h"
+#include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
 #include "storage/records/record.h"
 #include "storage/records/versions.h"
@@ -21,11 +22,13 @@ bool shows_forgotten_dot(const PartitionCopy& copy, const Record& incoming, cons
   });
 }
 
-Merged taken(BytesView key, BytesView incoming) {
-  const std::uint64_t version = digest_of_encoded(incoming);
-  return {.outcome = MergeOutcome::take_incoming,
-          .digest = version,
-          .new_leaf_hash = leaf_hash(key, version)};
+/// Notes that `record`, which is encoded as `bytes`, is the one to store.
+void choose(Merged& merged, MergeOutcome outcome, BytesView key, const Record& record,
+            BytesView bytes) {
+  merged.outcome = outcome;
+  merged.digest = digest_of_encoded(bytes);
+  merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  merged.new_weight = weigh_decoded(key, record, merged.new_leaf_hash);
 }
 
 }  // namespace
@@ -38,8 +41,9 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   }
   const Result<Record> theirs = decode_record(key, incoming);
   if (!theirs) return std::unexpected(theirs.error());
+  Merged merged;
   if (!local) {
-    Merged merged = taken(key, incoming);
+    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
     merged.forgot_own_dot = shows_forgotten_dot(copy, *theirs, Record{});
     return merged;
   }
@@ -47,30 +51,27 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   const Result<Record> ours = decode_record(key, *local);
   if (!ours) {
     if (options.replaces_damaged) {
-      Merged merged = taken(key, incoming);
+      choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
       merged.replaced_damaged = true;
       return merged;
     }
     return fail(ErrorCode::unsure, "the record on this node is damaged: " + ours.error().message);
   }
-  Merged merged;
-  const std::uint64_t our_version = digest_of_encoded(*local);
-  if (descends(*ours, *theirs)) {
-    merged.digest = our_version;
-  } else if (descends(*theirs, *ours)) {
-    merged = taken(key, incoming);
-  } else {
-    if (auto admitted = admits_sync(*ours, *theirs); !admitted) {
-      return std::unexpected(admitted.error());
-    }
-    const Record both = sync(*ours, *theirs, options.resolver);
-    merged.outcome = MergeOutcome::take_merged;
-    merged.record = encode_record(key, both);
-    merged.digest = digest_of_encoded(merged.record);
-  }
-  merged.old_leaf_hash = leaf_hash(key, our_version);
-  merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  merged.digest = digest_of_encoded(*local);
+  merged.new_leaf_hash = merged.old_leaf_hash = leaf_hash(key, merged.digest);
   merged.forgot_own_dot = shows_forgotten_dot(copy, *theirs, *ours);
+  if (descends(*ours, *theirs)) return merged;
+  merged.old_weight = weigh_decoded(key, *ours, merged.old_leaf_hash);
+  if (descends(*theirs, *ours)) {
+    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
+    return merged;
+  }
+  if (auto admitted = admits_sync(*ours, *theirs); !admitted) {
+    return std::unexpected(admitted.error());
+  }
+  const Record both = sync(*ours, *theirs, options.resolver);
+  merged.record = encode_record(key, both);
+  choose(merged, MergeOutcome::take_merged, key, both, merged.record);
   return merged;
 }
 

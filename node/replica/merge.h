@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/policy.h"
 #include "node/replica/partition_copy.h"
+#include "storage/records/record_counts.h"
 
 namespace coterie::replica {
 
@@ -32,6 +33,10 @@ struct Merged {
   /// damaged record may have held dots of the copy's own actor that no other node knows. So the
   /// copy must get a new actor.
   bool replaced_damaged = false;
+  /// The weights of the local record and of the record to store, so that the store need not decode
+  /// them again. They are not set for registers, or if nothing must be stored.
+  std::optional<Weight> old_weight = {};
+  std::optional<Weight> new_weight = {};
 };
 
 struct MergeOptions {

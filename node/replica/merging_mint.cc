@@ -81,10 +81,10 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
   while (copy.last_sequence() < last.sequence) (void)copy.next_dot();
   Record after = draft.record();
   if (is_planted("context joined")) after.context.join(context->seen);
-  Minted minted{.record = encode_record(key, after),
-                .dot = last,
+  Minted minted{.dot = last,
                 .timestamp = timestamp,
                 .siblings = static_cast<std::uint16_t>(draft.type() ? 1 : 0)};
+  minted.set_record(key, after);
   if (request.is_change) {
     minted.outcomes = *std::move(outcomes);
   } else {
@@ -104,10 +104,9 @@ Result<Minted> restore_value(BytesView key, const Record& before, BytesView valu
   const auto done = merging::run(draft, {.operations = *std::move(operations)},
                                  {.expires_ms = origin.expires_ms, .has_limits = false});
   if (!done) return std::unexpected(done.error());
-  return Minted{.record = encode_record(key, sync(before, draft.record(), Resolver::merge)),
-                .dot = draft.last_dot(),
-                .timestamp = origin.timestamp,
-                .siblings = 1};
+  Minted minted{.dot = draft.last_dot(), .timestamp = origin.timestamp, .siblings = 1};
+  minted.set_record(key, sync(before, draft.record(), Resolver::merge));
+  return minted;
 }
 
 }  // namespace coterie::replica

@@ -11,6 +11,7 @@
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/replica/merging_mint.h"
+#include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
 #include "storage/records/versions.h"
 
@@ -25,14 +26,12 @@ std::uint16_t count_of(const Record& record) {
 Minted known(BytesView key, const Record& record, const ClientContext& seen, const Sibling& sibling,
              Resolver resolver) {
   const std::uint64_t version = digest(record);
-  const std::uint64_t leaf = leaf_hash(key, version);
   return {.context = encode_context(
               key, context_after_retry(record, seen, sibling.dot, sibling.timestamp, resolver)),
           .dot = sibling.dot,
           .timestamp = sibling.timestamp,
           .digest = version,
-          .old_leaf_hash = leaf,
-          .new_leaf_hash = leaf,
+          .new_leaf_hash = leaf_hash(key, version),
           .siblings = count_of(record),
           .is_known = true};
 }
@@ -66,7 +65,7 @@ std::optional<ActorId> alias_for(const PartitionCopy& copy, const Record& before
   return free_alias(before, seen, copy.actor());
 }
 
-/// The part of mint() for buckets that do not merge. It leaves the hashes to its caller.
+/// The part of mint() for buckets that do not merge.
 Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& before,
                           const ClientContext& context, const MintRequest& request,
                           Timestamp timestamp) {
@@ -79,11 +78,12 @@ Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& befo
   if (!after) return std::unexpected(after.error());
   ClientContext next = context_after(*after, context, dot, timestamp);
   if (alias) next.seen.add(dot);
-  return Minted{.record = encode_record(key, *after),
-                .context = encode_context(key, next),
+  Minted minted{.context = encode_context(key, next),
                 .dot = dot,
                 .timestamp = timestamp,
                 .siblings = count_of(*after)};
+  minted.set_record(key, *after);
+  return minted;
 }
 
 /// Returns the versions that the put replaces: those that its client has seen, and its own earlier
@@ -114,72 +114,40 @@ MintRequest without_mark(MintRequest request) {
   return request;
 }
 
-Result<Minted> with_hashes(Result<Minted> minted, BytesView key, std::optional<BytesView> local) {
-  if (!minted) return minted;
-  minted->digest = digest_of_encoded(minted->record);
-  minted->old_leaf_hash = local ? leaf_hash(key, digest_of_encoded(*local)) : 0;
-  minted->new_leaf_hash = leaf_hash(key, minted->digest);
-  return minted;
-}
-
 /// Adds a sibling from a backup. Its dot depends only on its index among the siblings, so retrying
 /// the put, even at another owner, creates no duplicate.
-Result<Minted> restore(BytesView key, std::optional<BytesView> local, const MintRequest& request) {
+Result<Minted> restore(BytesView key, const Result<Record>& before, const MintRequest& request) {
   const auto origin = wire::decode_restored_sibling(request.context);
   if (!origin) return fail(ErrorCode::refused, "only a restore may write to a staging bucket");
   const auto now_ms = static_cast<std::uint64_t>(request.now.time_since_epoch().count());
   if (auto in_time = check_window(request.not_after_ms, now_ms); !in_time) {
     return std::unexpected(in_time.error());
   }
-  const Result<Record> before = local ? decode_record(key, *local) : Record{};
   if (!before) return fail(ErrorCode::corrupt, before.error().message);
   if (request.resolver == Resolver::merge) {
-    return with_hashes(restore_value(key, *before, request.value, *origin), key, local);
+    return restore_value(key, *before, request.value, *origin);
   }
   const Sibling sibling{.dot = {.actor = ActorId{origin->index + 1U}, .sequence = 1},
                         .timestamp = origin->timestamp,
                         .expires_ms = origin->expires_ms,
                         .value = request.value};
   const Record after = sync(*before, put({}, {}, sibling, request.resolver), request.resolver);
-  return with_hashes(Minted{.record = encode_record(key, after),
-                            .dot = sibling.dot,
-                            .timestamp = sibling.timestamp,
-                            .siblings = count_of(after)},
-                     key, local);
+  Minted minted{.dot = sibling.dot, .timestamp = sibling.timestamp, .siblings = count_of(after)};
+  minted.set_record(key, after);
+  return minted;
 }
 
-}  // namespace
-
-bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
-  if (request.is_restore) return false;
-  if (is_exact(request)) return request.resolver != Resolver::merge;
-  if (request.resolver == Resolver::merge) return is_planted("change from outline");
-  const Result<ClientContext> context = decode_context(key, request.context);
-  const Result<Record> before = decode_record(key, local);
-  if (!context || !before) return false;
-  return std::ranges::all_of(before->siblings, [&](const Sibling& sibling) {
-    const bool is_retry = !request.id.is_zero() && sibling.request == request.id;
-    return !is_retry && (request.resolver == Resolver::lww || context->seen.covers(sibling.dot));
-  });
-}
-
-Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
-                    std::optional<BytesView> local, const MintRequest& asked) {
-  check(copy.state() == CopyState::full, "an unsure copy mints nothing");
-  if (asked.is_restore) return restore(key, local, asked);
+/// The part of mint() for a client's write. A bad request is reported before a damaged `local`.
+Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
+                         const Result<Record>& local, const MintRequest& asked) {
   const MintRequest request = is_exact(asked) ? without_mark(asked) : asked;
   const Result<ClientContext> context = replaced_by(request, key);
   if (!context) return std::unexpected(context.error());
-  Record before;
-  if (local) {
-    Result<Record> decoded = decode_record(key, *local);
-    if (!decoded) return fail(ErrorCode::corrupt, decoded.error().message);
-    before = std::move(*decoded);
-    if (!request.id.is_zero() && !request.is_change) {
-      const auto same = std::ranges::find(before.siblings, request.id, &Sibling::request);
-      if (same != before.siblings.end())
-        return known(key, before, *context, *same, request.resolver);
-    }
+  if (!local) return fail(ErrorCode::corrupt, local.error().message);
+  const Record& before = *local;
+  if (!request.id.is_zero() && !request.is_change) {
+    const auto same = std::ranges::find(before.siblings, request.id, &Sibling::request);
+    if (same != before.siblings.end()) return known(key, before, *context, *same, request.resolver);
   }
 
   if (!is_planted("kept actor")) {
@@ -204,9 +172,44 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     return std::unexpected(in_time.error());
   }
   if (request.resolver == Resolver::merge) {
-    return with_hashes(mint_change(copy, key, before, request, timestamp), key, local);
+    return mint_change(copy, key, before, request, timestamp);
   }
-  return with_hashes(mint_value(copy, key, before, *context, request, timestamp), key, local);
+  return mint_value(copy, key, before, *context, request, timestamp);
+}
+
+}  // namespace
+
+bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
+  if (request.is_restore) return false;
+  if (is_exact(request)) return request.resolver != Resolver::merge;
+  if (request.resolver == Resolver::merge) return is_planted("change from outline");
+  const Result<ClientContext> context = decode_context(key, request.context);
+  const Result<Record> before = decode_record(key, local);
+  if (!context || !before) return false;
+  return std::ranges::all_of(before->siblings, [&](const Sibling& sibling) {
+    const bool is_retry = !request.id.is_zero() && sibling.request == request.id;
+    return !is_retry && (request.resolver == Resolver::lww || context->seen.covers(sibling.dot));
+  });
+}
+
+void Minted::set_record(BytesView key, const Record& after) {
+  record = encode_record(key, after);
+  digest = digest_of_encoded(record);
+  new_leaf_hash = leaf_hash(key, digest);
+  new_weight = weigh_decoded(key, after, new_leaf_hash);
+}
+
+Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
+                    std::optional<BytesView> local, const MintRequest& asked) {
+  check(copy.state() == CopyState::full, "an unsure copy mints nothing");
+  const Result<Record> before = local ? decode_record(key, *local) : Result<Record>();
+  Result<Minted> minted =
+      asked.is_restore ? restore(key, before, asked) : mint_over(copy, clock, key, before, asked);
+  if (minted && local) {
+    minted->old_leaf_hash = leaf_hash(key, digest_of_encoded(*local));
+    minted->old_weight = weigh_decoded(key, *before, minted->old_leaf_hash);
+  }
+  return minted;
 }
 
 }  // namespace coterie::replica

@@ -11,6 +11,7 @@
 #include "base/policy.h"
 #include "node/replica/partition_copy.h"
 #include "storage/records/record.h"
+#include "storage/records/record_counts.h"
 
 namespace coterie::replica {
 
@@ -60,6 +61,12 @@ struct Minted {
   /// is then the original dot.
   bool is_known = false;
   Bytes outcomes = {};  ///< of a change in a merging bucket
+  /// The weights of the local record and of `record`, so that the store need not decode them again.
+  std::optional<Weight> old_weight = {};
+  std::optional<Weight> new_weight = {};
+
+  /// Encodes `after` as `record`, and sets its digest, leaf hash and weight.
+  void set_record(BytesView key, const Record& after);
 };
 
 /// Returns true if mint() would keep none of the values of `local`. Its outline is then enough.

@@ -14,10 +14,13 @@ using CountRow = ShardCounts::Row;
 
 constexpr std::uint8_t counts_format = 1;
 
-auto find_row(std::vector<CountRow>& rows, BucketId bucket, std::uint64_t flushes) {
-  const auto place = [](const CountRow& row) { return std::pair(row.bucket, row.sum.flushes); };
-  const auto at = std::ranges::lower_bound(rows, std::pair(bucket, flushes), {}, place);
-  if (at != rows.end() && place(*at) == std::pair(bucket, flushes)) return at;
+using RowPlace = std::vector<CountRow>::iterator;
+
+RowPlace find_row(std::vector<CountRow>& rows, BucketId bucket, std::uint64_t flushes) {
+  const auto at = std::ranges::partition_point(rows, [&](const CountRow& row) {
+    return row.bucket == bucket ? row.sum.flushes < flushes : row.bucket < bucket;
+  });
+  if (at != rows.end() && at->bucket == bucket && at->sum.flushes == flushes) return at;
   return rows.insert(at, {.bucket = bucket, .sum = {.flushes = flushes}});
 }
 
@@ -29,21 +32,20 @@ void add_to(Weight& sum, const Weight& weight) {
   sum.first_expiry_ms = earlier_expiry(sum.first_expiry_ms, weight.first_expiry_ms);
 }
 
-void add_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& weight) {
-  if (weight.is_empty()) return;
-  CountRow& row = *find_row(rows, bucket, weight.flushes);
+void add_to_row(CountRow& row, const Weight& weight) {
   add_to(row.sum, weight);
   row.fresh_expiry_ms = earlier_expiry(row.fresh_expiry_ms, weight.first_expiry_ms);
 }
 
-/// Returns false if the rows held less than `weight`.
-bool remove_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& weight) {
-  if (weight.is_empty()) return true;
-  const auto row = find_row(rows, bucket, weight.flushes);
+/// Erases the row if it becomes empty. Returns false if it held less than `weight`.
+bool take_from_row(std::vector<CountRow>& rows, RowPlace row, const Weight& weight) {
   bool was_held = true;
   const auto take = [&was_held](std::uint64_t& from, std::uint64_t part) {
-    was_held = was_held && part <= from;
-    from -= std::min(from, part);
+    if (part > from) [[unlikely]] {
+      was_held = false;
+      part = from;
+    }
+    from -= part;
   };
   Weight& sum = row->sum;
   take(sum.counts.records, weight.counts.records);
@@ -57,6 +59,27 @@ bool remove_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& w
   if (sum.counts.expiring_records == 0 && sum.estimates == 0) sum.first_expiry_ms = 0;
   if (sum.is_empty()) rows.erase(row);
   return was_held;
+}
+
+void add_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& weight) {
+  if (!weight.is_empty()) add_to_row(*find_row(rows, bucket, weight.flushes), weight);
+}
+
+/// Returns false if the rows held less than `weight`.
+bool remove_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& weight) {
+  return weight.is_empty() || take_from_row(rows, find_row(rows, bucket, weight.flushes), weight);
+}
+
+/// Returns false if the rows held less than `before`.
+bool replace_weight(std::vector<CountRow>& rows, BucketId bucket, const Weight& before,
+                    const Weight& after) {
+  if (after.is_empty()) return remove_weight(rows, bucket, before);
+  // In this order, the only record of a row does not erase the row and make it again.
+  auto row = find_row(rows, bucket, after.flushes);
+  add_to_row(*row, after);
+  if (before.is_empty()) return true;
+  if (before.flushes != after.flushes) row = find_row(rows, bucket, before.flushes);
+  return take_from_row(rows, row, before);
 }
 
 ShardCounts::Sum sum_of(std::span<const CountRow> rows, BucketId bucket, std::uint64_t flushes) {
@@ -113,11 +136,7 @@ void ShardCounts::change(BytesView key, const Weight& before, const Weight& afte
   const BucketId bucket = bucket_in_key(key);
   Partition& own = partitions_[partition.value];
   own.is_changed = true;
-  const auto apply = [&](Rows& rows) {
-    // In this order, the only record of a row does not erase the row and make it again.
-    add_weight(rows, bucket, after);
-    return remove_weight(rows, bucket, before);
-  };
+  const auto apply = [&](Rows& rows) { return replace_weight(rows, bucket, before, after); };
   apply(totals_);
   bool is_right = apply(own.rows) || !is_counted(partition);
   if (recount_ && recount_->partition == partition && key < recount_->unread.from) {

@@ -41,22 +41,6 @@ bool has_living_value(const Record& record) {
   return std::ranges::all_of(all, is_share) || merging::Draft(record).type().has_value();
 }
 
-Weight weigh_versions(const KeyParts& key, BytesView encoded) {
-  const auto record = decode_checked_record(encoded);
-  if (!record || !has_living_value(*record)) return {};
-  Weight out;
-  out.counts.bytes = key_weight_bytes + key.partition_key.size() + key.sort_key.size();
-  for (const Sibling& sibling : record->siblings) {
-    out.counts.bytes += sibling.value.size();
-    out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, sibling.expires_ms);
-  }
-  out.counts.records = 1;
-  out.counts.expiring_records = out.first_expiry_ms != 0 ? 1 : 0;
-  out.counts.heads = key.sort_key.empty() ? 1 : 0;
-  out.counts.expiring_heads = out.counts.heads * out.counts.expiring_records;
-  return out;
-}
-
 /// Adds the leaves of a register that has never stored a page, and whose links have no counts.
 void add_held_leaves(const RecordRoles& roles, const Register& root, BytesView key,
                      RecordCounts& counts) {
@@ -112,11 +96,32 @@ RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry, Byt
   return counts_as(roles.role_of(entry.sort_key, entry.value), roles, entry, key);
 }
 
+Weight weigh_decoded(BytesView key, const Record& record, std::uint64_t leaf) {
+  Weight out;
+  const auto parts = decode_key(key);
+  if (!parts || !has_living_value(record)) return out;
+  out.counts.bytes = key_weight_bytes + parts->partition_key.size() + parts->sort_key.size();
+  for (const Sibling& sibling : record.siblings) {
+    out.counts.bytes += sibling.value.size();
+    out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, sibling.expires_ms);
+  }
+  out.counts.records = 1;
+  out.counts.expiring_records = out.first_expiry_ms != 0 ? 1 : 0;
+  out.counts.heads = parts->sort_key.empty() ? 1 : 0;
+  out.counts.expiring_heads = out.counts.heads * out.counts.expiring_records;
+  out.hash = leaf;
+  return out;
+}
+
 Weight weigh(const RecordRoles& roles, BytesView key, BytesView record) {
+  if (!is_register(record)) {
+    const auto decoded = decode_checked_record(record);
+    if (!decoded) return {};
+    return weigh_decoded(key, *decoded, leaf_hash(key, digest_of_encoded(record)));
+  }
   const auto parts = decode_key(key);
   if (!parts) return {};
-  Weight out = is_register(record) ? weigh_register(roles, key, *parts, record)
-                                   : weigh_versions(*parts, record);
+  Weight out = weigh_register(roles, key, *parts, record);
   if (out.is_empty()) return {};
   out.hash = leaf_hash(key, digest_of_encoded(record));
   return out;

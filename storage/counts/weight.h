@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/bytes.h"
+#include "storage/records/record.h"
 #include "storage/records/record_counts.h"
 #include "storage/records/record_roles.h"
 #include "storage/records/register.h"
@@ -21,6 +22,8 @@ inline constexpr std::uint64_t element_weight_bytes = 8;
 /// The root of a large register has the weight of all its pages. Only a page without
 /// Register::is_counted has a weight of its own.
 [[nodiscard]] Weight weigh(const RecordRoles& roles, BytesView key, BytesView record);
+/// Returns the same weight for a record that is decoded already. `leaf` is its leaf_hash().
+[[nodiscard]] Weight weigh_decoded(BytesView key, const Record& record, std::uint64_t leaf);
 
 /// Returns the counts of one record of the register that is stored under `key`.
 [[nodiscard]] RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry,

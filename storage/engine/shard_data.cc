@@ -128,16 +128,19 @@ std::optional<Weight> ShardData::weight_before(const Write& write) const {
   return *stored ? weigh_stored(write.key, **stored, write.value.has_value()) : Weight();
 }
 
+std::optional<Weight> ShardData::weight_after(const Write& write, bool is_packed) const {
+  if (!write.value) return Weight();
+  if (write.new_weight) return write.new_weight;
+  if (is_packed) return weigh_stored(write.key, *write.value, true);
+  return weigh(roles_, write.key, *write.value);
+}
+
 void ShardData::count(const Write& write, bool is_packed) {
   if (write.space != Space::records) return;
   const bool is_same_version = write.old_leaf_hash == write.new_leaf_hash;
   if (write.value && is_same_version && !write.replaces_damaged) return;
   const std::optional<Weight> before = weight_before(write);
-  std::optional<Weight> after = Weight();
-  if (write.value) {
-    after = is_packed ? weigh_stored(write.key, *write.value, true)
-                      : weigh(roles_, write.key, *write.value);
-  }
+  const std::optional<Weight> after = weight_after(write, is_packed);
   if (before && after) return counts_.change(write.key, *before, *after);
   counts_.distrust(trees_.partition_of(write.key));
 }

@@ -90,6 +90,7 @@ class ShardData {
   [[nodiscard]] std::optional<Weight> weigh_stored(BytesView key, BytesView stored,
                                                    bool may_read_values) const;
   [[nodiscard]] std::optional<Weight> weight_before(const Write& write) const;
+  [[nodiscard]] std::optional<Weight> weight_after(const Write& write, bool is_packed) const;
   [[nodiscard]] TreeCell root_of(PartitionId partition) const;
 
   const RecordRoles& roles_;

@@ -113,7 +113,7 @@ ARROWS = {
     "node/redis/tracking": (*REDIS, "node/feed"),
     "node/registers": (*RING, "storage/records", "storage/counts", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
-    "node/replica": (*RING, "storage/records", "storage/merging"),
+    "node/replica": (*RING, "storage/records", "storage/counts", "storage/merging"),
     "node/rest": (*REST, "base/env/posix", "node/coordinator/common", "node/shard"),
     "node/rest/formats": (*BASE, "node/http"),
     "node/rest/handlers": (*REST, "client/feed"),

@@ -47,7 +47,8 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
                                 .record = minted_,
                                 .old_leaf_hash = minted->old_leaf_hash,
                                 .new_leaf_hash = minted->new_leaf_hash,
-                                .old_weight = store_.weight_of(put.key, *stored)});
+                                .old_weight = old_weight_of(put.key, *stored, minted->old_weight),
+                                .new_weight = minted->new_weight});
     if (!appended) {
       held_.redraw(copy);
       return std::unexpected(appended.error());
@@ -73,6 +74,12 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
       .siblings = minted->siblings,
       .is_durable = gate_.durable_or_vote(position, put.durability, tag),
       .outcomes = std::move(minted->outcomes)};
+}
+
+std::optional<Weight> LocalCopies::old_weight_of(BytesView key, const Store::Stored& stored,
+                                                 const std::optional<Weight>& weighed) const {
+  // An outline weighs less than its record.
+  return weighed && !stored.is_outline ? weighed : store_.weight_of(key, stored);
 }
 
 /// Time has passed since the put's read began, so its bucket or its record may be gone.
@@ -129,7 +136,7 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
   }
-  const auto old_weight = store_.weight_of(key, *stored);
+  const auto old_weight = old_weight_of(key, *stored, merged->old_weight);
   if (merged->replaced_damaged && is_register(record)) {
     if (auto noted = held_.note_mute_register(copy); !noted) return std::unexpected(noted.error());
   }
@@ -146,7 +153,8 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .old_leaf_hash = merged->old_leaf_hash,
                                  .new_leaf_hash = merged->new_leaf_hash,
                                  .replaces_damaged = merged->replaced_damaged,
-                                 .old_weight = old_weight});
+                                 .old_weight = old_weight,
+                                 .new_weight = merged->new_weight});
 }
 
 Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,

@@ -94,6 +94,9 @@ class LocalCopies final : public coordinator::LocalReplica {
   /// read.
   Result<LogPosition> take(replica::PartitionCopy& copy, Generation generation, BytesView key,
                            BytesView record, Resolver resolver, bool replaces_damaged);
+  /// Returns the Write::old_weight. `weighed` is set if mint() or merge() has weighed `stored`.
+  [[nodiscard]] std::optional<Weight> old_weight_of(BytesView key, const Store::Stored& stored,
+                                                    const std::optional<Weight>& weighed) const;
   Result<void> take_seen(replica::PartitionCopy& copy, const coordinator::LocalPut& put);
   Result<CopyPage> page(replica::PartitionCopy& copy, BytesView from, BytesView to,
                         std::uint32_t limit_records);

@@ -33,6 +33,7 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write->new_leaf_hash = replacement.new_leaf_hash;
   write->replaces_damaged = replacement.replaces_damaged;
   write->old_weight = replacement.old_weight;
+  write->new_weight = replacement.new_weight;
   auto position = write_with_notes();
   if (!position && position.error().code == ErrorCode::read_only) {
     write = writes_.data();

@@ -26,6 +26,7 @@ class RecordWriter {
     bool replaces_damaged = false;
     bool uses_reserve = false;
     std::optional<Weight> old_weight = {};
+    std::optional<Weight> new_weight = {};
   };
 
   explicit RecordWriter(Store& store) : store_(store) {}

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "node/replica/read.h"
+#include "storage/counts/weight.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 
@@ -43,6 +44,21 @@ TEST_CASE("what is newer is stored as it came, what is older changes nothing") {
     CHECK(same.outcome == MergeOutcome::unchanged);
     CHECK(same.digest == digest(newer));
     CHECK(same.old_leaf_hash == same.new_leaf_hash);
+  }
+}
+
+TEST_CASE("a merge weighs both records as the store would weigh their bytes") {
+  const Record old = with({}, 1, 1, "old");
+  const Bytes local = encode_record(key, old);
+  const Record newer = with(old, 2, 1, "a newer value", old.context);
+  const Record deleted = remove(old, old.context, {ActorId{2}, 1});
+  for (const Record& incoming : {newer, deleted, with({}, 2, 1, "concurrent")}) {
+    const Bytes bytes = encode_record(key, incoming);
+    const Merged merged = merge(copy, key, local, bytes, {}).value();
+    const bool is_theirs = merged.outcome == MergeOutcome::take_incoming;
+    CHECK(merged.old_weight == weigh({}, key, local));
+    CHECK(merged.new_weight == weigh({}, key, is_theirs ? bytes : merged.record));
+    CHECK(merge(copy, key, {}, bytes, {})->new_weight == weigh({}, key, bytes));
   }
 }
 

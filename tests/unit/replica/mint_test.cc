@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/wire/exact_context.h"
 #include "node/replica/merge.h"
+#include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
@@ -58,6 +59,16 @@ struct Copy {
 };
 
 }  // namespace
+
+TEST_CASE("a put weighs both records as the store would weigh their bytes") {
+  Copy own;
+  const Minted first = own.put({.value = "one", .expires_ms = 5'000'000, .now = now}).value();
+  CHECK(first.new_weight == weigh({}, key, first.record));
+  const Minted second = own.put({.value = "a sibling", .now = now}).value();
+  CHECK(second.old_weight == first.new_weight);
+  CHECK(second.new_weight == weigh({}, key, second.record));
+  CHECK(second.new_weight != second.old_weight);
+}
 
 TEST_CASE("a put is stored under a new dot with all that was asked for") {
   Copy copy;

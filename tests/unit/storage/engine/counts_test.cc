@@ -201,6 +201,20 @@ TEST_CASE("a recount takes the writes before and after its place") {
   CHECK(counts.total(BucketId{1}, 0) == RecordCounts{.records = 2, .bytes = 20});
 }
 
+TEST_CASE("a write after a flush moves its record to another row") {
+  ShardCounts counts(1);
+  const Bytes key = *encode_key({Token{1}, BucketId{1}, "k", ""});
+  const Weight old{.counts = {.records = 1, .bytes = 10}, .hash = 1, .flushes = 0};
+  const Weight fresh{.counts = {.records = 1, .bytes = 20}, .hash = 2, .flushes = 1};
+  counts.change(key, {}, old);
+  counts.change(key, old, fresh);
+  REQUIRE(counts.rows(PartitionId{0}).size() == 1);
+  CHECK(counts.rows(PartitionId{0})[0].sum == fresh);
+  CHECK(counts.is_counted(PartitionId{0}));
+  counts.change(key, old, fresh);
+  CHECK_FALSE(counts.is_counted(PartitionId{0}));
+}
+
 TEST_CASE("the repair of a damaged record has its partition counted again") {
   Counted rig(6);
   for (std::uint64_t number = 0; number < 50; ++number) {
