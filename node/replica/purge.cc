@@ -1,11 +1,14 @@
 #include "node/replica/purge.h"
 
 #include <algorithm>
+#include <chrono>
+#include <functional>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/planted.h"
 #include "node/replica/register_votes.h"
+#include "storage/records/register_skim.h"
 #include "storage/records/versions.h"
 
 namespace coterie::replica {
@@ -19,6 +22,56 @@ std::uint64_t long_before(WallTime now) {
 bool is_merging_outline(const Record& record, Resolver resolver) {
   return resolver == Resolver::merge && !record.siblings.empty() &&
          record.siblings.front().value.empty();
+}
+
+bool needs_trim(const Record& record) {
+  return record.context.size() > limits::dead_actors_a_record &&
+         record.context.size() - trimmed(record).context.size() > limits::dead_actors_a_record;
+}
+
+/// Leaves room to add a grace time, whatever time a client has stated.
+WallTime stored_time(std::uint64_t ms) {
+  return WallTime(std::chrono::milliseconds(std::min<std::uint64_t>(ms, INT64_MAX / 2)));
+}
+
+WallTime expiry_time(std::uint64_t expires_ms, std::chrono::milliseconds grace = {}) {
+  return expires_ms == 0 ? WallTime::max() : stored_time(expires_ms) + grace;
+}
+
+/// Follows purgeable(). Not for merging buckets.
+WallTime versions_purge_time(const Record& record, Resolver resolver) {
+  if (needs_trim(record)) return {};
+  if (!record.optional_fields.empty()) return WallTime::max();
+  WallTime last;
+  for (const Sibling& sibling : record.siblings) {
+    WallTime gone = expiry_time(sibling.expires_ms, limits::expired_before_purge);
+    if (resolver == Resolver::lww && sibling.is_delete) {
+      gone = std::min(gone, stored_time(sibling.timestamp.wall_ms()));
+    }
+    last = std::max(last, gone);
+  }
+  return last;
+}
+
+/// The entries of a register, which skim_register() does not keep.
+struct EntrySummary {
+  bool has_any = false;
+  WallTime first_expiry = WallTime::max();
+};
+
+/// Follows is_untidy() and may_erase().
+WallTime register_purge_time(const Register& value, const EntrySummary& entries) {
+  if (is_untidy(value, WallTime())) return {};
+  if (entries.has_any || !value.links.empty()) {
+    if (is_page(value)) return WallTime::max();
+    return std::min(entries.first_expiry, expiry_time(first_expiry_ms(value)));
+  }
+  WallTime last;
+  for (const RegisterClient& client : value.clients) {
+    last =
+        std::max<WallTime>(last, stored_time(client.time_ms) + 2 * limits::register_outcome_kept);
+  }
+  return last;
 }
 
 }  // namespace
@@ -39,8 +92,7 @@ std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, 
     if (!record.optional_fields.empty()) return std::nullopt;
     return wire::Purging::erase;
   }
-  const auto dead = record.context.size() - trimmed(record).context.size();
-  if (dead > limits::dead_actors_a_record) return wire::Purging::trim;
+  if (needs_trim(record)) return wire::Purging::trim;
   return std::nullopt;
 }
 
@@ -74,6 +126,42 @@ std::optional<wire::Purging> purgeable(const Register& value, Generation generat
                                        std::uint64_t revision_base) {
   return may_erase(value, generation, now, revision_base) ? std::optional(wire::Purging::erase)
                                                           : std::nullopt;
+}
+
+bool is_untidy(const Register& value, WallTime now) {
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  return !is_page(value) &&
+         (value.accepted.is_none() || value.marks.are_pending() || needs_tidying(value, now_ms));
+}
+
+WallTime purge_time(BytesView record, Resolver resolver) {
+  if (is_register(record)) {
+    EntrySummary entries;
+    const auto add = [&entries](const RegisterEntry& entry) {
+      entries = {true, std::min(entries.first_expiry, expiry_time(entry.expires_ms))};
+    };
+    const auto value = skim_register(record, std::cref(add));
+    return value ? register_purge_time(*value, entries) : WallTime();
+  }
+  // Finding the work in a merging record costs too much to do it for each write.
+  if (resolver == Resolver::merge) return {};
+  const auto versions = decode_checked_record(record);
+  return versions ? versions_purge_time(*versions, resolver) : WallTime();
+}
+
+WallTime purge_time(const Record& record, Resolver resolver, WallTime now) {
+  if (resolver != Resolver::merge) return versions_purge_time(record, resolver);
+  // Without a write, only an expiry can bring new work.
+  WallTime next = WallTime::max();
+  for (const Sibling& sibling : record.siblings) {
+    const WallTime gone = expiry_time(sibling.expires_ms, limits::expired_before_purge);
+    if (gone >= now) next = std::min(next, gone);
+  }
+  return next;
+}
+
+WallTime purge_time(const Register& value) {
+  return register_purge_time(value, {.has_any = !value.entries.empty()});
 }
 
 Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,

@@ -58,5 +58,17 @@ struct Purged {
 /// stay as it is. `generation` is the generation that all owners would have after the purge.
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Register& value, Generation generation,
                                                      WallTime now, std::uint64_t revision_base = 0);
+/// Returns true if the register needs a cleanup that a purge cannot do, because the owners must
+/// vote on it. Such a register has expired records, unused pages, an unfinished transaction, or a
+/// promised ballot without any contents.
+[[nodiscard]] bool is_untidy(const Register& value, WallTime now);
+
+/// Returns a time before which the encoded record is neither purgeable nor untidy, or
+/// WallTime::max() if it never is. Does not verify the checksum.
+[[nodiscard]] WallTime purge_time(BytesView record, Resolver resolver);
+/// The same for a record for which purge_for() has found no work at `now`.
+[[nodiscard]] WallTime purge_time(const Record& record, Resolver resolver, WallTime now);
+/// The same for a decoded register.
+[[nodiscard]] WallTime purge_time(const Register& value);
 
 }  // namespace coterie::replica

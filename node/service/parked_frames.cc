@@ -42,14 +42,22 @@ ParkedFrames::~ParkedFrames() {
 }
 
 void ParkedFrames::when_at_hand(Wanted wanted, std::move_only_function<void()> then) {
-  const auto waiting = std::make_shared<std::move_only_function<void()>>(std::move(then));
   const BytesView key = wanted.records == 0 ? BytesView(wanted.key) : BytesView();
-  if (!store_.is_at_hand(wanted.space, key)) {
-    Request request{.whose = Whose::background};
-    request.wanted.push_back(std::move(wanted));
-    if (park(std::move(request), [waiting](bool) { (*waiting)(); })) return;
-  }
-  (*waiting)();
+  if (store_.is_at_hand(wanted.space, key)) return then();
+  fetch_or_go_on({std::move(wanted)}, std::move(then));
+}
+
+void ParkedFrames::when_ranges_at_hand(std::vector<Wanted> ranges,
+                                       std::move_only_function<void()> then) {
+  if (ranges.empty() || store_.is_at_hand(Space::records, {})) return then();
+  fetch_or_go_on(std::move(ranges), std::move(then));
+}
+
+void ParkedFrames::fetch_or_go_on(std::vector<Wanted> wanted,
+                                  std::move_only_function<void()> then) {
+  const auto waiting = std::make_shared<std::move_only_function<void()>>(std::move(then));
+  Request request{.wanted = std::move(wanted), .whose = Whose::background};
+  if (!park(std::move(request), [waiting](bool) { (*waiting)(); })) (*waiting)();
 }
 
 /// Returns true if another request can be parked. Client requests, quorum requests and background

@@ -65,6 +65,8 @@ class ParkedFrames {
   /// Calls `then` once the records in `wanted` are in memory. Calls it immediately if they already
   /// are, or if too many requests are parked. Use this only for the shard's internal work.
   void when_at_hand(Wanted wanted, std::move_only_function<void()> then);
+  /// The same for any number of ranges of records.
+  void when_ranges_at_hand(std::vector<Wanted> ranges, std::move_only_function<void()> then);
   /// Returns the number of waiting requests.
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
   /// Returns the total size of the waiting requests.
@@ -84,6 +86,7 @@ class ParkedFrames {
     std::size_t bytes = 0;
   };
 
+  void fetch_or_go_on(std::vector<Wanted> wanted, std::move_only_function<void()> then);
   [[nodiscard]] bool has_room(Whose whose, std::size_t bytes) const;
   void serve(std::uint64_t id, bool is_in_time);
 

@@ -83,10 +83,6 @@ WantedRecords wanted_by(const wire::StreamBatch& message, std::uint32_t partitio
   return {page_of(message.scope.partition, partitions, message.from, limits::stream_batch_records,
                   limits::stream_batch_bytes, Detail::whole)};
 }
-WantedRecords wanted_by(const wire::PurgeList& message, std::uint32_t partitions) {
-  return {page_of(message.scope.partition, partitions, message.from, limits::scan_page_records,
-                  limits::range_scan_bytes, Detail::outline)};
-}
 WantedRecords wanted_by(const wire::PurgeApply& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.entries);
 }
@@ -161,7 +157,7 @@ struct PeerRequests::Table {
             quorums, scope_of<wire::RegisterPrepare>},
         Row{replica_inspect, decoded<wire::ReplicaInspect>, wanted_of<wire::ReplicaInspect>,
             quorums},
-        Row{purge_list, decoded<wire::PurgeList>, wanted_of<wire::PurgeList>},
+        Row{purge_list, decoded<wire::PurgeList>},
         Row{purge_raise, decoded<wire::PurgeRaise>},
         Row{purge_apply, decoded<wire::PurgeApply>, wanted_of<wire::PurgeApply>},
         Row{tree_roots, compare},
@@ -209,8 +205,14 @@ void PeerRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
 /// parked. Returns false if the caller can execute the request now.
 bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                         BytesView body) {
-  if (row.wanted == nullptr) return false;
-  auto wanted = row.wanted(body, view_->epoch->partitions());
+  WantedRecords wanted;
+  if (row.wanted != nullptr) {
+    wanted = row.wanted(body, view_->epoch->partitions());
+  } else if (row.kind == wire::Kind::purge_list) {
+    // The message does not say which records are due.
+    const auto message = wire::decode<wire::PurgeList>(body);
+    if (message) wanted = parts_.replicas.purges().wanted(*message, parts_.clock.passed());
+  }
   std::erase_if(wanted, [this](const Wanted& each) {
     return each.records == 0 && parts_.store.is_at_hand(each.space, each.key);
   });

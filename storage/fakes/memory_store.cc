@@ -96,7 +96,9 @@ Result<void> MemoryStore::scan(Space space, BytesView from, BytesView to,
   if (map == maps_.end()) return {};
   for (auto place = map->second.lower_bound(from); place != map->second.end(); ++place) {
     if (!to.empty() && place->first >= to) break;
-    if (place->second.value && !visit(place->first, *place->second.value)) break;
+    if (!place->second.value) continue;
+    ++scanned_entries_;
+    if (!visit(place->first, *place->second.value)) break;
   }
   return {};
 }

@@ -46,6 +46,8 @@ class MemoryStore final : public Store {
   void end_fetches();
   /// Makes all later scans fail with this error. With nullopt they succeed again.
   void set_scan_failure(std::optional<Error> failure) { scan_failure_ = std::move(failure); }
+  /// Returns how many entries all scans have visited.
+  [[nodiscard]] std::size_t scanned_entries() const { return scanned_entries_; }
 
   [[nodiscard]] Result<Stored> read(Space space, BytesView key) const override;
   [[nodiscard]] bool is_at_hand(Space /*space*/, BytesView /*key*/) const override {
@@ -96,6 +98,7 @@ class MemoryStore final : public Store {
   Backlog backlog_ = Backlog::none;
   std::vector<PartitionId> damaged_;
   std::optional<Error> scan_failure_;
+  mutable std::size_t scanned_entries_ = 0;
   bool is_cold_ = false;
   std::size_t fetch_room_ = SIZE_MAX;
   std::vector<Wanted> wanted_;

@@ -18,16 +18,24 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// Returns true if the register needs a cleanup that a purge cannot do, because the owners must
-/// vote on it. Such a register has expired records, unused pages, an unfinished transaction, or a
-/// promised ballot without any contents.
-bool is_untidy(const Register& value, WallTime now) {
-  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
-  return !is_page(value) &&
-         (value.accepted.is_none() || value.marks.are_pending() || needs_tidying(value, now_ms));
+/// Lists the record if a purge has work with it. Returns the time at which to read it again.
+WallTime list_versions(BytesView key, const Record& record, Resolver resolver, WallTime now,
+                       transfer::PurgeListing& listing) {
+  const auto due = replica::purge_for(record, resolver, now);
+  if (!due) return replica::purge_time(record, resolver, now);
+  listing.entries.push_back({.key = Bytes(key), .digest = due->digest, .what = due->what});
+  return {};
 }
 
 }  // namespace
+
+/// The state of one call of list().
+struct CopyPurges::Search {
+  Listed& out;
+  WallTime now;
+  WallTime register_now;
+  std::vector<Bytes> large = {};  // keys of merging buckets whose outlines are not enough
+};
 
 Result<RestsOn> CopyPurges::raise(const wire::PurgeRaise& message) {
   held_.heard_of_purge(message.scope.partition, message.purged);
@@ -41,63 +49,88 @@ Result<RestsOn> CopyPurges::raise(const wire::PurgeRaise& message) {
   return rests_on(**copy, *position);
 }
 
+WallTime CopyPurges::examine(BytesView key, BytesView stored, Search& search) const {
+  transfer::PurgeListing& listing = search.out.listing;
+  if (is_register(stored)) {
+    const auto contents = decode_register(key, stored);
+    if (!contents) return {};
+    // The purge will raise this copy's generation to at least `next`.
+    const Generation next{listing.generation.value + 1};
+    const std::uint64_t digest = digest_of_encoded(stored);
+    const auto what = replica::purgeable(*contents, next, search.register_now,
+                                         revision_base_of(held_.epoch(), key));
+    if (what && digest != 0) {
+      listing.entries.push_back({.key = Bytes(key), .digest = digest, .what = *what});
+    }
+    if (replica::is_untidy(*contents, search.now)) search.out.untidy.emplace_back(key);
+    return replica::purge_time(*contents);
+  }
+  const auto record = decode_record(key, stored);
+  // A bucket that this node does not know was created in a newer epoch. Skip its records, because
+  // purging depends on the bucket's settings.
+  const auto* bucket = bucket_of(held_.epoch(), key);
+  if (!record || bucket == nullptr) return {};
+  if (!replica::needs_values(*record, bucket->resolver, search.now)) {
+    return list_versions(key, *record, bucket->resolver, search.now, listing);
+  }
+  search.large.emplace_back(key);
+  return WallTime::max();  // list() notes its time after it has read the values
+}
+
+std::vector<Wanted> CopyPurges::wanted(const wire::PurgeList& message, WallTime now) const {
+  auto page = held_.writer().purge_schedule().due(message.scope.partition, message.from, now);
+  std::vector<Wanted> out;
+  for (KeyRange& range : page.ranges) {
+    out.push_back({.key = std::move(range.from),
+                   .to = std::move(range.to),
+                   .records = limits::scan_page_records + 1,
+                   .detail = Detail::outline});
+  }
+  return out;
+}
+
 Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, WallTime now) {
   const auto found = held_.find(message.scope, replica::Use::read);
   if (!found) return std::unexpected(found.error());
   const auto& copy = **found;
-  const Epoch& epoch = held_.epoch();
-  const KeyRange range = range_of(copy.partition(), epoch.partitions());
+  PurgeSchedule& schedule = held_.writer().purge_schedule();
+  auto page = schedule.due(copy.partition(), message.from, now);
   Listed out{
       .listing = {.generation = copy.generation(), .purged = copy.purged(), .actor = copy.actor()},
       .rests = rests_on(copy, store_.last())};
-  // The purge will raise this copy's generation to at least `next`.
-  const Generation next{copy.generation().value + 1};
-  const WallTime register_now = time_for_registers(now);
+  Search search{.out = out, .now = now, .register_now = time_for_registers(now)};
+  std::vector<std::pair<Bytes, WallTime>> times;
   std::size_t seen = 0;
-  std::vector<Bytes> large;  // keys of merging buckets whose outlines are not enough
-  const auto consider = [&](BytesView key, const Record& record, Resolver resolver) {
-    if (const auto due = replica::purge_for(record, resolver, now)) {
-      out.listing.entries.push_back({.key = Bytes(key), .digest = due->digest, .what = due->what});
-    }
-  };
-  const auto visit = [&](BytesView key, BytesView value) {
-    if (++seen > limits::scan_page_records || large.size() == limits::large_keys_a_purge_page) {
-      out.listing.reach = key;
+  Bytes& reach = out.listing.reach;
+  const auto visit = [&](BytesView key, BytesView stored) {
+    if (++seen > limits::scan_page_records ||
+        search.large.size() == limits::large_keys_a_purge_page) {
+      reach = key;
       return false;
     }
-    if (is_register(value)) {
-      const auto contents = decode_register(key, value);
-      const std::uint64_t digest = digest_of_encoded(value);
-      const auto what = contents && digest != 0 ? replica::purgeable(*contents, next, register_now,
-                                                                     revision_base_of(epoch, key))
-                                                : std::nullopt;
-      if (what) out.listing.entries.push_back({.key = Bytes(key), .digest = digest, .what = *what});
-      if (contents && is_untidy(*contents, now)) out.untidy.emplace_back(key);
-      return true;
-    }
-    const auto record = decode_record(key, value);
-    if (!record) return true;
-    // A bucket that this node does not know was created in a newer epoch. Skip its records, because
-    // purging depends on the bucket's settings.
-    const auto* bucket = bucket_of(epoch, key);
-    if (bucket == nullptr) return true;
-    if (replica::needs_values(*record, bucket->resolver, now)) {
-      large.emplace_back(key);
-    } else {
-      consider(key, *record, bucket->resolver);
-    }
+    const WallTime due = examine(key, stored, search);
+    if (due != WallTime::max()) times.emplace_back(key, due);
     return true;
   };
-  const BytesView from = std::max<BytesView>(range.from, message.from);
-  if (auto scanned = store_.skim(Detail::outline, Space::records, from, range.to, visit);
-      !scanned) {
-    return std::unexpected(scanned.error());
+  std::vector<KeyRange> read;
+  for (const KeyRange& range : page.ranges) {
+    const auto scanned = store_.skim(Detail::outline, Space::records, range.from, range.to, visit);
+    if (!scanned) return std::unexpected(scanned.error());
+    read.push_back({.from = range.from, .to = reach.empty() ? range.to : reach});
+    if (!reach.empty()) break;
   }
-  for (const Bytes& key : large) {
+  if (reach.empty()) reach = std::move(page.reach);
+  for (const Bytes& key : search.large) {
+    WallTime& due = times.emplace_back(key, WallTime()).second;
     const auto stored = store_.get(Space::records, key);
     if (!stored || !*stored) continue;
-    if (const auto record = decode_record(key, **stored)) consider(key, *record, Resolver::merge);
+    if (const auto record = decode_record(key, **stored)) {
+      due = list_versions(key, *record, Resolver::merge, now, out.listing);
+    }
   }
+  for (const KeyRange& range : read) schedule.forget(copy.partition(), range);
+  for (const auto& [key, due] : times) schedule.note(key, due);
+  schedule.shrink(copy.partition());
   std::ranges::sort(out.listing.entries, {}, &transfer::PurgeEntry::key);
   return out;
 }

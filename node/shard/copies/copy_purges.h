@@ -42,7 +42,10 @@ class CopyPurges {
     std::vector<Bytes> untidy;
   };
   /// Lists records that can be purged. Skips damaged records, because their content is unknown.
+  /// Reads only the ranges that the PurgeSchedule calls due.
   [[nodiscard]] Result<Listed> list(const wire::PurgeList& message, WallTime now);
+  /// Describes what list() would read.
+  [[nodiscard]] std::vector<Wanted> wanted(const wire::PurgeList& message, WallTime now) const;
   /// Raises the copy's generation to that of the message, unless it is at least that high already.
   [[nodiscard]] Result<RestsOn> raise(const wire::PurgeRaise& message);
   struct Applied {
@@ -61,6 +64,10 @@ class CopyPurges {
   [[nodiscard]] Result<void> drop_expired_values(BytesView key, WallTime now);
 
  private:
+  struct Search;
+
+  /// Adds the work for one record to the listing. Returns the time at which to read it again.
+  [[nodiscard]] WallTime examine(BytesView key, BytesView stored, Search& search) const;
   [[nodiscard]] WallTime time_for_registers(WallTime now) const {
     return is_clock_steady_() ? now : WallTime();
   }

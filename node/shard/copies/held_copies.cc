@@ -29,6 +29,7 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
       epoch_ != nullptr && (epoch->replicas() < epoch_->replicas() ||
                             !std::ranges::equal(epoch->sites(), epoch_->sites()));
   epoch_ = std::move(epoch);
+  writer_.purge_schedule().set_epoch(epoch_);
   const bool is_start = by_partition_.empty();
   by_partition_.resize(epoch_->partitions());
   self_ = self;

@@ -24,6 +24,17 @@ bool holds_no_data(BytesView key, BytesView record) {
 
 }  // namespace
 
+Result<LogPosition> RecordWriter::write(std::span<Write> writes) {
+  for (const Write& each : writes) purge_schedule_.note_write(each);
+  auto position = store_.append(writes);
+  if (position) return position;
+  // The old records have stayed, and may be due.
+  for (const Write& each : writes) {
+    if (each.space == Space::records) purge_schedule_.note(each.key, WallTime());
+  }
+  return position;
+}
+
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   Write* write = writes_.data();
   write->key.assign(replacement.key);

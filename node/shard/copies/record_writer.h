@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
+#include "node/shard/copies/purge_schedule.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -29,15 +30,16 @@ class RecordWriter {
     std::optional<Weight> new_weight = {};
   };
 
-  explicit RecordWriter(Store& store) : store_(store) {}
+  explicit RecordWriter(Store& store) : store_(store), purge_schedule_(store) {}
   /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
   void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
   void set_journal(feed::KeyJournal& journal) { journal_ = &journal; }
+  [[nodiscard]] PurgeSchedule& purge_schedule() { return purge_schedule_; }
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
   /// erasure. Errors: those of Store::append().
-  [[nodiscard]] Result<LogPosition> write(std::span<Write> writes) { return store_.append(writes); }
+  [[nodiscard]] Result<LogPosition> write(std::span<Write> writes);
   /// Writes one record. A full store still takes a record that is smaller than the old one. It also
   /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
@@ -48,6 +50,7 @@ class RecordWriter {
   [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;
+  PurgeSchedule purge_schedule_;
   feed::NoteLogs* notes_ = nullptr;
   feed::KeyJournal* journal_ = nullptr;
   // The record, and then its notes. A member, so that replace() reuses the buffers.

@@ -52,13 +52,10 @@ void PurgePerformer::ask(NodeId owner, const Message& message, Done<Out> done,
 
 void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,
                           Done<transfer::PurgeListing> done) {
-  if (owner != parts_.self) {
-    const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
-    return ask(owner, message, std::move(done), listing_of);
-  }
-  parts_.parked.when_at_hand(
-      page_of(partition, view_->epoch->partitions(), from, limits::scan_page_records,
-              limits::range_scan_bytes, Detail::outline),
+  const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
+  if (owner != parts_.self) return ask(owner, message, std::move(done), listing_of);
+  parts_.parked.when_ranges_at_hand(
+      parts_.replicas.purges().wanted(message, parts_.clock.passed()),
       [this, partition, from = Bytes(from), done = std::move(done)]() mutable {
         list_here(partition, from, std::move(done));
       });

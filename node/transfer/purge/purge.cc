@@ -8,8 +8,8 @@ namespace coterie::transfer {
 namespace {
 
 constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
-/// A pass reads all records. For each full page with fewer than ten entries to purge, the pause
-/// after the pass grows by this time. So a shard spends about a tenth of its time on such pages.
+/// For each full page with fewer than ten entries to purge, the pause after the pass grows by this
+/// time. So a shard spends at most about a tenth of its time on such pages.
 constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 
 /// In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a

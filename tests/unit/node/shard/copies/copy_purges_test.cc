@@ -79,7 +79,7 @@ TEST_CASE("an empty register keeps its answers while the clock is not steady") {
       .configuration = world.scope(key).configuration, .counter = 1, .coordinator = RunId{1}};
   empty.clients.push_back({.id = 7, .time_ms = 1});
   Write write{.space = Space::records, .key = key, .value = encode_register(key, empty)};
-  REQUIRE(world.store.append(std::span(&write, 1)));
+  REQUIRE(world.held.writer().write(std::span(&write, 1)));
   const WallTime later{std::chrono::hours(1)};
   CHECK(world.purges.list({.scope = world.scope(key)}, later)->listing.entries.size() == 1);
   world.purges.set_clock_check([] { return false; });

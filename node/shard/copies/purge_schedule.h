@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "ring/epoch.h"
+#include "storage/records/key.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Knows where and when a purge may find work in a shard's records (docs/internals/repair.md). It
+/// divides each partition into equal slices of tokens, and keeps the earliest due time of each. A
+/// slice may be due in vain, but never too late. Nothing is stored on disk, so after a start all
+/// slices are due. Used by one thread.
+class PurgeSchedule {
+ public:
+  /// A partition has at most 2^8 slices, and the ring at most 2^18. So a node needs at most 4 MiB.
+  static constexpr int partition_slice_bits = 8;
+  static constexpr int ring_slice_bits = 18;
+
+  explicit PurgeSchedule(const Store& store) : store_(store) {}
+
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+
+  /// Call this for every write, before the store gets it.
+  void note_write(const Write& write);
+  /// Notes the time from which a purge may have work with the current record of `key`.
+  void note(BytesView key, WallTime due);
+
+  struct Page {
+    std::vector<KeyRange> ranges;  ///< in ascending order
+    Bytes reach;                   ///< the start of the next due range; empty if there is none
+  };
+  /// Returns the due ranges of a partition from the key `from` on. It ends early if they probably
+  /// hold more records than one listing reads.
+  [[nodiscard]] Page due(PartitionId partition, BytesView from, WallTime now) const;
+  /// Forgets the times of a range whose records were all read just now. The caller must then
+  /// note() each of these records that will ever be due.
+  void forget(PartitionId partition, const KeyRange& read);
+  /// Frees the memory of a partition in which nothing will be due.
+  void shrink(PartitionId partition);
+
+ private:
+  using Seconds = std::uint32_t;  // since 1970, rounded down
+  static constexpr Seconds never = UINT32_MAX;
+
+  /// One key has a time of its own, which its next write replaces. So a short state, such as a
+  /// lock, leaves no trace.
+  struct Slice {
+    std::uint64_t key_hash = 0;
+    Seconds key_due = never;
+    Seconds others_due = never;
+  };
+  struct Partition {
+    bool is_known = false;      // false until the first forget(); all slices are due until then
+    std::vector<Slice> slices;  // may be empty if nothing will be due
+    Bytes unread;               // if set, a listing has ended at this key, and its slice stays due
+  };
+
+  [[nodiscard]] static Seconds seconds_of(WallTime time);
+  [[nodiscard]] std::size_t slice_count() const { return std::size_t{1} << slice_bits_; }
+  /// `key` must not lie before the partition. The result is at most slice_count().
+  [[nodiscard]] std::size_t slice_of(PartitionId partition, BytesView key) const;
+  /// Returns an empty key for the end of the ring.
+  [[nodiscard]] Bytes start_of(PartitionId partition, std::size_t slice) const;
+
+  const Store& store_;
+  std::shared_ptr<const Epoch> epoch_;
+  std::vector<Partition> partitions_;
+  int slice_bits_ = 0;
+  int token_shift_ = 0;  // turns a token into the number of its slice in the ring
+};
+
+}  // namespace coterie
