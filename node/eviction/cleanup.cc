@@ -96,7 +96,8 @@ bool Cleanup::step(bool is_urgent) {
   due_most_ = most - std::min(most, in_flight_);
   const std::size_t pages = is_urgent && was_rich_ ? limits::eviction_urgent_pages : 1;
   const std::size_t records = pages * limits::eviction_page_records / (remover_ == nullptr ? 2 : 1);
-  const std::size_t read = pending() < due_most_ ? walk_.step(records) : 0;
+  const bool walks = pending() < due_most_ && (walk_.is_in_partition() || may_have_work());
+  const std::size_t read = walks ? walk_.step(records) : 0;
   const std::size_t worth = std::min(read, pending() * limits::cleanup_records_a_find);
   rests_until_ = now + static_cast<std::int64_t>(read - worth) * limits::cleanup_rest_a_record;
   was_rich_ = pending() >= limits::cleanup_records_a_step;
@@ -104,6 +105,15 @@ bool Cleanup::step(bool is_urgent) {
   for (Remover::Removal& removal : std::exchange(due_, {})) remover_->start(std::move(removal));
   for (const Bytes& key : std::exchange(to_shrink_, {})) shrink(key);
   return read > 0 || walk_.is_in_partition() || in_flight_ > 0;
+}
+
+bool Cleanup::may_have_work() const {
+  const ShardCounts& counts = *shard_.store().counts();
+  // The sums of the shard may be too low during a recount.
+  return counts.wants_recount() || std::ranges::any_of(buckets_, [&](const auto& each) {
+           const ShardCounts::Sum sum = counts.of_shard(each.first, each.second.flushes);
+           return has_expired(sum.living) || sum.leftovers.records + sum.leftovers.heads != 0;
+         });
 }
 
 bool Cleanup::has_expired(const Weight& weight) const {

@@ -43,6 +43,8 @@ class Cleanup final : private Walk::Visitor {
   [[nodiscard]] bool enter(PartitionId partition) override;
   [[nodiscard]] bool visit(PartitionId partition, BytesView key, BytesView record) override;
   void leave(PartitionId partition, bool is_whole) override;
+  /// Returns false if the sums of the whole shard show that no partition needs a visit.
+  [[nodiscard]] bool may_have_work() const;
   [[nodiscard]] bool has_expired(const Weight& weight) const;
   /// Returns true if a purge of the walk's partition would be due, but has to wait for a node.
   [[nodiscard]] bool awaits_purge(const Weight& weight) const;

@@ -109,7 +109,11 @@ ShardCounts::Sum ShardCounts::of(PartitionId partition, BucketId bucket,
 }
 
 RecordCounts ShardCounts::total(BucketId bucket, std::uint64_t flushes) const {
-  return sum_of(totals_, bucket, flushes).living.counts;
+  return of_shard(bucket, flushes).living.counts;
+}
+
+ShardCounts::Sum ShardCounts::of_shard(BucketId bucket, std::uint64_t flushes) const {
+  return sum_of(totals_, bucket, flushes);
 }
 
 std::span<const ShardCounts::Row> ShardCounts::rows(PartitionId partition) const {

@@ -40,6 +40,8 @@ class ShardCounts {
   [[nodiscard]] Sum of(PartitionId partition, BucketId bucket, std::uint64_t flushes) const;
   /// Returns the living counts of a bucket in all partitions of the shard.
   [[nodiscard]] RecordCounts total(BucketId bucket, std::uint64_t flushes) const;
+  /// Returns the sum for all partitions. Its first expiry is not raised by searches.
+  [[nodiscard]] Sum of_shard(BucketId bucket, std::uint64_t flushes) const;
   /// Returns the rows of a partition, sorted by bucket.
   [[nodiscard]] std::span<const Row> rows(PartitionId partition) const;
 
