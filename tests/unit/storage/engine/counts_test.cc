@@ -215,6 +215,19 @@ TEST_CASE("a write after a flush moves its record to another row") {
   CHECK_FALSE(counts.is_counted(PartitionId{0}));
 }
 
+TEST_CASE("the sum of a shard shows the expiries and leftovers of all its partitions") {
+  ShardCounts counts(2);
+  const Bytes first = *encode_key({Token{1}, BucketId{1}, "k", ""});
+  const Bytes second = *encode_key({Token{UINT64_MAX}, BucketId{1}, "k", ""});
+  const Weight expiring{.counts = {.records = 1, .expiring_records = 1}, .first_expiry_ms = 5};
+  counts.change(first, {}, expiring);
+  counts.change(second, {}, {.counts = {.records = 1}, .flushes = 0});
+  CHECK(counts.of_shard(BucketId{1}, 1).living.first_expiry_ms == 5);
+  CHECK(counts.of_shard(BucketId{1}, 1).leftovers.records == 1);
+  counts.change(first, expiring, {});
+  CHECK(counts.of_shard(BucketId{1}, 1).living.first_expiry_ms == 0);
+}
+
 TEST_CASE("the repair of a damaged record has its partition counted again") {
   Counted rig(6);
   for (std::uint64_t number = 0; number < 50; ++number) {
