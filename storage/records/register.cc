@@ -321,7 +321,7 @@ class RegisterReader {
                                 .holder = reader_.u64(),
                                 .revision = reader_.varint(),
                                 .writes = read_owned()};
-      if (keeps_all) marks.decisions.push_back(std::move(decision));
+      if (keeps_all || (keeps_pages && i == 0)) marks.decisions.push_back(std::move(decision));
     }
     return true;
   }

@@ -8,9 +8,10 @@
 
 namespace coterie {
 
-/// Decodes a register without its entries, clients and decisions, and without the home of its lock.
-/// Shows each entry to `visit`. This is cheaper than decode_register(), and does not verify the
-/// checksum. Returns nullopt if the bytes are malformed.
+/// Decodes a register without its entries and clients, and shows each entry to `visit`. Keeps only
+/// as much of a lock and of decisions as TransactionMarks::are_pending() needs. This is cheaper
+/// than decode_register(), and does not verify the checksum. Returns nullopt if the bytes are
+/// malformed.
 [[nodiscard]] std::optional<Register> skim_register(
     BytesView bytes, const std::function<void(const RegisterEntry&)>& visit);
 

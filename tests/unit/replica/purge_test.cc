@@ -29,6 +29,34 @@ Record with(std::initializer_list<Sibling> siblings, std::initializer_list<Dot> 
 
 }  // namespace
 
+TEST_CASE("the purge time of a record is no later than its first work") {
+  const Sibling living{.dot = dot(1), .value = "v"};
+  const Sibling expiring{.dot = dot(2), .expires_ms = now_ms, .value = "v"};
+  const Sibling removed{.dot = dot(3), .is_delete = true};
+  const auto time_of = [](const Record& record, Resolver resolver = Resolver::lww) {
+    return purge_time(encode_record(key, record), resolver);
+  };
+  const WallTime expired = now + limits::expired_before_purge;
+  CHECK(time_of(with({}, {dot(1)})) == WallTime());
+  CHECK(time_of(with({removed})) == WallTime());
+  CHECK(time_of(with({expiring, removed})) == expired);
+  CHECK(time_of(with({living, expiring})) == WallTime::max());
+  CHECK(time_of(with({living}, {dot(2), dot(3), dot(4)})) == WallTime::max());
+  CHECK(time_of(with({living}, {dot(2), dot(3), dot(4), dot(5)})) == WallTime());
+  CHECK(time_of(with({living}), Resolver::merge) == WallTime());
+  CHECK(purge_time(with({living}), Resolver::merge, now) == WallTime::max());
+  CHECK(purge_time(with({living, expiring}), Resolver::merge, expired) == expired);
+}
+
+TEST_CASE("a register with the decision of a transaction is due at once") {
+  Register value;
+  value.accepted = {.configuration = ConfigurationNumber{1}, .counter = 1, .coordinator = RunId{1}};
+  value.entries.push_back({.value = "v"});
+  CHECK(purge_time(encode_register(key, value), Resolver::lww) == WallTime::max());
+  value.marks.decisions.push_back({.partition_key = "other", .writes = "w"});
+  CHECK(purge_time(encode_register(key, value), Resolver::lww) == WallTime());
+}
+
 TEST_CASE("an expired record gives up its values, and stays equal to the copies that have them") {
   const Sibling expired{.dot = dot(1), .expires_ms = now_ms - grace_ms - 1, .value = "value"};
   const Record whole = with({expired}, {dot(2)});

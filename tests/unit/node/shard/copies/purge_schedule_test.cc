@@ -6,7 +6,6 @@
 #include <optional>
 #include <set>
 #include <span>
-#include <utility>
 
 #include "base/limits.h"
 #include "base/random.h"
@@ -45,16 +44,14 @@ struct ScheduleWorld : World {
     return encode_record(at, record);
   }
 
-  Result<LogPosition> try_set(const Bytes& at, std::optional<Bytes> record) {
+  Result<LogPosition> try_set(const Bytes& at, const std::optional<Bytes>& record) {
     Write write{.key = at,
                 .value = record,
                 .old_leaf_hash = stored_leaf_hash(at, store.read(Space::records, at)->value),
                 .new_leaf_hash = stored_leaf_hash(at, record)};
     return held.writer().write(std::span(&write, 1));
   }
-  void set(const Bytes& at, std::optional<Bytes> record) {
-    REQUIRE(try_set(at, std::move(record)));
-  }
+  void set(const Bytes& at, const std::optional<Bytes>& record) { REQUIRE(try_set(at, record)); }
   /// Writes ten values to each slice.
   void fill() {
     for (std::uint64_t i = 0; i < 2560; ++i) {
