@@ -113,7 +113,7 @@ Portion Cache::measure() {
 
 void Cache::evict(const Assessment& assessment) {
   const Remover::Load& load = remover_.load(bucket_.id);
-  std::uint64_t owed_bytes = assessment.owed_bytes - std::min(assessment.owed_bytes, load.bytes);
+  std::uint64_t owed_bytes = assessment.batch_bytes - std::min(assessment.batch_bytes, load.bytes);
   if (assessment.bytes >= bucket_.max_bytes / 10 * 9) {
     const bool is_urgent = owed_bytes > 0 && strangers_ > 0;
     search_.step(limits::eviction_page_records * (is_urgent ? limits::eviction_urgent_pages : 1));

@@ -26,6 +26,9 @@ inline constexpr unsigned eviction_reports_in_flight = 16;
 
 /// A shard deletes at most this many keys of a bucket at once.
 inline constexpr std::size_t evictions_in_flight = 1024;
+/// If other shards hold keys too, it deletes at most this many percent of its portion at once, or
+/// one key. The room for waiting writes comes on top.
+inline constexpr std::uint64_t eviction_batch_percent = 4;
 /// One step chooses at most this many keys of a bucket.
 inline constexpr std::size_t evictions_a_step = 512;
 /// One change of a register evicts at most this many keys.

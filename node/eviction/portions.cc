@@ -130,6 +130,10 @@ Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_byte
   }
   const double owed = std::min(excess, bytes_before(portions.front(), enough_ms));
   assessment.owed_bytes = static_cast<std::uint64_t>(std::ceil(owed));
+  const std::uint64_t batch =
+      portions.front().portion->bytes * limits::eviction_batch_percent / 100;
+  const std::uint64_t batch_most = assessment.holders > 1 ? batch + 1 + ahead_bytes : UINT64_MAX;
+  assessment.batch_bytes = std::min(assessment.owed_bytes, batch_most);
   return assessment;
 }
 

@@ -66,13 +66,14 @@ struct Assessment {
   std::uint64_t saved_bytes = 0;   ///< the sum of Portion::saved_bytes
   std::uint64_t coming_bytes = 0;  ///< the sum of Portion::coming_bytes
   std::uint64_t owed_bytes = 0;    ///< what the asking shard must evict, with the keys that leave
+  std::uint64_t batch_bytes = 0;   ///< the part of `owed_bytes` that it may be deleting at once
   std::size_t holders = 0;         ///< the number of portions that are not empty
   bool has_first_ticket = false;   ///< true if the oldest waiting write is at the asking shard
   bool has_victims = false;        ///< false if no shard has anything to evict
 };
 /// Finds the age above which all keys must go, so that the bucket fits into `max_bytes`. The first
-/// portion is that of the asking shard. A late report does no harm: its sender evicts the same
-/// keys.
+/// portion is that of the asking shard. If reports are late, two shards may evict for the same
+/// excess. So each evicts in small batches, and assesses the bucket again after each.
 [[nodiscard]] Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_bytes);
 
 }  // namespace coterie::eviction

@@ -39,6 +39,28 @@ TEST_CASE("the others evict in place of a silent shard, or of one without victim
   CHECK_FALSE(assess(heard, 100).has_victims);
 }
 
+TEST_CASE("a lower limit does not evict too much if a shard stalls after it has chosen victims") {
+  const auto batch = [](std::uint64_t own_bytes, std::uint64_t other_bytes, Duration age) {
+    const Portion own{.bytes = own_bytes, .slices = {{.oldest_ms = 1000, .bytes = own_bytes}}};
+    const Portion other{.bytes = other_bytes,
+                        .slices = {{.oldest_ms = 1000, .bytes = other_bytes}}};
+    const std::vector<HeardPortion> heard{{.portion = &own}, {.portion = &other, .age = age}};
+    return assess(heard, 30'000).batch_bytes;
+  };
+  const std::uint64_t chosen = batch(25'000, 25'000, {});
+  std::uint64_t lively_bytes = 25'000;
+  for (int step = 0; step < 100; ++step) lively_bytes -= batch(lively_bytes, 25'000, 4s);
+  CHECK(lively_bytes == 5000);
+  CHECK(chosen > 0);
+  CHECK(lively_bytes + 25'000 - chosen > 28'500);
+}
+
+TEST_CASE("a batch has all the room for the writes that wait") {
+  const Portion writer{.bytes = 400, .waiting_bytes = 30, .saved_bytes = 300};
+  const std::vector<HeardPortion> heard{{.portion = &old_keys}, {.portion = &writer}};
+  CHECK(assess(heard, 1000).batch_bytes == 330);
+}
+
 TEST_CASE("writes that wait get room in advance, up to a tenth of the limit") {
   CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 30}, 1000) == 30);
   CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 5000}, 1000) == 100);
