@@ -40,7 +40,3 @@ executable('store_bench', 'micro/store_bench.cc',
 executable('repair_bench', 'micro/repair_bench.cc',
   implicit_include_directories: false,
   dependencies: [base, wire, ring, storage_fakes, replica, transfer])
-executable('request_bench', 'micro/request_bench.cc', 'micro/wire_between.cc',
-  implicit_include_directories: false,
-  dependencies: [base, wire, env, ring, storage_fakes, coordinator, replica, transfer, node, client,
-                 libuv, spdlog, threads])

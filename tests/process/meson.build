@@ -45,6 +45,7 @@ foreach name, options : {
   'growth': {'needs': load},
   'handoff': {'needs': load},
   'install': {'needs': [coterie_bench, libcoterie]},
+  'instructions': {'needs': coterie_bench, 'sanitize': false, 'suites': 'alone', 'timeout': 1200},
   'kafka': {},
   'late_writes': {},
   'lifecycle': {'needs': power_loss, 'suites': 'tsan'},

@@ -6,7 +6,7 @@ import sys
 
 # These files have no type annotations.
 WITHOUT_TYPES = {
-    "bench/cold", "bench/footprint", "bench/instructions", "bench/join", "bench/one_away",
+    "bench/cold", "bench/footprint", "bench/join", "bench/one_away",
     "bench/open_loop.py", "bench/overload", "bench/scaling", "bench/three_peers",
 }
 
