@@ -27,6 +27,10 @@ add_project_arguments(cpp.get_supported_arguments(
 # and gives false warnings about std::expected.
 add_project_arguments(cpp.get_supported_arguments(get_option('unity') == 'off' ? ['-Wshadow'] :
   ['-Wshadow=local', '-Wno-subobject-linkage', '-Wno-maybe-uninitialized']), language: 'cpp')
+if cpp.get_id() == 'gcc'
+  # Meson compiles libraries with -fPIC. Without this flag, g++ then inlines no function of another source file.
+  add_project_arguments('-fno-semantic-interposition', language: 'cpp')
+endif
 if cpp.get_id() == 'clang'
   # clang 19 warns at each call of std::stable_sort, because libstdc++ 12 uses a deprecated function in it.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
