@@ -1,11 +1,11 @@
 #include "storage/overlay/entry_tree.h"
 
 #include <algorithm>
-#include <bit>
 #include <new>
 #include <utility>
 
 #include "base/check.h"
+#include "storage/key_order.h"
 
 namespace coterie {
 
@@ -14,14 +14,8 @@ namespace {
 /// An upper bound on the depth of the tree. Reaching it would take about 32^12 entries.
 constexpr std::size_t depth_most = 12;
 
-/// Returns the first eight bytes of a key as a number. If two keys have different numbers, the key
-/// with the lower number sorts first.
-std::uint64_t head_of(BytesView key) {
-  std::array<char, sizeof(std::uint64_t)> head{};
-  key.copy(head.data(), head.size());
-  const auto word = std::bit_cast<std::uint64_t>(head);
-  return std::endian::native == std::endian::little ? std::byteswap(word) : word;
-}
+/// The head of a tree node's unused places. No head is above it.
+constexpr std::uint64_t unused_head = UINT64_MAX;
 
 }  // namespace
 
@@ -57,31 +51,46 @@ void OverlayEntry::adopt(Arena& arena, LogPosition position, Bytes value) {
 /// A tree node, with its keys in sorted order. An inner node has one key per child: the child's
 /// smallest key at the time the child was created.
 struct EntryTree::Node {
+  Node() { heads.fill(unused_head); }
+
   std::size_t count = 0;
-  std::array<std::uint64_t, fan_out> heads{};
+  std::array<std::uint64_t, fan_out> heads;
   std::array<OverlayEntry*, fan_out> entries{};
 
-  /// Returns the index of the first key that is not less than `key`. The search starts at index
-  /// `first`.
-  [[nodiscard]] std::size_t lower_bound(std::size_t first, std::uint64_t head,
-                                        BytesView key) const {
-    const auto* begin = heads.data();
-    const auto* end = begin + count;
-    const auto* same = std::lower_bound(begin + first, end, head);
-    auto at = static_cast<std::size_t>(same - begin);
-    if (at == count || *same != head) return at;
-    const auto* above = std::upper_bound(same, end, head);
-    const auto* from = entries.data() + at;
-    const auto* to = entries.data() + (above - begin);
-    const auto* place = std::partition_point(
-        from, to, [key](const OverlayEntry* entry) { return entry->key() < key; });
-    return at + static_cast<std::size_t>(place - from);
+  /// Returns the index of the first head that is not less than `head`, but at least 1. The unused
+  /// places take part, so the search has a fixed number of steps and needs no branch.
+  [[nodiscard]] std::size_t first_head_from(std::uint64_t head) const {
+    std::size_t at = 0;
+#pragma GCC unroll 5
+    for (std::size_t step = fan_out / 2; step > 0; step /= 2) {
+      at = heads[at + step] < head ? at + step : at;
+    }
+    return at + 1;
+  }
+  /// Returns the index of the first key that is not less than `key`. The key at index 0 does not
+  /// count, so the result is at least 1.
+  [[nodiscard]] std::size_t lower_bound(std::uint64_t head, BytesView key) const {
+    const std::size_t at = first_head_from(head);
+    return at < count && heads[at] == head ? lower_bound_among_equal(at, key) : at;
+  }
+  /// Like lower_bound(), if `at` is the first index with the head of `key`.
+  [[nodiscard]] std::size_t lower_bound_among_equal(std::size_t at, BytesView key) const {
+    std::size_t end = at + 1;
+    while (end < count && heads[end] == heads[at]) ++end;
+    const auto is_less = [key](const OverlayEntry* entry) { return entry->key() < key; };
+    const auto* place = std::partition_point(entries.data() + at, entries.data() + end, is_less);
+    return static_cast<std::size_t>(place - entries.data());
+  }
+  /// Returns true if the key at index `at` is less than `key`.
+  [[nodiscard]] bool is_below(std::size_t at, std::uint64_t head, BytesView key) const {
+    return heads[at] != head ? heads[at] < head : entries[at]->key() < key;
   }
   /// Prefetches the parts of this tree node that a search or an insertion will read, so that the
   /// cache misses overlap.
   void fetch() const {
     constexpr std::size_t line = 64 / sizeof(std::uint64_t);
     __builtin_prefetch(this);
+#pragma GCC unroll 4
     for (std::size_t at = line - 1; at < fan_out; at += line) {
       __builtin_prefetch(&heads[at]);
       __builtin_prefetch(static_cast<const void*>(&entries[at]));
@@ -101,6 +110,7 @@ struct EntryTree::Node {
   void split(std::size_t from, Node& right) {
     std::copy(heads.begin() + from, heads.begin() + count, right.heads.begin());
     std::copy(entries.begin() + from, entries.begin() + count, right.entries.begin());
+    std::fill(heads.begin() + from, heads.end(), unused_head);
     right.count = count - from;
     count = from;
   }
@@ -146,7 +156,7 @@ EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* pat
     auto* inner = static_cast<Inner*>(node);
     // Skip this tree node's key at index 0: any key that sorts before the key at index 1 belongs to
     // the first child.
-    auto taken = inner->lower_bound(1, head, key);
+    auto taken = inner->lower_bound(head, key);
     if (!inner->is(taken, head, key)) --taken;
     if (path != nullptr) {
       path->nodes[depth] = inner;
@@ -156,7 +166,7 @@ EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* pat
     node->fetch();
   }
   auto* leaf = static_cast<Leaf*>(node);
-  return {.leaf = leaf, .at = leaf->lower_bound(0, head, key)};
+  return {.leaf = leaf, .at = leaf->is_below(0, head, key) ? leaf->lower_bound(head, key) : 0};
 }
 
 /// Returns true if `hint_`, the position cached by the last find(), is where `key` is stored or
@@ -165,39 +175,41 @@ bool EntryTree::is_at_hint(std::uint64_t head, BytesView key) const {
   const auto* leaf = hint_.leaf;
   if (leaf == nullptr || hint_.at >= leaf->count) return false;
   if (leaf->is(hint_.at, head, key)) return true;
-  return hint_.at > 0 && leaf->lower_bound(hint_.at - 1, head, key) == hint_.at;
+  return hint_.at > 0 && leaf->is_below(hint_.at - 1, head, key) &&
+         !leaf->is_below(hint_.at, head, key);
 }
 
 OverlayEntry* EntryTree::find(BytesView key) const {
   if (root_ == nullptr) return nullptr;
-  const auto head = head_of(key);
+  const auto head = key_head(key);
   hint_ = descend(head, key, nullptr);
   const bool is_there = hint_.leaf->is(hint_.at, head, key);
   return is_there ? hint_.leaf->entries[hint_.at] : nullptr;
 }
 
 EntryTree::Found EntryTree::find_or_make(Arena& arena, BytesView key) {
-  const auto head = head_of(key);
-  if (root_ == nullptr) root_ = first_ = new (arena.allocate(sizeof(Leaf))) Leaf();
-  Path path;
-  auto place = hint_;
-  // Do not use the cached position `hint_` to insert into a full leaf. Splitting the leaf requires
-  // the path from the root, which only descend() provides.
-  const bool is_near =
-      is_at_hint(head, key) && (place.leaf->count < fan_out || place.leaf->is(place.at, head, key));
-  if (!is_near) place = descend(head, key, &path);
-  if (place.leaf->is(place.at, head, key)) {
-    return {.entry = place.leaf->entries[place.at], .is_new = false};
+  const auto head = key_head(key);
+  if (root_ == nullptr) {
+    root_ = first_ = new (arena.allocate(sizeof(Leaf))) Leaf();
+    first_->put(0, head, OverlayEntry::make(arena, key));
+    return {.entry = first_->entries[0], .is_new = true};
   }
+  const auto [leaf, at] = is_at_hint(head, key) ? hint_ : descend(head, key, nullptr);
+  if (leaf->is(at, head, key)) return {.entry = leaf->entries[at], .is_new = false};
   auto* entry = OverlayEntry::make(arena, key);
-  insert(arena, place, path, head, entry);
+  if (leaf->count < fan_out) {
+    leaf->put(at, head, entry);
+  } else {
+    split_and_insert(arena, head, entry);
+  }
   return {.entry = entry, .is_new = true};
 }
 
-void EntryTree::insert(Arena& arena, Place place, const Path& path, std::uint64_t head,
-                       OverlayEntry* entry) {
+/// Inserts an entry whose leaf is full. Only this needs the path from the root.
+void EntryTree::split_and_insert(Arena& arena, std::uint64_t head, OverlayEntry* entry) {
+  Path path;
+  const Place place = descend(head, entry->key(), &path);
   auto* leaf = place.leaf;
-  if (leaf->count < fan_out) return leaf->put(place.at, head, entry);
   auto* right = new (arena.allocate(sizeof(Leaf))) Leaf();
   // An insert at the very end suggests that keys are arriving in ascending order. The old leaf
   // would then get no more keys, so leave it almost full instead of splitting it in half.
@@ -249,7 +261,7 @@ void EntryTree::add_child(Arena& arena, const Path& path, std::size_t depth, Nod
 
 EntryTree::Cursor EntryTree::lower_bound(BytesView key) const {
   if (root_ == nullptr) return {};
-  const auto place = descend(head_of(key), key, nullptr);
+  const auto place = descend(key_head(key), key, nullptr);
   return {place.leaf, place.at};
 }
 

@@ -93,7 +93,7 @@ class EntryTree {
 
   [[nodiscard]] Place descend(std::uint64_t head, BytesView key, Path* path) const;
   [[nodiscard]] bool is_at_hint(std::uint64_t head, BytesView key) const;
-  void insert(Arena& arena, Place place, const Path& path, std::uint64_t head, OverlayEntry* entry);
+  void split_and_insert(Arena& arena, std::uint64_t head, OverlayEntry* entry);
   void add_child(Arena& arena, const Path& path, std::size_t depth, Node* child, std::uint64_t head,
                  OverlayEntry* least);
 

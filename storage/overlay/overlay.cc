@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "storage/key_order.h"
 #include "storage/table/table.h"
 
 namespace coterie {
@@ -32,34 +33,35 @@ class OverlayCursor {
       : to_(to) {
     if (newer != nullptr) newer_ = newer->entries(space).lower_bound(from);
     if (older != nullptr) older_ = older->entries(space).lower_bound(from);
+    choose();
   }
 
   /// Returns the current entry, or null at the end of the range.
-  [[nodiscard]] const OverlayEntry* current() const {
-    const auto* newer = within(newer_);
-    const auto* older = within(older_);
-    if (newer == nullptr || older == nullptr) return newer != nullptr ? newer : older;
-    return newer->key() <= older->key() ? newer : older;
-  }
+  [[nodiscard]] const OverlayEntry* current() const { return current_; }
 
   void advance() {
-    const auto* entry = current();
-    const auto* older = within(older_);
-    const bool in_newer = within(newer_) == entry;
-    if (older != nullptr && older->key() == entry->key()) older_.advance();
-    if (in_newer) newer_.advance();
+    const auto* older = older_.entry();
+    if (older != nullptr && older->key() == current_->key()) older_.advance();
+    if (newer_.entry() == current_) newer_.advance();
+    choose();
   }
 
  private:
-  [[nodiscard]] const OverlayEntry* within(const EntryTree::Cursor& cursor) const {
-    const auto* entry = cursor.entry();
-    const bool is_beyond = entry != nullptr && !to_.empty() && entry->key() >= to_;
-    return is_beyond ? nullptr : entry;
+  void choose() {
+    const auto* newer = newer_.entry();
+    const auto* older = older_.entry();
+    const bool is_older =
+        newer == nullptr || (older != nullptr && is_key_below(older->key(), newer->key()));
+    current_ = is_older ? older : newer;
+    if (current_ != nullptr && !to_.empty() && !is_key_below(current_->key(), to_)) {
+      current_ = nullptr;
+    }
   }
 
   EntryTree::Cursor newer_;
   EntryTree::Cursor older_;
   BytesView to_;
+  const OverlayEntry* current_ = nullptr;
 };
 
 }  // namespace
@@ -138,7 +140,7 @@ Result<void> scan_merged(const Overlay* newer, const Overlay* older, const Table
   const auto show_before = [&](const BytesView* key) {
     while (goes_on) {
       const auto* entry = cursor.current();
-      if (entry == nullptr || (key != nullptr && *key < entry->key())) return false;
+      if (entry == nullptr || (key != nullptr && is_key_below(*key, entry->key()))) return false;
       const bool is_same = key != nullptr && *key == entry->key();
       if (const auto value = entry->value()) goes_on = visit(entry->key(), *value);
       cursor.advance();

@@ -38,7 +38,7 @@ void check_lower_bound(const Overlay& overlay, Space space, const Model& model, 
   if (found != nullptr) REQUIRE(found->key() == expected->first);
 }
 
-/// Returns a random key of one of four kinds. They test different parts of the comparison of keys.
+/// Returns a random key of one of five kinds. They test different parts of the comparison of keys.
 Bytes draw_key(Random& random, unsigned kind) {
   const auto number = random.below(3000);
   switch (kind) {
@@ -53,6 +53,8 @@ Bytes draw_key(Random& random, unsigned kind) {
       return "the same beginning " + std::to_string(number);
     case 2:  // short keys that contain only zeros
       return Bytes(1 + number % 12, '\0') + Bytes(number % 3, 'a');
+    case 3:  // keys with the highest head, which also marks the unused places of a tree node
+      return Bytes(6 + number % 4, '\xff') + std::to_string(number);
     default:  // keys of the first two kinds
       return std::to_string(number % 50) + "12345678" + std::to_string(number);
   }
@@ -62,7 +64,7 @@ Bytes draw_key(Random& random, unsigned kind) {
 
 TEST_CASE("an overlay holds what a map would") {
   Random random(3);
-  for (unsigned kind = 0; kind < 4; ++kind) {
+  for (unsigned kind = 0; kind < 5; ++kind) {
     Overlay overlay;
     Model model;
     for (std::uint64_t step = 1; step <= 6000; ++step) {
