@@ -18,7 +18,7 @@ std::uint64_t block_of(std::uint64_t hash, std::uint64_t blocks) {
 }
 
 std::uint64_t bit_in_word(std::uint64_t bits, std::size_t word) {
-  return std::uint64_t{1} << (bits >> (6 * word) & 63);
+  return bits >> (6 * word) & 63;
 }
 
 std::uint64_t block_checksum(const FilterBlock& block, std::uint64_t file, std::uint64_t index) {
@@ -36,11 +36,12 @@ bool read_blocks(const SortedFile& file, std::uint64_t first, std::span<FilterBl
 
 bool has_bits(const FilterBlock& block, std::uint64_t hash) {
   const std::uint64_t bits = scrambled(hash);
-  std::uint64_t missing = 0;
+  std::uint64_t all = 1;
+#pragma GCC unroll 7
   for (std::size_t word = 0; word < filter_words; ++word) {
-    missing |= ~block.words[word] & bit_in_word(bits, word);
+    all &= block.words[word] >> bit_in_word(bits, word);
   }
-  return missing == 0;
+  return all != 0;
 }
 
 }  // namespace
@@ -59,8 +60,10 @@ Bytes make_filter(std::span<const std::uint64_t> hashes, std::uint64_t file,
   for (const std::uint64_t hash : hashes) {
     FilterBlock& block = blocks[block_of(hash, blocks.size())];
     const std::uint64_t bits = scrambled(hash);
-    for (std::size_t word = 0; word < filter_words; ++word)
-      block.words[word] |= bit_in_word(bits, word);
+#pragma GCC unroll 7
+    for (std::size_t word = 0; word < filter_words; ++word) {
+      block.words[word] |= std::uint64_t{1} << bit_in_word(bits, word);
+    }
   }
   for (std::size_t i = 0; i < blocks.size(); ++i) {
     blocks[i].words.back() = block_checksum(blocks[i], file, i);

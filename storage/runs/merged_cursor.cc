@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "storage/key_order.h"
 #include "storage/runs/key_filter.h"
 
 namespace coterie::runs {
@@ -24,7 +25,8 @@ MergedCursor::MergedCursor(Runs runs, const Range& range)
 /// Returns true if the source's cursor is at an entry that the reader wants.
 bool MergedCursor::is_inside(Source& source, FileCursor::Found found) {
   if (found == FileCursor::Found::damage) result_ = source.cursor->damage();
-  if (found != FileCursor::Found::item || source.cursor->entry().key >= source.end) return false;
+  if (found != FileCursor::Found::item) return false;
+  if (!is_key_below(source.cursor->entry().key, source.end)) return false;
   const bool is_long = ++passed_ > 2 * limits::scan_page_records;
   if (is_long || (range_.reads_ahead && !prefix_hash_)) source.cursor->read_ahead();
   return true;
@@ -55,9 +57,11 @@ bool MergedCursor::advance(Source& source) {
 /// the keys.
 void MergedCursor::sort_in_front() {
   for (std::size_t i = 1; i < order_.size(); ++i) {
-    const int order = order_[i - 1]->cursor->entry().key.compare(order_[i]->cursor->entry().key);
+    const BytesView front = order_[i - 1]->cursor->entry().key;
+    const BytesView back = order_[i]->cursor->entry().key;
     // `sources_` has the newest run first, so the lower address belongs to the newer run.
-    if (order < 0 || (order == 0 && order_[i - 1] < order_[i])) return;
+    const bool is_newer = order_[i - 1] < order_[i];
+    if (is_newer ? !is_key_below(back, front) : is_key_below(front, back)) return;
     std::swap(order_[i - 1], order_[i]);
   }
 }

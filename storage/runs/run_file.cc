@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/planted.h"
+#include "storage/key_order.h"
 
 namespace coterie::runs {
 namespace {
@@ -27,8 +28,8 @@ bool is_value_covered(Space space, BytesView value) {
 }
 
 /// `low_bits` has the link and the marker flag.
-std::uint64_t head_of(const FileFacts& file, std::uint64_t key_hash, std::uint64_t low_bits,
-                      BytesView value) {
+inline std::uint64_t head_of(const FileFacts& file, std::uint64_t key_hash, std::uint64_t low_bits,
+                             BytesView value) {
   std::uint64_t sum = scrambled(key_hash ^ file.number) ^ low_bits ^ value.size() << checksum_shift;
   if (is_value_covered(file.space, value)) sum = hash64(value, sum);
   return scrambled(sum) >> 40 << checksum_shift | low_bits;
@@ -125,7 +126,8 @@ bool FileCursor::decode() {
   if (item_.value.size() < head_bytes) return false;
   std::uint64_t head = 0;
   std::memcpy(&head, item_.value.data(), head_bytes);
-  const BytesView value = item_.value.substr(head_bytes);
+  BytesView value = item_.value;
+  value.remove_prefix(head_bytes);
   hash_ = hash64(item_.key);
   link_ = head & link_mask;
   entry_ = {.key = item_.key,
@@ -159,17 +161,17 @@ bool FileCursor::is_below_next() {
 
 FileCursor::Found FileCursor::seek(BytesView key) {
   const FileFacts& facts = file_.facts_;
-  if (key > facts.last) return Found::end;
-  const bool is_first = key <= facts.first;
+  if (is_key_below(facts.last, key)) return Found::end;
+  const bool is_first = !is_key_below(facts.first, key);
   if (is_first) key = facts.first;
-  if (cursor_->seek(key, item_) != Found::item || !decode() || entry_.key < key) {
-    return Found::damage;
-  }
-  if (entry_.key == key || is_planted("unproven absence")) return Found::item;
+  if (cursor_->seek(key, item_) != Found::item || !decode()) return Found::damage;
+  if (entry_.key == key) return Found::item;
+  if (is_key_below(entry_.key, key)) return Found::damage;
+  if (is_planted("unproven absence")) return Found::item;
   if (facts.is_old) return is_below_next() ? Found::item : Found::damage;
   // Prove that nothing is missing: the entry before lies below the key, and the two are linked.
   if (is_first || cursor_->move(SortedCursor::Move::previous, item_) != Found::item || !decode() ||
-      entry_.key >= key) {
+      !is_key_below(entry_.key, key)) {
     return Found::damage;
   }
   return next();
@@ -195,7 +197,7 @@ FileWriter::FileWriter(std::uint64_t number, Space space, std::unique_ptr<Sorted
       writer_(std::move(writer)) {}
 
 Result<void> FileWriter::add(const RunEntry& entry) {
-  check(entry.key > facts_.last, "the keys of a file ascend");
+  check(is_key_below(facts_.last, entry.key), "the keys of a file ascend");
   const std::uint64_t hash = hash64(entry.key);
   const BytesView value = entry.value.value_or(BytesView());
   const std::uint64_t head =

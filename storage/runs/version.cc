@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "storage/key_order.h"
 
 namespace coterie::runs {
 namespace {
@@ -15,13 +16,13 @@ namespace {
 template <class Ask>
 bool any_file_for(Runs runs, BytesView key, const Ask& ask) {
   const std::uint64_t hash = hash64(key);
-  std::array<const RunFile*, 16> files{};
+  std::array<const RunFile*, 16> files;
   while (!runs.empty()) {
     // Each filter costs a cache miss. Prefetching lets the misses overlap.
     std::size_t count = 0;
     for (; !runs.empty() && count < files.size(); runs = runs.subspan(1)) {
       const auto pieces = runs.front().pieces_from(key);
-      if (pieces.empty() || key < pieces.front().from) continue;
+      if (pieces.empty() || is_key_below(key, pieces.front().from)) continue;
       pieces.front().file->filter().prefetch(hash);
       files[count++] = pieces.front().file.get();
     }
@@ -80,7 +81,7 @@ bool Run::has_old_file() const {
 }
 
 std::span<const Piece> Run::pieces_from(BytesView key) const {
-  const auto ends_before = [key](const Piece& piece) { return piece.to <= key; };
+  const auto ends_before = [key](const Piece& piece) { return !is_key_below(key, piece.to); };
   return {std::ranges::partition_point(pieces, ends_before), pieces.end()};
 }
 
