@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 
 #include "base/env/descriptor_shortage.h"
 #include "storage/lmdb/guard.h"
@@ -76,22 +75,6 @@ int descriptor_of(MDB_env* environment) {
   int file = -1;
   mdb_env_get_fd(environment, &file);
   return file;
-}
-
-/// LMDB has no call for this. It would close the descriptor again with the environment, when the
-/// number may belong to another file. So this clears LMDB's own copy of it, which is the first
-/// field of the environment. If LMDB does not confirm that, nothing changes.
-void close_descriptor(MDB_env* environment) {
-  void* const field = environment;
-  const int file = descriptor_of(environment);
-  if (std::memcmp(field, &file, sizeof file) != 0) return;
-  const int none = -1;
-  std::memcpy(field, &none, sizeof none);
-  if (descriptor_of(environment) == none) {
-    ::close(file);
-  } else {
-    std::memcpy(field, &file, sizeof file);
-  }
 }
 
 }  // namespace coterie::lmdb

@@ -49,7 +49,5 @@ using Transaction = std::unique_ptr<MDB_txn, Close>;
 /// Returns an error code of LMDB or of the system, or 0.
 [[nodiscard]] int commit(Transaction transaction);
 [[nodiscard]] int descriptor_of(MDB_env* environment);
-/// Closes the file of a read-only environment. Readers need only its map.
-void close_descriptor(MDB_env* environment);
 
 }  // namespace coterie::lmdb

@@ -14,34 +14,13 @@
 #include "base/limits.h"
 #include "storage/lmdb/environment.h"
 #include "storage/lmdb/guard.h"
+#include "storage/lmdb/layout.h"
 
 namespace coterie::lmdb {
 namespace remains {
 namespace {
 
 using Item = runs::SortedCursor::Item;
-
-/// The start of a page, as LMDB 0.9 writes it (MDB_page). In a leaf, the offsets of its nodes
-/// follow, up to `lower`. In the first page of a large value, `lower` and `upper` count its pages.
-struct PageHead {
-  std::size_t number;
-  std::uint16_t unused;
-  std::uint16_t flags;
-  std::uint16_t lower;
-  std::uint16_t upper;
-};
-constexpr std::uint16_t leaf_page = 2;
-constexpr std::uint16_t overflow_page = 4;
-constexpr std::size_t largest_page_bytes = 32U << 10;
-
-/// The start of a node (MDB_node). The key follows, and then the value or the number of its page.
-struct NodeHead {
-  std::uint32_t value_bytes;
-  std::uint16_t flags;
-  std::uint16_t key_bytes;
-};
-constexpr std::uint16_t large_value_node = 1;
-constexpr std::uint16_t database_node = 2;
 
 /// Reads one byte in each 4 KiB of `bytes`. Returns false if the disk cannot deliver one of them.
 bool is_readable(BytesView bytes) {
