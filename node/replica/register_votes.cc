@@ -126,10 +126,8 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
 
 Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                              std::optional<BytesView> local, BytesView incoming, Source source) {
-  const auto theirs =
-      source == Source::own_proposal ? ballots_of_encoded(incoming) : check_register(key, incoming);
+  const auto theirs = check_register(key, incoming);
   if (!theirs) return std::unexpected(theirs.error());
-  const bool is_proposal = source == Source::proposal || source == Source::own_proposal;
   if (source == Source::owner && local) {
     if (auto merged = with_promise_of(*theirs, copy, key, *local)) return *std::move(merged);
   }
@@ -151,11 +149,12 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   }
   // An unsure copy casts no further vote in this configuration, so no promise holds up its refill.
   const bool votes = !is_mute(copy, *ours) && copy.state() != CopyState::unsure;
-  if (!votes && is_proposal) return mute();
+  if (!votes && source == Source::proposal) return mute();
   const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
   merged.old_leaf_hash = leaf_hash(key, our_digest);
   if (theirs->accepted <= ours->accepted) {
-    if (is_proposal && theirs->accepted < ours->accepted && !is_page_ballot(theirs->accepted)) {
+    if (source == Source::proposal && theirs->accepted < ours->accepted &&
+        !is_page_ballot(theirs->accepted)) {
       return outbid(promised_by(*ours));
     }
     return Merged{.digest = our_digest,

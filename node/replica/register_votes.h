@@ -60,8 +60,6 @@ struct Promise {
 enum class Source : std::uint8_t {
   /// A coordinator asks for this owner's vote. The owner refuses if it has a newer register.
   proposal,
-  /// The same, but this shard has just encoded the register, so it is not checked again.
-  own_proposal,
   /// The register comes from another owner, which has accepted it. This owner treats it as if the
   /// coordinator's proposal had arrived late.
   owner,
@@ -74,7 +72,7 @@ enum class Source : std::uint8_t {
 /// Accepts `incoming`, an encoded register, if it is newer than the local one. Errors:
 /// - corrupt, unsupported_version: `incoming` is bad and must be refused.
 /// - outbid: this owner has promised a higher ballot, or may have done so before a purge. A
-///   coordinator's proposal also gets this error if this owner has accepted a higher ballot,
+///   proposal (Source::proposal) also gets this error if this owner has accepted a higher ballot,
 ///   or may have lost a promise when it replaced a damaged register.
 /// - unsure: the local register is damaged.
 [[nodiscard]] Result<Merged> take_register(const PartitionCopy& copy, BytesView key,

@@ -407,14 +407,6 @@ bool needs_tidying(const Register& value, std::uint64_t now_ms) {
                        [&value](auto& writer) { write_after_ballots(writer, value); });
 }
 
-RegisterBallots ballots_of_encoded(BytesView bytes) {
-  ByteReader reader(body_of_register(bytes));
-  RegisterBallots out;
-  check(read_ballot(reader.sized(), out.accepted) && read_ballot(reader.sized(), out.promised),
-        "the register has been checked");
-  return out;
-}
-
 Bytes replace_promise(BytesView key, BytesView bytes, const Ballot& promised) {
   ByteReader reader(body_of_register(bytes));
   RegisterBallots ballots{.promised = promised, .accepted = {}};

@@ -227,9 +227,6 @@ struct RegisterBallots {
 /// Checks a register like decode_register(), with the same errors, but keeps only its ballots.
 [[nodiscard]] Result<RegisterBallots> check_register(BytesView key, BytesView bytes);
 
-/// Returns the ballots of a register that this process has just encoded or checked.
-[[nodiscard]] RegisterBallots ballots_of_encoded(BytesView bytes);
-
 /// Returns an encoded register with another Register::promised. `bytes` must have been checked.
 [[nodiscard]] Bytes replace_promise(BytesView key, BytesView bytes, const Ballot& promised);
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "node/shard/copies/key_bucket.h"
-#include "storage/records/key.h"
 #include "storage/records/record.h"
 
 namespace coterie {
@@ -50,7 +49,7 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
       .rests = {.position = position, .generation = copy.generation(), .purged = copy.purged()}};
 }
 
-Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message, replica::Source source) {
+Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
   if (auto passed = check_flush_fence(held_.epoch(), message.key, message.flush_step); !passed) {
     return std::unexpected(passed.error());
@@ -64,7 +63,8 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message, replic
   // The promise of a large register can fill the overlay by itself. Its delete must still get in.
   const bool shrinks = stored->value && message.record.size() < stored->value->size() / 2;
   if (!ready && !shrinks) return std::unexpected(ready.error());
-  auto taken = replica::take_register(copy, message.key, stored->value, message.record, source);
+  auto taken = replica::take_register(copy, message.key, stored->value, message.record,
+                                      replica::Source::proposal);
   if (!taken && taken.error().code == ErrorCode::unsure) {
     return held_.damaged(copy, message.key, taken.error());
   }
@@ -99,11 +99,7 @@ Result<coordinator::LocalReplica::Promised> RegisterCopies::promise(
 
 Result<coordinator::LocalMerged> RegisterCopies::accept(const wire::ReplicaWrite& message,
                                                         coordinator::Tag tag) {
-  // This shard has just encoded a root. A page may be one that another node has put into the root.
-  const auto parts = decode_key(message.key);
-  const bool is_root = parts && parts->sort_key.empty();
-  const auto accepted =
-      accept(message, is_root ? replica::Source::own_proposal : replica::Source::proposal);
+  const auto accepted = accept(message);
   if (!accepted) return std::unexpected(accepted.error());
   return coordinator::LocalMerged{
       .is_durable = gate_.durable_or_vote(accepted->position, Durability::commit, tag)};

@@ -29,8 +29,7 @@ class RegisterCopies {
   [[nodiscard]] Result<Promised> promise(const wire::RegisterPrepare& message);
   /// Stores the new contents of a register that a coordinator proposes. Errors: those of
   /// replica::take_register(), of replica::check_scope() and of the store.
-  [[nodiscard]] Result<RestsOn> accept(const wire::ReplicaWrite& message,
-                                       replica::Source source = replica::Source::proposal);
+  [[nodiscard]] Result<RestsOn> accept(const wire::ReplicaWrite& message);
 
   /// Returns the stored bytes of a page of a register. The result is empty if the page is missing
   /// or cannot be read.

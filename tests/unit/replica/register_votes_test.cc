@@ -56,19 +56,6 @@ TEST_CASE("an older register is no vote, but as a repair it is harmless") {
   CHECK(take_register(copy, key, newer, older, Source::owner)->outcome == MergeOutcome::unchanged);
 }
 
-TEST_CASE("a proposal of the own shard is a vote like any other") {
-  const auto copy = copy_at(2);
-  const auto take = [&copy](BytesView local, const Ballot& under) {
-    return take_register(copy, key, local, accepted(under), Source::own_proposal);
-  };
-  CHECK(take(accepted(ballot(9)), ballot(10))->outcome == MergeOutcome::take_incoming);
-  CHECK(take(accepted(ballot(9)), ballot(5)).error().code == ErrorCode::outbid);
-  CHECK(take("damaged", ballot(10)).error().code == ErrorCode::unsure);
-  const Bytes mute =
-      take_register(copy, key, "damaged", accepted(ballot(5)), Source::owner_for_damaged)->record;
-  CHECK(take(mute, ballot(10)).error().code == ErrorCode::outbid);
-}
-
 TEST_CASE("a repair brings the promise for which a lagging owner refuses all changes") {
   const auto copy = copy_at(2);
   const Bytes ours = accepted(ballot(9));

@@ -50,8 +50,6 @@ void compare_readers(Bytes body) {
   }
   CHECK(ballots->promised == decoded->promised);
   CHECK(ballots->accepted == decoded->accepted);
-  CHECK(ballots_of_encoded(body).promised == decoded->promised);
-  CHECK(ballots_of_encoded(body).accepted == decoded->accepted);
   CHECK(encode_register(key, *decoded) == body);
   CHECK(skim_register(body, [](const RegisterEntry&) {}).value().links == decoded->links);
 }
