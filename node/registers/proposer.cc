@@ -83,10 +83,10 @@ Orders Proposer::on_promise(std::size_t place, BytesView record) {
     base_ballot_ = theirs->accepted;
     base_ = record;
   }
+  if (proposal_ && proposal_->base < base_ballot_) proposal_.reset();
   if (!take_answer(place)) return {};
   // Equal ballots have equal contents, so another run of the calls would give the same proposal.
-  if (proposal_ && proposal_->base == base_ballot_ && calls_.is_last_run_current())
-    return propose();
+  if (has_proposal() && proposal_->base == base_ballot_) return propose();
   proposal_.reset();
   const bool is_current =
       base_ballot_.is_none() || base_ballot_.configuration == situation_.configuration;
@@ -299,6 +299,7 @@ Bytes Proposer::fingerprint() const {
   writer.varint(situation_.flush.step);
   writer.varint(answered_);
   writer.varint(refused_);
+  writer.sized(has_proposal() ? BytesView(proposal_->record) : BytesView());
   if (storing_) storing_->describe(writer);
   return out;
 }

@@ -174,6 +174,7 @@ class Proposer {
   [[nodiscard]] Orders read(bool has_answers);
   [[nodiscard]] Orders prepare();
   void make_proposal(Draft& draft);
+  [[nodiscard]] bool has_proposal() const { return proposal_ && calls_.is_last_run_current(); }
   [[nodiscard]] Orders propose();
   [[nodiscard]] Orders after_fetch(PageFetch::State state);
   [[nodiscard]] Orders store();

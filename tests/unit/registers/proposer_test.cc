@@ -37,9 +37,8 @@ struct Preparing {
     begin();
   }
   void begin() {
-    const Orders orders = proposer.begin({.configuration = configuration,
-                                          .groups = {.old_owners = 7},
-                                          .name = RunId{1}});
+    const Orders orders = proposer.begin(
+        {.configuration = configuration, .groups = {.old_owners = 7}, .name = RunId{1}});
     REQUIRE(orders.ask == Orders::Ask::prepare);
     ballot = orders.ballot;
   }
@@ -75,6 +74,12 @@ TEST_CASE_FIXTURE(Preparing, "calls run again if a promise shows other contents"
 TEST_CASE_FIXTURE(Preparing, "a call that is dropped before the promises come is not proposed") {
   CHECK_FALSE(proposer.drop(1));
   CHECK(proposed_after({}) == "b");
+}
+
+TEST_CASE_FIXTURE(Preparing, "the fingerprint shows whether the calls will run again") {
+  Proposer other = proposer;
+  other.calls().on_rpc({.kind = Rpc::Kind::unlock}, BytesView(), 0);
+  CHECK(other.fingerprint() != proposer.fingerprint());
 }
 
 TEST_CASE_FIXTURE(Preparing, "calls run again after any other event that concerns them") {
