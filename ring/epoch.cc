@@ -1,7 +1,6 @@
 #include "ring/epoch.h"
 
 #include <algorithm>
-#include <bit>
 #include <numeric>
 
 #include "base/check.h"
@@ -23,15 +22,13 @@ Result<Epoch> Epoch::make(EpochContents contents) {
 Epoch::Epoch(EpochContents contents)
     : contents_(std::move(contents)),
       buckets_by_name_(contents_.buckets.size()),
-      buckets_by_id_(std::bit_ceil(2 * contents_.buckets.size())),
       hash_(content_hash(contents_)) {
   std::iota(buckets_by_name_.begin(), buckets_by_name_.end(), std::uint16_t{0});
   std::ranges::sort(buckets_by_name_, {}, [this](std::uint16_t place) -> std::string_view {
     return contents_.buckets[place].name;
   });
   for (std::size_t place = 0; place < contents_.buckets.size(); ++place) {
-    buckets_by_id_[bucket_slot(contents_.buckets[place].id)] =
-        static_cast<std::uint16_t>(place + 1);
+    buckets_by_id_[contents_.buckets[place].id] = static_cast<std::uint16_t>(place + 1);
   }
 }
 
@@ -165,19 +162,8 @@ const Member* Epoch::member(NodeId id) const {
   return place ? &contents_.members[*place] : nullptr;
 }
 
-/// Returns the slot of buckets_by_id_ that has this bucket, or the free slot where it belongs.
-std::size_t Epoch::bucket_slot(BucketId id) const {
-  const std::size_t mask = buckets_by_id_.size() - 1;
-  // Ids are consecutive. The odd factor spreads them, so that a search soon meets a free slot.
-  std::size_t slot = std::size_t{id.value} * 0x9e3779b1 & mask;
-  while (buckets_by_id_[slot] != 0 && contents_.buckets[buckets_by_id_[slot] - 1U].id != id) {
-    slot = (slot + 1) & mask;
-  }
-  return slot;
-}
-
 const Bucket* Epoch::bucket(BucketId id) const {
-  const std::size_t entry = buckets_by_id_[bucket_slot(id)];
+  const std::size_t entry = buckets_by_id_.get(id);
   return entry == 0 ? nullptr : &contents_.buckets[entry - 1];
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/id_map.h"
 #include "base/ids.h"
 #include "ring/autopilot_state.h"
 #include "ring/bucket.h"
@@ -186,14 +187,11 @@ class Epoch {
  private:
   explicit Epoch(EpochContents contents);
   [[nodiscard]] const Handover* handover(PartitionId partition) const;
-  [[nodiscard]] std::size_t bucket_slot(BucketId id) const;
 
   EpochContents contents_;
   // The indexes of contents_.buckets, sorted by the name of the bucket.
   std::vector<std::uint16_t> buckets_by_name_;
-  // A hash table with linear probing, at most half full. Each slot has an index of
-  // contents_.buckets plus 1, or 0 if it is free.
-  std::vector<std::uint16_t> buckets_by_id_;
+  IdMap<BucketId, std::uint16_t> buckets_by_id_;  // each index of contents_.buckets, plus 1
   std::uint64_t hash_ = 0;
 };
 

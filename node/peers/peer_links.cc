@@ -1,7 +1,6 @@
 #include "node/peers/peer_links.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/limits.h"
@@ -97,22 +96,14 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
         before == nullptr || before->is_alive ? clock_.now() : before->absent_since;
   }
   peers_ = std::move(peers);
-  index_.assign(std::bit_ceil(4 * peers_.size()), nullptr);
-  for (const Peer& known : peers_) index_[index_slot(known.node)] = &known;
+  peers_by_id_ = {};
+  for (const Peer& known : peers_) peers_by_id_[known.node] = &known;
   for (const auto& [target, link] : links_)
     static_cast<void>(this->link(peer(target.node), target));
 }
 
 const PeerLinks::Peer* PeerLinks::peer(NodeId node) const {
-  return index_[index_slot(node)];
-}
-
-/// Returns the slot of index_ that holds the node, or else the free slot in which it belongs.
-std::size_t PeerLinks::index_slot(NodeId node) const {
-  const std::size_t mask = index_.size() - 1;
-  std::size_t slot = mask & std::hash<NodeId>{}(node);
-  while (index_[slot] != nullptr && index_[slot]->node != node) slot = (slot + 1) & mask;
-  return slot;
+  return peers_by_id_.get(node);
 }
 
 /// Returns the link to the shard `target`, and creates the link if necessary. `known` is the target

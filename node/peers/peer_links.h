@@ -12,6 +12,7 @@
 
 #include "base/env/clock.h"
 #include "base/env/transport.h"
+#include "base/id_map.h"
 #include "base/random.h"
 #include "node/common/ring_view.h"
 #include "node/peers/paces.h"
@@ -210,7 +211,6 @@ class PeerLinks {
   };
 
   [[nodiscard]] const Peer* peer(NodeId node) const;
-  [[nodiscard]] std::size_t index_slot(NodeId node) const;
   Link& link(const Peer* known, const Target& target);
   Link& make_link(const Peer* known, const Target& target);
   [[nodiscard]] static bool is_connected(const Peer& peer);
@@ -241,9 +241,7 @@ class PeerLinks {
   // stay valid.
   std::map<Target, Link> links_;
   std::vector<Peer> peers_;  // the nodes of view_, sorted by id
-  // A hash table of peers_, with linear probing. Its size is a power of two, and most of its slots
-  // are null.
-  std::vector<const Peer*> index_{nullptr};
+  IdMap<NodeId, const Peer*> peers_by_id_;
   std::map<ConnectionId, Dialled> targets_;
   std::vector<Target> lost_;
   Paces paces_;

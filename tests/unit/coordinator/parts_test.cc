@@ -211,7 +211,7 @@ TEST_CASE("outstanding requests are counted a peer") {
   CHECK(load.outstanding(b) == 1);
   CHECK(load.outstanding(NodeId{.high = 9, .low = 9}) == 0);
 
-  // So many peers share the lists of the hash table.
+  // The counts survive the growth of the hash table.
   for (std::uint64_t peer = 0; peer < 200; ++peer) {
     for (std::uint64_t i = 0; i < peer % 7; ++i) load.sent({.high = 5, .low = peer});
   }
