@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/replica/purge.h"
 #include "node/replica/register_votes.h"
 #include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
@@ -24,11 +25,12 @@ bool shows_forgotten_dot(const PartitionCopy& copy, const Record& incoming, cons
 
 /// Notes that `record`, which is encoded as `bytes`, is the one to store.
 void choose(Merged& merged, MergeOutcome outcome, BytesView key, const Record& record,
-            BytesView bytes) {
+            BytesView bytes, Resolver resolver) {
   merged.outcome = outcome;
   merged.digest = digest_of_encoded(bytes);
   merged.new_leaf_hash = leaf_hash(key, merged.digest);
   merged.new_weight = weigh_decoded(key, record, merged.new_leaf_hash);
+  merged.purge_due = purge_time(record, resolver);
 }
 
 }  // namespace
@@ -43,7 +45,7 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   if (!theirs) return std::unexpected(theirs.error());
   Merged merged;
   if (!local) {
-    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
+    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming, options.resolver);
     merged.forgot_own_dot = shows_forgotten_dot(copy, *theirs, Record{});
     return merged;
   }
@@ -51,7 +53,7 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   const Result<Record> ours = decode_record(key, *local);
   if (!ours) {
     if (options.replaces_damaged) {
-      choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
+      choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming, options.resolver);
       merged.replaced_damaged = true;
       return merged;
     }
@@ -63,7 +65,7 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   if (descends(*ours, *theirs)) return merged;
   merged.old_weight = weigh_decoded(key, *ours, merged.old_leaf_hash);
   if (descends(*theirs, *ours)) {
-    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming);
+    choose(merged, MergeOutcome::take_incoming, key, *theirs, incoming, options.resolver);
     return merged;
   }
   if (auto admitted = admits_sync(*ours, *theirs); !admitted) {
@@ -71,7 +73,7 @@ Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<Byt
   }
   const Record both = sync(*ours, *theirs, options.resolver);
   merged.record = encode_record(key, both);
-  choose(merged, MergeOutcome::take_merged, key, both, merged.record);
+  choose(merged, MergeOutcome::take_merged, key, both, merged.record, options.resolver);
   return merged;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/instant.h"
 #include "base/policy.h"
 #include "node/replica/partition_copy.h"
 #include "storage/records/record_counts.h"
@@ -37,6 +38,8 @@ struct Merged {
   /// them again. They are not set for registers, or if nothing must be stored.
   std::optional<Weight> old_weight = {};
   std::optional<Weight> new_weight = {};
+  /// The purge_time() of the record to store, if the merge has read that record.
+  std::optional<WallTime> purge_due = {};
 };
 
 struct MergeOptions {

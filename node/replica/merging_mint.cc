@@ -84,7 +84,7 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
   Minted minted{.dot = last,
                 .timestamp = timestamp,
                 .siblings = static_cast<std::uint16_t>(draft.type() ? 1 : 0)};
-  minted.set_record(key, after);
+  minted.set_record(key, after, Resolver::merge);
   if (request.is_change) {
     minted.outcomes = *std::move(outcomes);
   } else {
@@ -105,7 +105,7 @@ Result<Minted> restore_value(BytesView key, const Record& before, BytesView valu
                                  {.expires_ms = origin.expires_ms, .has_limits = false});
   if (!done) return std::unexpected(done.error());
   Minted minted{.dot = draft.last_dot(), .timestamp = origin.timestamp, .siblings = 1};
-  minted.set_record(key, sync(before, draft.record(), Resolver::merge));
+  minted.set_record(key, sync(before, draft.record(), Resolver::merge), Resolver::merge);
   return minted;
 }
 

@@ -11,6 +11,7 @@
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
 #include "node/replica/merging_mint.h"
+#include "node/replica/purge.h"
 #include "storage/counts/weight.h"
 #include "storage/records/aliases.h"
 #include "storage/records/versions.h"
@@ -82,7 +83,7 @@ Result<Minted> mint_value(PartitionCopy& copy, BytesView key, const Record& befo
                 .dot = dot,
                 .timestamp = timestamp,
                 .siblings = count_of(*after)};
-  minted.set_record(key, *after);
+  minted.set_record(key, *after, request.resolver);
   return minted;
 }
 
@@ -133,7 +134,7 @@ Result<Minted> restore(BytesView key, const Result<Record>& before, const MintRe
                         .value = request.value};
   const Record after = sync(*before, put({}, {}, sibling, request.resolver), request.resolver);
   Minted minted{.dot = sibling.dot, .timestamp = sibling.timestamp, .siblings = count_of(after)};
-  minted.set_record(key, after);
+  minted.set_record(key, after, request.resolver);
   return minted;
 }
 
@@ -192,11 +193,12 @@ bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
   });
 }
 
-void Minted::set_record(BytesView key, const Record& after) {
+void Minted::set_record(BytesView key, const Record& after, Resolver resolver) {
   record = encode_record(key, after);
   digest = digest_of_encoded(record);
   new_leaf_hash = leaf_hash(key, digest);
   new_weight = weigh_decoded(key, after, new_leaf_hash);
+  purge_due = purge_time(after, resolver);
 }
 
 Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,

@@ -64,9 +64,10 @@ struct Minted {
   /// The weights of the local record and of `record`, so that the store need not decode them again.
   std::optional<Weight> old_weight = {};
   std::optional<Weight> new_weight = {};
+  WallTime purge_due = {};  ///< the purge_time() of `record`
 
-  /// Encodes `after` as `record`, and sets its digest, leaf hash and weight.
-  void set_record(BytesView key, const Record& after);
+  /// Encodes `after` as `record`, and sets its digest, leaf hash, weight and purge time.
+  void set_record(BytesView key, const Record& after, Resolver resolver);
 };
 
 /// Returns true if mint() would keep none of the values of `local`. Its outline is then enough.

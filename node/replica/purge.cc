@@ -57,6 +57,11 @@ WallTime versions_purge_time(const Record& record, Resolver resolver) {
 struct EntrySummary {
   bool has_any = false;
   WallTime first_expiry = WallTime::max();
+
+  void operator()(const RegisterEntry& entry) {
+    has_any = true;
+    first_expiry = std::min(first_expiry, expiry_time(entry.expires_ms));
+  }
 };
 
 /// Follows is_untidy() and may_erase().
@@ -137,16 +142,16 @@ bool is_untidy(const Register& value, WallTime now) {
 WallTime purge_time(BytesView record, Resolver resolver) {
   if (is_register(record)) {
     EntrySummary entries;
-    const auto add = [&entries](const RegisterEntry& entry) {
-      entries = {true, std::min(entries.first_expiry, expiry_time(entry.expires_ms))};
-    };
-    const auto value = skim_register(record, std::cref(add));
+    const auto value = skim_register(record, std::ref(entries));
     return value ? register_purge_time(*value, entries) : WallTime();
   }
-  // Finding the work in a merging record costs too much to do it for each write.
-  if (resolver == Resolver::merge) return {};
   const auto versions = decode_checked_record(record);
-  return versions ? versions_purge_time(*versions, resolver) : WallTime();
+  return versions ? purge_time(*versions, resolver) : WallTime();
+}
+
+WallTime purge_time(const Record& record, Resolver resolver) {
+  // Finding the work in a merging record costs too much to do it for each write.
+  return resolver == Resolver::merge ? WallTime() : versions_purge_time(record, resolver);
 }
 
 WallTime purge_time(const Record& record, Resolver resolver, WallTime now) {
@@ -162,6 +167,14 @@ WallTime purge_time(const Record& record, Resolver resolver, WallTime now) {
 
 WallTime purge_time(const Register& value) {
   return register_purge_time(value, {.has_any = !value.entries.empty()});
+}
+
+Result<IncomingRegister> check_incoming_register(BytesView key, BytesView bytes) {
+  EntrySummary entries;
+  const auto value = check_and_skim_register(key, bytes, std::ref(entries));
+  if (!value) return std::unexpected(value.error());
+  return IncomingRegister{.ballots = {.promised = value->promised, .accepted = value->accepted},
+                          .purge_due = register_purge_time(*value, entries)};
 }
 
 Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,

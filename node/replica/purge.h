@@ -66,9 +66,19 @@ struct Purged {
 /// Returns a time before which the encoded record is neither purgeable nor untidy, or
 /// WallTime::max() if it never is. Does not verify the checksum.
 [[nodiscard]] WallTime purge_time(BytesView record, Resolver resolver);
+/// The same for a decoded record.
+[[nodiscard]] WallTime purge_time(const Record& record, Resolver resolver);
 /// The same for a record for which purge_for() has found no work at `now`.
 [[nodiscard]] WallTime purge_time(const Record& record, Resolver resolver, WallTime now);
 /// The same for a decoded register.
 [[nodiscard]] WallTime purge_time(const Register& value);
+
+/// What an owner needs to know of a register that it may store.
+struct IncomingRegister {
+  RegisterBallots ballots;
+  WallTime purge_due;  ///< its purge_time()
+};
+/// Checks a register like check_register(), and finds its purge_time() in the same pass.
+[[nodiscard]] Result<IncomingRegister> check_incoming_register(BytesView key, BytesView bytes);
 
 }  // namespace coterie::replica

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "node/replica/purge.h"
 #include "storage/records/record.h"
 
 namespace coterie::replica {
@@ -126,22 +127,24 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
 
 Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                              std::optional<BytesView> local, BytesView incoming, Source source) {
-  const auto theirs = check_register(key, incoming);
-  if (!theirs) return std::unexpected(theirs.error());
+  const auto checked = check_incoming_register(key, incoming);
+  if (!checked) return std::unexpected(checked.error());
+  const RegisterBallots& theirs = checked->ballots;
   if (source == Source::owner && local) {
-    if (auto merged = with_promise_of(*theirs, copy, key, *local)) return *std::move(merged);
+    if (auto merged = with_promise_of(theirs, copy, key, *local)) return *std::move(merged);
   }
   // The other owner has only promised a ballot and has accepted no contents, so there is nothing to
   // merge.
-  if (theirs->accepted.is_none()) return Merged{};
+  if (theirs.accepted.is_none()) return Merged{};
   Merged merged{.outcome = MergeOutcome::take_incoming, .digest = digest_of_encoded(incoming)};
   merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  merged.purge_due = checked->purge_due;
 
   const auto ours = read_local(key, local);
   if (!ours) {
     if (source != Source::owner_for_damaged) return std::unexpected(ours.error());
     const Ballot promised =
-        is_page_ballot(theirs->accepted) ? theirs->promised : no_votes_in(copy.configuration());
+        is_page_ballot(theirs.accepted) ? theirs.promised : no_votes_in(copy.configuration());
     merged.outcome = MergeOutcome::take_merged;
     merged.record = replace_promise(key, incoming, promised);
     merged.replaced_damaged = true;
@@ -152,9 +155,9 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   if (!votes && source == Source::proposal) return mute();
   const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
   merged.old_leaf_hash = leaf_hash(key, our_digest);
-  if (theirs->accepted <= ours->accepted) {
-    if (source == Source::proposal && theirs->accepted < ours->accepted &&
-        !is_page_ballot(theirs->accepted)) {
+  if (theirs.accepted <= ours->accepted) {
+    if (source == Source::proposal && theirs.accepted < ours->accepted &&
+        !is_page_ballot(theirs.accepted)) {
       return outbid(promised_by(*ours));
     }
     return Merged{.digest = our_digest,
@@ -164,14 +167,14 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   // A promise applies only to votes in the current configuration. Contents accepted in an earlier
   // configuration may already have been chosen by a majority, so this owner stores them even if it
   // has since promised a higher ballot.
-  bool is_vote = votes && theirs->accepted.configuration == copy.configuration();
+  bool is_vote = votes && theirs.accepted.configuration == copy.configuration();
   if (is_planted("streams keep promises")) is_vote = true;
   if (is_vote &&
-      (theirs->accepted < promised_by(*ours) || is_forgotten(copy, local, theirs->accepted))) {
+      (theirs.accepted < promised_by(*ours) || is_forgotten(copy, local, theirs.accepted))) {
     return outbid(promised_by(*ours));
   }
-  const Ballot kept = ours->promised > theirs->accepted.successor() ? ours->promised : Ballot{};
-  if (theirs->promised != kept) {
+  const Ballot kept = ours->promised > theirs.accepted.successor() ? ours->promised : Ballot{};
+  if (theirs.promised != kept) {
     merged.outcome = MergeOutcome::take_merged;
     merged.record = replace_promise(key, incoming, kept);
   }

@@ -194,7 +194,7 @@ BytesView body_of_register(BytesView bytes) {
 enum class KeptParts : std::uint8_t { none, pages, all };
 
 /// Reads the body of a register, and checks its form.
-template <KeptParts kept>
+template <KeptParts kept, bool compares_keys = true>
 class RegisterReader {
  public:
   RegisterReader(BytesView body, Register& value) : reader_(body), value_(value) {}
@@ -223,8 +223,7 @@ class RegisterReader {
                                 .expires_ms = reader_.varint(),
                                 .value = reader_.sized(),
                                 .owns = reader_.sized()};
-      // skim_register() is for records that were checked before, so it compares no keys.
-      if (kept != KeptParts::pages && i > 0 && entry.sort_key <= last) return false;
+      if (compares_keys && i > 0 && entry.sort_key <= last) return false;
       last = entry.sort_key;
       visit(entry);
       if (keeps_all) value_.entries.push_back(entry);
@@ -434,8 +433,19 @@ Result<RegisterBallots> check_register(BytesView key, BytesView bytes) {
     BytesView bytes, const std::function<void(const RegisterEntry&)>& visit) {
   std::optional<Register> out;
   if (!is_register(bytes)) return out;
-  if (!RegisterReader<KeptParts::pages>(body_of_register(bytes), out.emplace()).read(visit)) {
-    out.reset();
+  // The record was checked before, so its keys are not compared again.
+  RegisterReader<KeptParts::pages, false> reader(body_of_register(bytes), out.emplace());
+  if (!reader.read(visit)) out.reset();
+  return out;
+}
+
+[[gnu::flatten]] Result<Register> check_and_skim_register(
+    BytesView key, BytesView bytes, const std::function<void(const RegisterEntry&)>& visit) {
+  const auto opened = open_record(key, bytes);
+  Result<Register> out;
+  if (!opened || opened->kind != RecordKind::contents ||
+      !RegisterReader<KeptParts::pages>(opened->rest, *out).read(visit)) {
+    out = refuse_register(opened);
   }
   return out;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/error.h"
 #include "storage/records/register.h"
 
 namespace coterie {
@@ -14,5 +15,9 @@ namespace coterie {
 /// malformed.
 [[nodiscard]] std::optional<Register> skim_register(
     BytesView bytes, const std::function<void(const RegisterEntry&)>& visit);
+
+/// Keeps what skim_register() keeps, but has the checks and errors of decode_register().
+[[nodiscard]] Result<Register> check_and_skim_register(
+    BytesView key, BytesView bytes, const std::function<void(const RegisterEntry&)>& visit);
 
 }  // namespace coterie

@@ -48,7 +48,8 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
                                 .old_leaf_hash = minted->old_leaf_hash,
                                 .new_leaf_hash = minted->new_leaf_hash,
                                 .old_weight = old_weight_of(put.key, *stored, minted->old_weight),
-                                .new_weight = minted->new_weight});
+                                .new_weight = minted->new_weight,
+                                .purge_due = minted->purge_due});
     if (!appended) {
       held_.redraw(copy);
       return std::unexpected(appended.error());
@@ -154,7 +155,8 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .new_leaf_hash = merged->new_leaf_hash,
                                  .replaces_damaged = merged->replaced_damaged,
                                  .old_weight = old_weight,
-                                 .new_weight = merged->new_weight});
+                                 .new_weight = merged->new_weight,
+                                 .purge_due = merged->purge_due});
 }
 
 Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,

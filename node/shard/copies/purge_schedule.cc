@@ -36,7 +36,7 @@ void PurgeSchedule::set_epoch(std::shared_ptr<const Epoch> epoch) {
                      {.is_known = has_no_records(store_), .slices = {}, .unread = {}});
 }
 
-void PurgeSchedule::note_write(const Write& write) {
+void PurgeSchedule::note_write(const Write& write, std::optional<WallTime> due) {
   if (write.space != Space::records || partitions_.empty()) return;
   if (!write.value) return note(write.key, WallTime::max());
   const bool is_same_version =
@@ -45,8 +45,8 @@ void PurgeSchedule::note_write(const Write& write) {
   ByteReader reader(write.key);
   (void)reader.u64_sorted();
   const Bucket* bucket = epoch_->bucket(BucketId{reader.u32_sorted()});
-  note(write.key,
-       bucket == nullptr ? WallTime() : replica::purge_time(*write.value, bucket->resolver));
+  if (bucket == nullptr) return note(write.key, WallTime());
+  note(write.key, due ? *due : replica::purge_time(*write.value, bucket->resolver));
 }
 
 void PurgeSchedule::note(BytesView key, WallTime due) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -28,8 +29,9 @@ class PurgeSchedule {
 
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
-  /// Call this for every write, before the store gets it.
-  void note_write(const Write& write);
+  /// Call this for every write, before the store gets it. `due` is the replica::purge_time() of the
+  /// new record. Without it, the record is decoded.
+  void note_write(const Write& write, std::optional<WallTime> due);
   /// Notes the time from which a purge may have work with the current record of `key`.
   void note(BytesView key, WallTime due);
 

@@ -24,8 +24,9 @@ bool holds_no_data(BytesView key, BytesView record) {
 
 }  // namespace
 
-Result<LogPosition> RecordWriter::write(std::span<Write> writes) {
-  for (const Write& each : writes) purge_schedule_.note_write(each);
+Result<LogPosition> RecordWriter::write(std::span<Write> writes,
+                                        std::optional<WallTime> purge_due) {
+  for (const Write& each : writes) purge_schedule_.note_write(each, purge_due);
   auto position = store_.append(writes);
   if (position) return position;
   // The old records have stayed, and may be due.
@@ -45,14 +46,14 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write->replaces_damaged = replacement.replaces_damaged;
   write->old_weight = replacement.old_weight;
   write->new_weight = replacement.new_weight;
-  auto position = write_with_notes();
+  auto position = write_with_notes(replacement.purge_due);
   if (!position && position.error().code == ErrorCode::read_only) {
     write = writes_.data();
     write->frees_room = is_smaller(replacement);
     write->uses_reserve =
         !write->frees_room &&
         (replacement.uses_reserve || holds_no_data(replacement.key, replacement.record));
-    if (!needs_room(*write)) position = write_with_notes();
+    if (!needs_room(*write)) position = write_with_notes(replacement.purge_due);
   }
   write = writes_.data();
   write->frees_room = write->uses_reserve = false;
@@ -62,14 +63,14 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
 
 Result<LogPosition> RecordWriter::drop_damaged(BytesView key) {
   writes_[0] = {.key = Bytes(key), .replaces_damaged = true};
-  return write_with_notes();
+  return write_with_notes(std::nullopt);
 }
 
-Result<LogPosition> RecordWriter::write_with_notes() {
+Result<LogPosition> RecordWriter::write_with_notes(std::optional<WallTime> purge_due) {
   const std::size_t count = notes_ == nullptr ? 1 : notes_->draft(writes_);
   const bool is_tracked = journal_ != nullptr && journal_->is_read();
   if (is_tracked) journal_->draft(writes_[0], feed::records_in_store(store_));
-  auto position = write(std::span(writes_).first(count));
+  auto position = write(std::span(writes_).first(count), purge_due);
   if (position && is_tracked) journal_->confirm();
   if (position && count > 1) notes_->confirm();
   if (count > 2) writes_.resize(2);

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/instant.h"
 #include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
 #include "node/shard/copies/purge_schedule.h"
@@ -28,6 +29,7 @@ class RecordWriter {
     bool uses_reserve = false;
     std::optional<Weight> old_weight = {};
     std::optional<Weight> new_weight = {};
+    std::optional<WallTime> purge_due = {};  ///< see PurgeSchedule::note_write()
   };
 
   explicit RecordWriter(Store& store) : store_(store), purge_schedule_(store) {}
@@ -38,15 +40,16 @@ class RecordWriter {
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
-  /// erasure. Errors: those of Store::append().
-  [[nodiscard]] Result<LogPosition> write(std::span<Write> writes);
+  /// erasure. `purge_due` is only for a batch with one record. Errors: those of Store::append().
+  [[nodiscard]] Result<LogPosition> write(std::span<Write> writes,
+                                          std::optional<WallTime> purge_due = {});
   /// Writes one record. A full store still takes a record that is smaller than the old one. It also
   /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
   [[nodiscard]] Result<LogPosition> drop_damaged(BytesView key);
 
  private:
-  [[nodiscard]] Result<LogPosition> write_with_notes();
+  [[nodiscard]] Result<LogPosition> write_with_notes(std::optional<WallTime> purge_due);
   [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;

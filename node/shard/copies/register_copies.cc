@@ -79,7 +79,8 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
                               .old_leaf_hash = taken->old_leaf_hash,
                               .new_leaf_hash = taken->new_leaf_hash,
                               .uses_reserve = message.uses_reserve,
-                              .old_weight = store_.weight_of(message.key, *stored)});
+                              .old_weight = store_.weight_of(message.key, *stored),
+                              .purge_due = taken->purge_due});
   if (!appended) return std::unexpected(appended.error());
   rests.position = *appended;
   if (on_changed_) on_changed_(message.key);

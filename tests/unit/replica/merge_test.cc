@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
+#include "node/replica/purge.h"
 #include "node/replica/read.h"
 #include "storage/counts/weight.h"
 #include "storage/records/key.h"
@@ -58,6 +59,7 @@ TEST_CASE("a merge weighs both records as the store would weigh their bytes") {
     const bool is_theirs = merged.outcome == MergeOutcome::take_incoming;
     CHECK(merged.old_weight == weigh({}, key, local));
     CHECK(merged.new_weight == weigh({}, key, is_theirs ? bytes : merged.record));
+    CHECK(merged.purge_due == purge_time(is_theirs ? bytes : merged.record, Resolver::siblings));
     CHECK(merge(copy, key, {}, bytes, {})->new_weight == weigh({}, key, bytes));
   }
 }

@@ -68,6 +68,8 @@ TEST_CASE("a put weighs both records as the store would weigh their bytes") {
   CHECK(second.old_weight == first.new_weight);
   CHECK(second.new_weight == weigh({}, key, second.record));
   CHECK(second.new_weight != second.old_weight);
+  CHECK(first.purge_due == WallTime(5000s) + limits::expired_before_purge);
+  CHECK(second.purge_due == WallTime::max());
 }
 
 TEST_CASE("a put is stored under a new dot with all that was asked for") {
