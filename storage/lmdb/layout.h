@@ -20,6 +20,7 @@ inline constexpr std::uint16_t branch_page = 1;
 inline constexpr std::uint16_t leaf_page = 2;
 inline constexpr std::uint16_t overflow_page = 4;
 inline constexpr std::uint16_t meta_page = 8;
+inline constexpr std::uint16_t duplicates_page = 32;  // no file of the table has one
 inline constexpr std::size_t smallest_page_bytes = 4096;
 inline constexpr std::size_t largest_page_bytes = 32U << 10;
 
@@ -33,6 +34,7 @@ struct NodeHead {
 };
 inline constexpr std::uint16_t large_value_node = 1;
 inline constexpr std::uint16_t database_node = 2;
+inline constexpr std::uint16_t duplicates_node = 4;  // no file of the table has one
 
 inline constexpr std::size_t no_page = SIZE_MAX;
 

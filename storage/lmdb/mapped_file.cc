@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 #include <cstdint>
@@ -64,7 +65,9 @@ Result<std::shared_ptr<const MappedFile>> MappedFile::open(const std::string& pa
 MappedFile::MappedFile(BytesView map, const MetaPage& meta)
     : map_(map),
       page_bytes_(meta.free_pages.page_bytes),
-      pages_((map.size() - spare_map_bytes + page_bytes_ - 1) / page_bytes_),
+      // Pages after `last_page` are left from a transaction that was never committed.
+      pages_(std::min(meta.last_page + 1,
+                      (map.size() - spare_map_bytes + page_bytes_ - 1) / page_bytes_)),
       main_(meta.main) {}
 
 MappedFile::~MappedFile() {

@@ -71,7 +71,7 @@ TreeCursor::Found TreeCursor::descend(std::size_t number, const Choose& choose) 
     const char* page = file_.page(number);
     if (page == nullptr) break;
     const auto head = fields_at<PageHead>(page);
-    if ((head.flags & (branch_page | leaf_page)) == 0) break;
+    if ((head.flags & (branch_page | leaf_page)) == 0 || (head.flags & duplicates_page) != 0) break;
     if (head.lower < sizeof(PageHead) || head.lower > file_.page_bytes()) break;
     Level level{.page = page,
                 .nodes = (head.lower - sizeof(PageHead)) / sizeof(std::uint16_t),
@@ -102,11 +102,15 @@ TreeCursor::Found TreeCursor::go_to_edge(std::size_t number, bool is_first) {
 }
 
 inline TreeCursor::Found TreeCursor::step(bool is_forward) {
+  const std::size_t leaf_depth = depth_;
   for (; depth_ > 0; --depth_) {
     Level& level = path_[depth_ - 1];
     if (level.at == (is_forward ? level.nodes - 1 : 0)) continue;
     level.at = is_forward ? level.at + 1 : level.at - 1;
-    return level.is_leaf ? Found::item : go_to_edge(level.child(), is_forward);
+    if (level.is_leaf) return Found::item;
+    const Found found = go_to_edge(level.child(), is_forward);
+    // All leaves are equally deep. A damaged link to another level would skip keys.
+    return depth_ == leaf_depth ? found : Found::damage;
   }
   return Found::end;
 }
@@ -118,6 +122,7 @@ inline TreeCursor::Found TreeCursor::show(Item& item) const {
   const auto head = fields_at<NodeHead>(node);
   const BytesView key = key_of_node(node);
   if (key.empty() || key.size() > limits::table_key_bytes) return Found::damage;
+  if ((head.flags & duplicates_node) != 0) return Found::damage;
   const char* value = key.data() + key.size();
   if ((head.flags & large_value_node) != 0) {
     const char* page = file_.page(fields_at<std::size_t>(value));

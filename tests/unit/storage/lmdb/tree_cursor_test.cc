@@ -4,6 +4,8 @@
 #include <lmdb.h>
 
 #include <cstdint>
+#include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
@@ -28,6 +30,19 @@ Bytes draw_key(Random& random) {
   Bytes key(random.chance(0.5) ? 0 : 7, 'a');
   for (auto left = 1 + random.below(10); left > 0; --left) key += letters[random.below(4)];
   return random.chance(0.5) ? key : key + Bytes(300, 'k');
+}
+
+/// Returns the offset of a node in its page.
+std::size_t node_of(const MappedFile& file, std::size_t page, std::size_t index) {
+  std::uint16_t offset = 0;
+  std::memcpy(&offset, file.page(page) + sizeof(PageHead) + index * sizeof offset, sizeof offset);
+  return offset;
+}
+
+std::size_t child_of(const MappedFile& file, std::size_t branch, std::size_t index) {
+  std::uint32_t child = 0;
+  std::memcpy(&child, file.page(branch) + node_of(file, branch, index), sizeof child);
+  return child;
 }
 
 /// A main database that LMDB has changed in several transactions, so its pages lie in no order.
@@ -58,6 +73,19 @@ struct WrittenTree {
     MDB_val of_key = borrow(key);
     MDB_val of_value = borrow(model[key]);
     REQUIRE(mdb_put(transaction, main, &of_key, &of_value, 0) == 0);
+  }
+
+  void overwrite(std::size_t at, BytesView bytes) const {
+    std::fstream stream(path, std::ios::in | std::ios::out | std::ios::binary);
+    stream.seekp(static_cast<std::streamoff>(at)) << bytes;
+  }
+
+  /// Makes a node of a branch lead to the page `child`.
+  void link(const MappedFile& file, std::size_t branch, std::size_t index,
+            std::size_t child) const {
+    const auto number = static_cast<std::uint32_t>(child);
+    overwrite(branch * file.page_bytes() + node_of(file, branch, index),
+              {reinterpret_cast<const char*>(&number), sizeof number});
   }
 
   TemporaryDirectory directory;
@@ -111,18 +139,40 @@ TEST_CASE("a branch that leads to itself or out of the file is damage") {
   const auto file = *MappedFile::open(tree.path);
   const std::size_t root = file->main().root;
   REQUIRE(file->main().depth >= 2);
-  std::fstream stream(tree.path, std::ios::in | std::ios::out | std::ios::binary);
-  const auto root_at = static_cast<std::streamoff>(root * file->page_bytes());
-  std::uint16_t node = 0;
-  stream.seekg(root_at + std::streamoff{sizeof(PageHead)});
-  stream.read(reinterpret_cast<char*>(&node), sizeof node);
-  for (const std::uint32_t child : {static_cast<std::uint32_t>(root), 1U << 30}) {
-    stream.seekp(root_at + node).write(reinterpret_cast<const char*>(&child), sizeof child).flush();
+  for (const std::size_t child : {root, std::size_t{1} << 30}) {
+    tree.link(*file, root, 0, child);
     TreeCursor cursor(*file, file->main());
     TreeCursor::Item item;
     CHECK(cursor.move(Move::first, item) == Found::damage);
     CHECK(cursor.move(Move::last, item) == Found::item);
   }
+}
+
+TEST_CASE("a branch that leads to a page which was never committed is damage") {
+  const WrittenTree tree(100);
+  auto file = *MappedFile::open(tree.path);
+  REQUIRE(file->main().depth >= 2);
+  const std::size_t root = file->main().root;
+  const std::size_t behind = std::filesystem::file_size(tree.path) / file->page_bytes() + 100;
+  const Bytes copy(file->page(child_of(*file, root, 0)), file->page_bytes());
+  tree.overwrite(behind * file->page_bytes(), copy);
+  tree.link(*file, root, 0, behind);
+  file = *MappedFile::open(tree.path);
+  TreeCursor::Item item;
+  CHECK(TreeCursor(*file, file->main()).move(Move::first, item) == Found::damage);
+}
+
+TEST_CASE("a branch that skips a level is damage, and does not shorten a scan") {
+  const WrittenTree tree(1500);
+  const auto file = *MappedFile::open(tree.path);
+  REQUIRE(file->main().depth >= 3);
+  const std::size_t root = file->main().root;
+  tree.link(*file, root, 1, child_of(*file, child_of(*file, root, 1), 0));
+  TreeCursor cursor(*file, file->main());
+  TreeCursor::Item item;
+  Found found = cursor.move(Move::first, item);
+  while (found == Found::item) found = cursor.move(Move::next, item);
+  CHECK(found == Found::damage);
 }
 
 }  // namespace coterie::lmdb::cursor_test
