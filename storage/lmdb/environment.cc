@@ -12,6 +12,20 @@
 namespace coterie::lmdb {
 namespace {
 
+/// LMDB 1.0, whose previews begin at this version, writes other pages than those of `layout.h`.
+/// Readers would take its files for damaged ones.
+constexpr int other_layout_from = MDB_VERINT(0, 9, 90);
+static_assert((MDB_VERSION_FULL) < other_layout_from, "the table's files need LMDB 0.9");
+
+/// The library that the program has loaded may be newer than the header.
+bool writes_known_layout() {
+  int major = 0;
+  int minor = 0;
+  int patch = 0;
+  mdb_version(&major, &minor, &patch);
+  return (MDB_VERINT(major, minor, patch)) < other_layout_from;
+}
+
 /// Returns true if the disk is full or the user's quota is used up. The system does not report the
 /// remaining quota, so this tries to take some space.
 bool is_disk_full(int file) {
@@ -37,6 +51,11 @@ std::unexpected<Error> refuse(int code, const std::string& doing) {
 Result<Environment> open_environment(const std::string& path, unsigned flags,
                                      std::uint64_t spare_bytes) {
   constexpr MDB_dbi databases_most = 6;
+  if (!writes_known_layout()) {
+    return fail(ErrorCode::unsupported_version, "cannot write " + path + ": " +
+                                                    mdb_version(nullptr, nullptr, nullptr) +
+                                                    " has another file format; install LMDB 0.9");
+  }
   MDB_env* raw = nullptr;
   if (const int code = mdb_env_create(&raw); code != 0) return refuse(code, "cannot open " + path);
   Environment environment(raw);

@@ -42,6 +42,7 @@ using Environment = std::unique_ptr<MDB_env, Close>;
 using Transaction = std::unique_ptr<MDB_txn, Close>;
 
 /// Opens a file without a lock file. The map is `spare_bytes` longer than the file.
+/// Errors: those of refuse(), and unsupported_version if the library is not LMDB 0.9.
 [[nodiscard]] Result<Environment> open_environment(const std::string& path, unsigned flags,
                                                    std::uint64_t spare_bytes);
 /// Returns an error code of LMDB, or 0.
