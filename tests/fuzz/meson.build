@@ -43,6 +43,7 @@ fuzz_targets = [
   ['rest', [rest_formats]],
   ['s3', [s3]],
   ['stored_value', [storage]],
+  ['table_file', [storage]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],
