@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
 #include <map>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "base/random.h"
 #include "storage/overlay/overlay.h"
+#include "storage/table/table.h"
 
 namespace coterie {
 
@@ -60,7 +62,69 @@ Bytes draw_key(Random& random, unsigned kind) {
   }
 }
 
+struct TableInMap final : TableView {
+  [[nodiscard]] Result<void> scan(Space /*space*/, BytesView from, BytesView to,
+                                  const Store::Visitor& visit) const override {
+    for (const auto& [key, value] : entries) {
+      if (key >= from && (to.empty() || key < to) && !visit(key, value)) break;
+    }
+    return {};
+  }
+
+  std::map<Bytes, Bytes> entries;
+};
+
+/// Returns the first `most` keys and values that `scan` shows to its visitor.
+template <class Scan>
+std::vector<Bytes> first_visited(std::size_t most, const Scan& scan) {
+  std::vector<Bytes> visited;
+  REQUIRE(scan([&](BytesView key, BytesView value) {
+    visited.push_back(Bytes(key).append(value));
+    return visited.size() < most;
+  }));
+  return visited;
+}
+
 }  // namespace
+
+TEST_CASE("a merged scan shows the newest value of each key in its range") {
+  Random random(4);
+  for (unsigned round = 0; round < 100; ++round) {
+    std::array<Bytes, 60> keys;
+    for (Bytes& key : keys) key = draw_key(random, round % 5);
+    const auto any_key = [&] { return keys[random.below(keys.size())]; };
+    TableInMap table;
+    for (auto left = random.below(40); left > 0; --left) table.entries[any_key()] = "table";
+    TableInMap merged = table;
+    const auto fill = [&](Overlay& overlay, const Bytes& value) -> const Overlay* {
+      if (random.chance(0.2)) return nullptr;
+      for (auto left = random.below(80); left > 0; --left) {
+        const Bytes key = any_key();
+        overlay.apply(LogPosition{1}, Space::records, key, value);
+        merged.entries[key] = value;
+        if (random.chance(0.7)) continue;
+        overlay.apply(LogPosition{1}, Space::records, key, std::nullopt);
+        merged.entries.erase(key);
+      }
+      return &overlay;
+    };
+    std::array<Overlay, 2> overlays;
+    const Overlay* older = fill(overlays[0], "older");
+    const Overlay* newer = fill(overlays[1], "newer");
+    for (int scans = 0; scans < 10; ++scans) {
+      const Bytes from = random.chance(0.3) ? Bytes() : any_key();
+      const Bytes to = random.chance(0.3) ? Bytes() : any_key();
+      const std::size_t most = 1 + random.below(keys.size());
+      const auto of_layers = [&](const Store::Visitor& visit) {
+        return scan_merged(newer, older, table, Space::records, from, to, visit);
+      };
+      const auto of_map = [&](const Store::Visitor& visit) {
+        return merged.scan(Space::records, from, to, visit);
+      };
+      REQUIRE(first_visited(most, of_layers) == first_visited(most, of_map));
+    }
+  }
+}
 
 TEST_CASE("an overlay holds what a map would") {
   Random random(3);
