@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/error.h"
@@ -70,9 +71,18 @@ class ServerProcess {
 
 /// Returns true if a server on loopback accepts connections at this port.
 [[nodiscard]] bool accepts(std::uint16_t port);
+[[nodiscard]] bool all_accept(const std::vector<std::uint16_t>& ports);
+/// Sends a request to a server on loopback. Returns the bytes that have arrived when `is_whole`
+/// accepts them, or when the server closes the connection or is silent for two seconds.
+[[nodiscard]] std::string ask_server(std::uint16_t port, std::string_view request,
+                                     const std::function<bool(std::string_view)>& is_whole);
+/// Sends a request without a body to an HTTP server on loopback, and returns the whole response.
+/// `start` is the method and the path. Each line of `headers` ends with "\r\n".
+std::string http_request(std::uint16_t port, const std::string& start, const std::string& headers);
 /// Sends GET `path` to an HTTP server on loopback. Returns the body of its answer, or nullopt if
 /// the status is not 200.
-[[nodiscard]] std::optional<std::string> http_get(std::uint16_t port, const std::string& path);
+[[nodiscard]] std::optional<std::string> http_get(std::uint16_t port, const std::string& path,
+                                                  const std::string& headers = {});
 
 /// Waits until `is_ready` returns true. Fails if a server process exits first, or after a timeout
 /// of `seconds`. The error message includes the end of a server's output.

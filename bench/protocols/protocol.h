@@ -15,7 +15,11 @@ namespace coterie::bench {
 struct Answer {
   bool is_missing = false;
   /// The server's own error message, if it refused the request.
-  std::optional<std::string> refusal;
+  std::optional<std::string> refusal = {};
+  /// True if the server refused a write because a copy has another revision of the record.
+  bool is_conflict = false;
+  /// The revision of the record, if the server has revisions.
+  std::string revision = {};
 };
 
 /// Writes the requests for one kind of server, and parses its answers. Each connection has its own
@@ -30,6 +34,11 @@ class Protocol {
   /// Appends a read request for `key` to `out`.
   virtual void read(std::string_view key, std::string& out) = 0;
   virtual void write(std::string_view key, std::string_view value, std::string& out) = 0;
+  /// Like write(), but names the revision that the value replaces. It is empty for a new record.
+  virtual void replace(std::string_view key, std::string_view value, std::string_view /*revision*/,
+                       std::string& out) {
+    write(key, value, out);
+  }
   /// Adds bytes that have arrived from the server.
   virtual void feed(std::string_view bytes) = 0;
   /// Appends bytes to `out` that must not wait for the next request. Call it after feed().
@@ -56,6 +65,11 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 /// Returns the gRPC protocol that etcd's own clients use. The nghttp2 library handles the HTTP/2
 /// frames.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_grpc_protocol();
+/// Returns the protocol for MongoDB. A write is an upsert with w=majority and j=true, and a read
+/// has the concern "majority".
+[[nodiscard]] std::unique_ptr<Protocol> mongo_protocol();
+/// Returns the protocol for CouchDB's database "bench". Only status 201 is a successful write.
+[[nodiscard]] std::unique_ptr<Protocol> couch_protocol();
 
 /// Returns the slot of a key in a Redis cluster: its CRC16 modulo 16384.
 [[nodiscard]] std::uint16_t redis_slot(std::string_view key);

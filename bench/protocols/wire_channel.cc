@@ -21,20 +21,26 @@ Error broken(const std::string& what, int number) {
   return {.code = ErrorCode::unavailable, .message = what + ": " + std::strerror(number)};
 }
 
-int connect_to(const Address& server) {
+Result<int> connect_to(const Address& server) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(server.port);
-  if (::inet_pton(AF_INET, server.host.c_str(), &address.sin_addr) != 1) return -1;
+  if (::inet_pton(AF_INET, server.host.c_str(), &address.sin_addr) != 1) {
+    return fail(
+        ErrorCode::invalid_argument,
+        "this protocol needs an IPv4 address, such as 127.0.0.1, and not \"" + server.host + "\"");
+  }
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (socket < 0) return std::unexpected(broken("connecting", errno));
   const int on = 1;
   ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   if (::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
       errno == EINPROGRESS) {
     return socket;
   }
+  const int number = errno;
   ::close(socket);
-  return -1;
+  return std::unexpected(broken("connecting", number));
 }
 
 }  // namespace
@@ -42,14 +48,14 @@ int connect_to(const Address& server) {
 WireChannel::WireChannel(UvLoop& loop, const Address& server, std::unique_ptr<Protocol> protocol,
                          Events events)
     : loop_(loop), protocol_(std::move(protocol)), events_(std::move(events)) {
-  socket_ = connect_to(server);
-  if (socket_ < 0) {
+  const auto socket = connect_to(server);
+  if (!socket) {
     // Callbacks must not run inside the constructor, so report the error in the event loop's next
     // turn.
-    loop_.timers().start(Duration::zero(),
-                         [this, number = errno] { break_off(broken("connecting", number)); });
+    loop_.timers().start(Duration::zero(), [this, error = socket.error()] { break_off(error); });
     return;
   }
+  socket_ = *socket;
   poll_ = new uv_poll_t{};
   uv_poll_init(loop_.raw(), poll_, socket_);
   poll_->data = this;
@@ -75,9 +81,11 @@ void WireChannel::poll(bool for_writing) {
 
 void WireChannel::on_ready(int status, int happened) {
   if (is_broken_) return;
-  int number = status < 0 ? -status : 0;
+  int number = 0;
   socklen_t size = sizeof number;
-  if (is_connecting_ && number == 0) ::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &number, &size);
+  // libuv reports every error of a socket as EBADF. The socket knows the cause.
+  if (is_connecting_ || status < 0) ::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &number, &size);
+  if (number == 0 && status < 0) number = -status;
   if (number != 0) return break_off(broken("the connection", number));
   if (is_connecting_) {
     is_connecting_ = false;

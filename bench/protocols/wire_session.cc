@@ -1,5 +1,6 @@
 #include "bench/protocols/wire_session.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -13,10 +14,12 @@ class WireSession final : public Session {
   WireSession(UvLoop& loop, SessionListener& listener, const WireTarget& target, KeySpace& space,
               std::size_t number)
       : listener_(listener), space_(space), target_(target) {
-    const std::size_t own = number % target.servers.size();
-    for (std::size_t i = 0; i < target.servers.size(); ++i) {
-      if (target.route || i == own) add_channel(loop, target.servers[i]);
+    if (target.route) {
+      for (const Address& server : target.servers) add_channel(loop, server);
+      return;
     }
+    const Address& own = target.servers[number % target.servers.size()];
+    while (channels_.size() < target.pool) add_channel(loop, own);
   }
 
   void when_ready(std::function<void(const Result<void>&)> done) override {
@@ -26,10 +29,12 @@ class WireSession final : public Session {
 
   void perform(const Flight& flight) override {
     const std::string key = space_.key(flight.operation.record).partition_key;
-    WireChannel& channel = *channels_[target_.route ? target_.route(key) : 0];
+    WireChannel& channel = target_.route ? *channels_[target_.route(key)] : least_busy();
     const Kind kind = flight.operation.kind;
     if (kind == Kind::update || kind == Kind::insert) {
-      channel.protocol().write(key, listener_.next_value(), channel.out());
+      const client::Context revision =
+          target_.has_revisions ? space_.context(flight.operation.record) : client::Context();
+      channel.protocol().replace(key, listener_.next_value(), revision.bytes(), channel.out());
     } else {
       channel.protocol().read(key, channel.out());
     }
@@ -55,6 +60,11 @@ class WireSession final : public Session {
   [[nodiscard]] bool is_alive() const override { return is_alive_; }
 
  private:
+  WireChannel& least_busy() {
+    return **std::ranges::min_element(
+        channels_, {}, [](const auto& channel) { return channel->waiting().size(); });
+  }
+
   void add_channel(UvLoop& loop, const Address& server) {
     ++connecting_;
     channels_.push_back(std::make_unique<WireChannel>(
@@ -82,17 +92,27 @@ class WireSession final : public Session {
   }
 
   void on_answer(const Flight& flight, const Answer& answer) {
-    if (answer.refusal) {
-      return listener_.on_failed(flight, {.code = ErrorCode::refused, .message = *answer.refusal});
+    note_end(flight);
+    // A plain read leaves the revision alone, because a newer write may have overtaken it.
+    if (!answer.revision.empty() && flight.operation.kind != Kind::read) {
+      space_.set_context(flight.operation.record, client::Context::from_bytes(answer.revision));
     }
+    if (!answer.refusal) return listener_.on_answered(flight, answer.is_missing);
+    // Read the current revision, so that the next write of the record can succeed.
+    if (answer.is_conflict) listener_.follow_up(flight, Kind::resolve);
+    const ErrorCode code = answer.is_conflict ? ErrorCode::condition_failed : ErrorCode::refused;
+    listener_.on_failed(flight, {.code = code, .message = *answer.refusal});
+  }
+
+  void note_end(const Flight& flight) {
     if (flight.operation.kind == Kind::insert) space_.on_inserted(flight.operation.record);
-    listener_.on_answered(flight, answer.is_missing);
   }
 
   void on_broken(const Error& error) {
     is_alive_ = false;
     for (const auto& channel : channels_) {
       for (const Flight& flight : std::exchange(channel->waiting(), {})) {
+        note_end(flight);
         listener_.on_failed(flight, error);
       }
     }

@@ -20,6 +20,11 @@ struct WireTarget {
   /// i sends all its requests to server i % servers.size().
   std::function<std::size_t(std::string_view key)> route;
   std::chrono::milliseconds deadline{5000};
+  /// How many connections a session has to its server. An operation takes the one with the fewest
+  /// operations in progress. It must be 1 if `route` is set.
+  std::size_t pool = 1;
+  /// True if a write must name the revision that it replaces. The KeySpace keeps the revisions.
+  bool has_revisions = false;
 };
 
 /// Returns a factory for sessions that can read, update and insert. A session has a connection to

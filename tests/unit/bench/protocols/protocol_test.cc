@@ -1,6 +1,10 @@
 #include "bench/protocols/protocol.h"
 
+#include <array>
+
 #include <doctest/doctest.h>
+
+#include "bench/protocols/mongo_message.h"
 
 using namespace coterie;
 using namespace coterie::bench;
@@ -142,4 +146,97 @@ TEST_CASE("etcd's gRPC: only a large answer is acknowledged before the next requ
   for (int i = 0; i < 3; ++i) protocol->feed(http2_frame(Http2::data, 1, std::string(16'000, 'v')));
   protocol->resume(out);
   CHECK(out.contains(http2_frame(Http2::window_update, 1, "size").substr(0, 9)));
+}
+
+TEST_CASE("CouchDB's protocol takes only status 201 for a successful write") {
+  const auto protocol = couch_protocol();
+  std::string out;
+  protocol->replace("key", std::string("\0\"\xff", 3), "1-a", out);
+  CHECK(out.starts_with("PUT /bench/key HTTP/1.1\r\n"));
+  CHECK(out.contains("\r\nIf-Match: 1-a\r\n"));
+  CHECK(out.ends_with("Content-Length: 15\r\n\r\n{\"value\":\"aiv\"}"));
+  for (int i = 0; i < 4; ++i) protocol->write("key", "v", out);
+  for (int i = 0; i < 2; ++i) protocol->read("key", out);
+  const std::string missing = "HTTP/1.1 404 No\r\nContent-Length: 11\r\n\r\n\"not_found\"";
+  const auto answers =
+      answers_of(*protocol,
+                 "HTTP/1.1 201 Created\r\nETag: \"2-b\"\r\n\r\n"
+                 "HTTP/1.1 202 Accepted\r\nETag: \"3-c\"\r\n\r\n"
+                 "HTTP/1.1 409 Conflict\r\n\r\nHTTP/1.1 200 OK\r\n\r\n" +
+                     missing + missing + "HTTP/1.1 200 OK\r\nETag: \"4-d\"\r\n\r\n");
+  REQUIRE(answers.size() == 7);
+  CHECK(answers[0].revision == "2-b");
+  CHECK(answers[6].revision == "4-d");
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    CAPTURE(i);
+    CHECK(answers[i].refusal.has_value() == (i >= 1 && i <= 4));
+    CHECK(answers[i].is_conflict == (i == 1 || i == 2));
+    CHECK(answers[i].is_missing == (i == 5));
+  }
+  protocol->feed(missing);
+  CHECK_FALSE(protocol->next());
+}
+
+TEST_CASE("BSON is written as its specification shows, and values of other types are skipped") {
+  using namespace std::string_literals;
+  CHECK(BsonDocument().text("hello", "world").bytes() ==
+        "\x16\0\0\0\x02hello\0\x06\0\0\0world\0\0"s);
+  // A timestamp, an object id, a date, a null, a 64-bit zero and the double 1.0.
+  const std::string bytes =
+      "\x43\0\0\0\x11t\0........\x07o\0............\x09w\0........\x0an\0"
+      "\x12z\0\0\0\0\0\0\0\0\0\x01k\0\0\0\0\0\0\0\xf0\x3f\0"s;
+  const BsonValue document = BsonValue::of_document(bytes);
+  CHECK(document["k"].is_true());
+  CHECK(document["z"].exists());
+  CHECK_FALSE(document["z"].is_true());
+  CHECK_FALSE(document["t"].is_true());
+  CHECK_FALSE(document["t"]["t"].exists());
+  CHECK_FALSE(document["absent"].exists());
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    CHECK_FALSE(BsonValue::of_document(bytes.substr(0, size)).exists());
+  }
+  CHECK_FALSE(BsonValue::of_document("\x0c\0\0\0\x02s\0\xff\xff\xff\xff\0"s).exists());
+}
+
+TEST_CASE("MongoDB's requests ask for a majority") {
+  const auto protocol = mongo_protocol();
+  constexpr std::size_t head_bytes = 21;
+  std::string write;
+  protocol->write("key", "value", write);
+  const BsonValue update = BsonValue::of_document(std::string_view(write).substr(head_bytes));
+  CHECK(update["updates"]["0"]["q"]["_id"].text() == "key");
+  CHECK(update["writeConcern"]["w"].text() == "majority");
+  CHECK(update["writeConcern"]["j"].is_true());
+  std::string read;
+  protocol->read("key", read);
+  const BsonValue find = BsonValue::of_document(std::string_view(read).substr(head_bytes));
+  CHECK(find["filter"]["_id"].text() == "key");
+  CHECK(find["readConcern"]["level"].text() == "majority");
+}
+
+TEST_CASE("MongoDB's replies may report a failure beside ok") {
+  const auto ok = [] { return BsonDocument().number("ok", 1); };
+  const auto batch = [&ok](std::span<const BsonDocument> found) {
+    return mongo_message(ok().document("cursor", BsonDocument().array("firstBatch", found)));
+  };
+  const std::array error{BsonDocument().text("errmsg", "no")};
+  const std::string found = batch(std::array{BsonDocument().binary("value", "v")});
+  const auto answers = answers_of(*mongo_protocol(),
+                                  mongo_message(ok()) + found + batch({}) +
+                                      mongo_message(BsonDocument(error[0]).number("ok", 0)) +
+                                      mongo_message(ok().array("writeErrors", error)) +
+                                      mongo_message(ok().document("writeConcernError", error[0])));
+  REQUIRE(answers.size() == 6);
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    CAPTURE(i);
+    CHECK(answers[i].is_missing == (i == 2));
+    CHECK(answers[i].refusal.value_or("") == (i >= 3 ? "no" : ""));
+  }
+  CHECK_FALSE(first_mongo_reply(mongo_message(BsonDocument())));
+  // The length, the operation, the flags, the section, and the length and the end of the body.
+  for (const std::size_t at : std::array<std::size_t, 6>{3, 12, 16, 20, 21, found.size() - 1}) {
+    std::string damaged = found;
+    damaged[at] = '\x7f';
+    CHECK_FALSE(first_mongo_reply(damaged));
+  }
 }
