@@ -278,9 +278,10 @@ struct RawProbes {
 };
 
 CLI::App* add_probe(CLI::App& app, Probes& out, RawProbes& raw) {
-  auto* probe = app.add_subcommand("probe",
-                                   "Measure what this machine itself can do: an echo over "
-                                   "loopback, the messages of quorum requests, and fdatasync");
+  auto* probe = app.add_subcommand(
+      "probe",
+      "Measure what this machine itself can do: an echo over "
+      "loopback, the least work of three copies with quorums of two, and fdatasync");
   probe->add_option("-c,--connections", out.echo.connections, "number of connections")
       ->check(CLI::Range(std::size_t{1}, connections_most))
       ->capture_default_str();
@@ -292,7 +293,7 @@ CLI::App* add_probe(CLI::App& app, Probes& out, RawProbes& raw) {
       ->capture_default_str();
   probe
       ->add_option("--directory", out.sync.directory,
-                   "directory in which a file is made, written and synced")
+                   "directory in which files are made, written and synced")
       ->capture_default_str();
   probe->add_option("--write-bytes", out.sync.write_bytes, "bytes written before each fdatasync")
       ->check(CLI::Range(1, 16 << 20))
@@ -302,6 +303,14 @@ CLI::App* add_probe(CLI::App& app, Probes& out, RawProbes& raw) {
                   {.unit = 1s, .least = 10ms, .most = 10min, .takes_parts = true});
   probe->add_flag("--json", out.is_json, "print JSON");
   return probe;
+}
+
+/// `probe` and `compare` run this command. Users do not, so the help leaves it out.
+CLI::App* add_floor_node(CLI::App& app, FloorNodeOptions& out) {
+  auto* node = app.add_subcommand("floor-node")->group("");
+  node->add_option("ports", out.ports)->required();
+  node->add_option("--directory", out.directory);
+  return node;
 }
 
 CLI::App* add_plot(CLI::App& app, Plots& out) {
@@ -331,6 +340,8 @@ Asked parse_arguments(int argc, char** argv) {
   CompareArguments more(app, settings.access);
   Plots plots;
   const auto* plot = add_plot(app, plots);
+  FloorNodeOptions floor;
+  const auto* floor_node = add_floor_node(app, floor);
   tool::speak_plainly(app);
   try {
     app.parse(argc, argv);
@@ -344,6 +355,7 @@ Asked parse_arguments(int argc, char** argv) {
     return probes;
   }
   if (plot->parsed()) return plots;
+  if (floor_node->parsed()) return floor;
   const auto wrong_usage = [](const Error& error) {
     std::fprintf(stderr, "coterie-bench: %s\n", error.message.c_str());
     return static_cast<int>(Exit::usage);

@@ -5,6 +5,7 @@
 
 #include "bench/compare/compare.h"
 #include "bench/compare/sweep.h"
+#include "bench/floor/floor_node.h"
 #include "bench/load/settings.h"
 #include "bench/machine/probe.h"
 
@@ -23,7 +24,8 @@ struct Plots {
 
 /// The settings of the command that the user typed, or an exit code if there is nothing to run. In
 /// that case parse_arguments() has already printed the help, the version or an error.
-using Asked = std::variant<int, Settings, Probes, CompareSettings, SweepSettings, Plots>;
+using Asked =
+    std::variant<int, Settings, Probes, CompareSettings, SweepSettings, Plots, FloorNodeOptions>;
 [[nodiscard]] Asked parse_arguments(int argc, char** argv);
 
 }  // namespace coterie::bench

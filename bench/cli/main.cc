@@ -13,6 +13,7 @@
 #include "bench/cli/arguments.h"
 #include "bench/cli/exit_codes.h"
 #include "bench/compare/plot_results.h"
+#include "bench/compare/probe_floor.h"
 #include "bench/load/run.h"
 
 namespace coterie::bench {
@@ -132,22 +133,21 @@ int measure(const Plots& plots) {
 
 int measure(const Probes& probes) {
   if (auto fit = check_paths(probes.sync.directory, {}); !fit) return complain(fit.error());
-  QuorumOptions quorum{.connections = probes.echo.connections,
-                       .pipeline = probes.echo.pipeline,
-                       .duration = probes.echo.duration};
   const auto echo = probe_echo(probes.echo);
   if (!echo) return complain(echo.error());
-  const auto put = probe_quorum(quorum);
-  if (!put) return complain(put.error());
-  quorum.is_put = false;
-  quorum.asked = 1;
-  const auto get = probe_quorum(quorum);
-  if (!get) return complain(get.error());
+  const auto floor = probe_floor(probes.echo, probes.sync.directory, interrupted);
+  if (interrupted) return static_cast<int>(Exit::interrupted);
+  if (!floor) return complain(floor.error());
   const auto sync = probe_sync(probes.sync);
   if (!sync) return complain(sync.error());
-  const Probed probed{.echo = *echo, .put = *put, .get = *get, .sync = *sync};
+  const Probed probed{.echo = *echo, .floor = *floor, .sync = *sync};
   std::puts((probes.is_json ? json_of(probed) : text_of(probed)).c_str());
   return static_cast<int>(Exit::success);
+}
+
+int measure(const FloorNodeOptions& options) {
+  const auto ran = run_floor_node(options, interrupted);
+  return ran ? static_cast<int>(Exit::success) : complain(ran.error());
 }
 
 }  // namespace
@@ -159,6 +159,8 @@ int main(int argc, char** argv) {
   const auto parsed = parse_arguments(argc, argv);
   if (const int* exit = std::get_if<int>(&parsed)) return *exit;
   notice_signals();
+  // A pool has a connection for each operation in progress. The servers inherit the limit.
+  coterie::raise_descriptor_limit();
   const int code = std::visit(
       [](const auto& asked) {
         if constexpr (std::is_same_v<decltype(asked), const int&>) {

@@ -15,7 +15,8 @@ namespace {
 /// systems, so a system has the same color on every page.
 std::size_t color_of(std::string_view system) {
   const auto& all = all_systems();
-  return static_cast<std::size_t>(std::ranges::find(all, system, &System::name) - all.begin());
+  const auto place = std::ranges::find(all, system, &System::name) - all.begin();
+  return static_cast<std::size_t>(place) % 8;  // a page has eight colors
 }
 
 std::string title_of(Work work, std::size_t pipeline) {

@@ -142,8 +142,8 @@ std::vector<PairRow> pairs_of(const Comparison& comparison) {
     std::string_view other;
   };
   constexpr std::array pairs{Pair{"coterie-interval", "redis-everysec"},
-                             Pair{"coterie-commit", "redis-always"},
-                             Pair{"coterie-commit", "etcd"}};
+                             Pair{"coterie-commit", "redis-always"}, Pair{"coterie-commit", "etcd"},
+                             Pair{"coterie-commit", "mongodb"}, Pair{"coterie-commit", "couchdb"}};
   std::vector<PairRow> rows;
   for (const Pair& pair : pairs) {
     for (const std::size_t pipeline : comparison.settings.pipelines) {

@@ -49,9 +49,10 @@ Result<void> LoadedSystem::load(Settings settings, const std::atomic<bool>& inte
   if (running_) target.make_session = running_->sessions(settings, *space_);
   auto report = run(settings, no_events, interrupted, target);
   if (!report) return std::unexpected(report.error());
-  const Tally& tally = report->load->total.tally;
-  if (!tally.errors.empty()) {
-    return fail(ErrorCode::unavailable, "loading failed: " + tally.errors.begin()->second.message);
+  for (const auto& [code, error] : report->load->total.tally.errors) {
+    // A write that met a conflict has found its record, or has stored it on too few copies so far.
+    if (code == ErrorCode::condition_failed) continue;
+    return fail(ErrorCode::unavailable, "loading failed: " + error.message);
   }
   return {};
 }

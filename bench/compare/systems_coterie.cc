@@ -1,5 +1,6 @@
 #include <array>
 #include <fstream>
+#include <utility>
 
 #include "bench/compare/systems.h"
 #include "bench/load/run.h"
@@ -8,7 +9,6 @@
 namespace coterie::bench {
 namespace {
 
-constexpr double coterie_patience_seconds = 60;
 constexpr std::size_t coterie_peers = 3;
 constexpr std::array doors{"client", "peer", "gossip", "admin"};
 constexpr std::size_t client_door = 0;
@@ -20,6 +20,7 @@ std::string address(std::uint16_t port) {
 }
 
 /// Returns the configuration file of node `i`. The node's first port is ports[doors.size() * i].
+/// The last of all ports is the Redis port of node 0.
 std::string configuration(const System& system, const Place& place,
                           const std::vector<std::uint16_t>& ports, std::size_t i) {
   const std::string number = std::to_string(i);
@@ -35,6 +36,10 @@ std::string configuration(const System& system, const Place& place,
   for (std::size_t peer = 0; peer < coterie_peers; ++peer) {
     out += (peer == 0 ? "\"" : ", \"") + address(ports[doors.size() * peer + gossip_door]) + "\"";
   }
+  if (system.name == "coterie-redis") {
+    out += "]\n[[bucket]]\nname = \"redis\"\nkind = \"linearizable\"\n";
+    return i > 0 ? out : out + "[redis]\nlisten = \"" + address(ports.back()) + "\"\n";
+  }
   const bool is_commit = system.name == "coterie-commit";
   return out + "]\n[[bucket]]\nname = \"default\"\ndurability = \"" +
          (is_commit ? "commit" : "interval") + "\"\n";
@@ -43,17 +48,15 @@ std::string configuration(const System& system, const Place& place,
 }  // namespace
 
 Result<RunningSystem> start_coterie(const System& system, const Place& place) {
-  const auto ports = free_ports(coterie_peers * doors.size());
+  const auto ports = free_ports(coterie_peers * doors.size() + 1);
   if (!ports) return std::unexpected(ports.error());
   RunningSystem running;
   std::vector<Address> seeds;
   for (std::size_t i = 0; i < coterie_peers; ++i) {
     const std::string file = place.directory + "/peer" + std::to_string(i) + ".toml";
     std::ofstream(file) << configuration(system, place, *ports, i);
-    auto process = ServerProcess::start({find_program(place.node).value_or(""), "--config", file},
-                                        place.directory + "/log-" + std::to_string(i));
-    if (!process) return std::unexpected(process.error());
-    running.processes.push_back(std::move(*process));
+    auto added = running.add({find_program(place.node).value_or(""), "--config", file}, place);
+    if (!added) return std::unexpected(added.error());
     seeds.push_back({.host = "127.0.0.1", .port = (*ports)[doors.size() * i + client_door]});
   }
   const auto is_ready = [&ports] {
@@ -62,9 +65,11 @@ Result<RunningSystem> start_coterie(const System& system, const Place& place) {
     }
     return true;
   };
-  if (auto ready = wait_until_ready(running.processes, is_ready, coterie_patience_seconds);
-      !ready) {
-    return std::unexpected(ready.error());
+  if (system.name == "coterie-redis") {
+    running.sessions = sessions_to({.servers = {{.host = "127.0.0.1", .port = ports->back()}},
+                                    .make_protocol = resp_protocol,
+                                    .route = {}});
+    return when_ready(std::move(running), is_ready);
   }
   running.sessions = [seeds](const Settings& settings, KeySpace& space) {
     Settings own = settings;
@@ -72,7 +77,7 @@ Result<RunningSystem> start_coterie(const System& system, const Place& place) {
     own.bucket = "default";
     return coterie_target(own, space);
   };
-  return running;
+  return when_ready(std::move(running), is_ready);
 }
 
 }  // namespace coterie::bench

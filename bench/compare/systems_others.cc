@@ -1,15 +1,14 @@
 #include <hiredis.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <string>
 
 #include "bench/compare/systems.h"
-#include "bench/protocols/wire_session.h"
 
 namespace coterie::bench {
 namespace {
 
-constexpr double patience_seconds = 30;
 constexpr std::size_t peers = 3;
 constexpr std::size_t redis_slots = 16384;
 
@@ -36,31 +35,13 @@ std::string ask_redis(std::uint16_t port, const std::string& command) {
   return reply && reply->str != nullptr ? std::string(reply->str, reply->len) : std::string();
 }
 
-std::function<MakeSession(const Settings&, KeySpace&)> sessions_to(WireTarget target) {
-  return [target = std::move(target)](const Settings& settings, KeySpace& space) mutable {
-    target.deadline = settings.deadline;
-    return wire_sessions(target, space);
-  };
-}
-
 /// Starts one more server process of the benchmarked system. The process's log file is in
 /// `place.directory`.
 Result<void> add_process(RunningSystem& running, const System& system, const Place& place,
                          const std::vector<std::string>& options) {
   std::vector<std::string> command{find_program(std::string(system.program)).value_or("")};
   command.insert(command.end(), options.begin(), options.end());
-  const std::string number = std::to_string(running.processes.size());
-  auto process = ServerProcess::start(command, place.directory + "/log-" + number);
-  if (!process) return std::unexpected(process.error());
-  running.processes.push_back(std::move(*process));
-  return {};
-}
-
-Result<RunningSystem> when_ready(RunningSystem running, const std::function<bool()>& is_ready) {
-  if (auto ready = wait_until_ready(running.processes, is_ready, patience_seconds); !ready) {
-    return std::unexpected(ready.error());
-  }
-  return running;
+  return running.add(command, place);
 }
 
 }  // namespace
@@ -86,6 +67,33 @@ Result<RunningSystem> start_redis(const System& system, const Place& place) {
   return when_ready(std::move(running), [port] { return ask_redis(port, "PING") == "PONG"; });
 }
 
+Result<RunningSystem> start_redis_replicas(const System& system, const Place& place) {
+  const auto ports = free_ports(peers);
+  if (!ports) return std::unexpected(ports.error());
+  const std::uint16_t primary = ports->front();
+  RunningSystem running;
+  for (const std::uint16_t port : *ports) {
+    const std::string data = place.directory + "/redis" + text(port);
+    std::error_code ignored;  // redis-server reports a missing directory itself
+    std::filesystem::create_directory(data, ignored);
+    std::vector<std::string> options{"--port", text(port), "--bind", "127.0.0.1",
+                                     "--dir",  data,       "--save", ""};
+    options.insert(options.end(),
+                   {"--appendonly", "yes", "--appendfsync", "always",
+                    "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0"});
+    if (port != primary) options.insert(options.end(), {"--replicaof", "127.0.0.1", text(primary)});
+    if (auto added = add_process(running, system, place, options); !added) {
+      return std::unexpected(added.error());
+    }
+  }
+  running.sessions =
+      sessions_to({.servers = {loopback(primary)}, .make_protocol = resp_protocol, .route = {}});
+  return when_ready(std::move(running), [&ports] {
+    return ask_redis((*ports)[1], "INFO replication").contains("master_link_status:up") &&
+           ask_redis((*ports)[2], "INFO replication").contains("master_link_status:up");
+  });
+}
+
 Result<RunningSystem> start_redis_cluster(const System& system, const Place& place) {
   const auto ports = free_ports(2 * peers);
   if (!ports) return std::unexpected(ports.error());
@@ -101,7 +109,7 @@ Result<RunningSystem> start_redis_cluster(const System& system, const Place& pla
          "--cluster-config-file", "nodes-" + std::to_string(i) + ".conf"});
     if (!added) return std::unexpected(added.error());
     const auto is_up = [port] { return ask_redis(port, "PING") == "PONG"; };
-    if (auto up = wait_until_ready(running.processes, is_up, patience_seconds); !up) {
+    if (auto up = wait_until_ready(running.processes, is_up, ready_seconds); !up) {
       return std::unexpected(up.error());
     }
     ask_redis(port, "CLUSTER ADDSLOTSRANGE " + std::to_string(i * redis_slots / peers) + " " +

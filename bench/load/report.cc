@@ -170,8 +170,11 @@ std::string text_of(const Probed& probed) {
     }
     return out + "\n";
   };
-  return line("echo over loopback", probed.echo) + line("messages of a put, 3 owners", probed.put) +
-         line("messages of a get, R=2", probed.get) + line("write and fdatasync", probed.sync);
+  return line("echo over loopback", probed.echo) +
+         line("messages of a put, 3 owners", probed.floor.put_messages) +
+         line("messages of a get, R=2", probed.floor.get) +
+         line("put with log and syncs, W=2", probed.floor.put) +
+         line("write and fdatasync", probed.sync);
 }
 
 }  // namespace coterie::bench

@@ -185,8 +185,9 @@ std::string json_of(const Probed& probed) {
               {"tool", "coterie-bench probe"},
               {"machine", json_of(this_machine())},
               {"echo", json_of(probed.echo)},
-              {"put_messages", json_of(probed.put)},
-              {"get_messages", json_of(probed.get)},
+              {"put_messages", json_of(probed.floor.put_messages)},
+              {"get_messages", json_of(probed.floor.get)},
+              {"synced_put", json_of(probed.floor.put)},
               {"sync", json_of(probed.sync)}}
       .dump(2);
 }

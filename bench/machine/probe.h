@@ -16,7 +16,7 @@ struct ProbeResult {
   std::uint64_t operations = 0;
   double seconds = 0;
   Histogram latency;
-  double server_cpu_seconds = 0;  // CPU time of the threads that answered; 0 for probe_sync()
+  double server_cpu_seconds = 0;  // CPU time of the servers; 0 for probe_sync()
 
   [[nodiscard]] double rate() const {
     return seconds > 0 ? static_cast<double>(operations) / seconds : 0;
@@ -39,21 +39,6 @@ struct EchoOptions {
 /// threads do one read and one write per connection, and nothing else.
 [[nodiscard]] Result<ProbeResult> probe_echo(const EchoOptions& options);
 
-struct QuorumOptions {
-  std::size_t connections = 50;
-  std::size_t pipeline = 1;
-  /// True to send messages as large as those of a put; false for those of a get.
-  bool is_put = true;
-  /// How many other nodes the coordinator contacts per request: 2 for a put, R-1 for a get.
-  std::size_t asked = 2;
-  std::chrono::milliseconds duration{2000};
-};
-/// Measures how fast the machine can exchange the messages of quorum requests. Three threads
-/// simulate three nodes with one shard each. The thread that receives a client request contacts as
-/// many others as a coordinator would, and answers after the first reply. The result shows how fast
-/// a cluster could be if it did nothing but send and receive messages.
-[[nodiscard]] Result<ProbeResult> probe_quorum(const QuorumOptions& options);
-
 struct SyncOptions {
   /// The directory for the probe's temporary file, which is removed afterwards.
   std::string directory = ".";
@@ -63,11 +48,17 @@ struct SyncOptions {
 /// Repeatedly writes to a preallocated file, calling fdatasync after each write.
 [[nodiscard]] Result<ProbeResult> probe_sync(const SyncOptions& options);
 
+/// What the floor (bench/floor) can do: three processes that keep three copies with quorums of two.
+struct FloorProbes {
+  ProbeResult put;
+  ProbeResult put_messages;  // a put without the log and its syncs
+  ProbeResult get;
+};
+
 /// The results that `coterie-bench probe` prints.
 struct Probed {
   ProbeResult echo;
-  ProbeResult put;  // how fast the messages of a write to three owners can be exchanged
-  ProbeResult get;  // how fast the messages of a read with R=2 can be exchanged
+  FloorProbes floor;
   ProbeResult sync;
 };
 

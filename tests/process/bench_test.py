@@ -24,6 +24,19 @@ def run(arguments, timeout=240):
     return subprocess.run(arguments, capture_output=True, text=True, timeout=timeout, check=False)
 
 
+def processes_in(directory):
+    """Returns the processes whose command line or environment names something in the directory."""
+    found = []
+    for path in glob.glob("/proc/[0-9]*/cmdline") + glob.glob("/proc/[0-9]*/environ"):
+        try:
+            with open(path, encoding="utf-8", errors="replace") as text:
+                if os.path.join(directory, "") in text.read():
+                    found.append(path)
+        except OSError:
+            pass  # it has just ended
+    return found
+
+
 class ThreePeers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -98,18 +111,12 @@ class ThreePeers(unittest.TestCase):
         probes = [cell["probe"] for cell in self.result["cells"] if "probe" in cell]
         self.assertEqual(len(probes), 2)
         for probe in probes:
-            for part in ("echo", "sync"):
+            for part in ("echo", "put_messages", "get_messages", "synced_put", "sync"):
                 self.assertGreater(probe[part]["operations"], 0)
 
     def test_nothing_is_left_behind(self):
         self.assertEqual(os.listdir(self.directory.name), ["out.json"])
-        here = os.path.join(self.directory.name, "")
-        for path in glob.glob("/proc/[0-9]*/cmdline"):
-            try:
-                with open(path, encoding="utf-8", errors="replace") as line:
-                    self.assertNotIn(here, line.read())
-            except OSError:
-                pass  # it has just ended
+        self.assertEqual(processes_in(self.directory.name), [])
 
 
 class Ends(unittest.TestCase):
@@ -174,6 +181,64 @@ class Ends(unittest.TestCase):
                 self.assertTrue(text.read().endswith("</html>\n"))
             with open(kept, encoding="utf-8") as text:
                 self.assertEqual(len(json.load(text)["rows"]), len(out["rows"]))
+
+
+class Replicated(unittest.TestCase):
+    """The systems of `compare --systems replicated`."""
+
+    def setUp(self):
+        self.directory = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.directory)
+
+    def start(self, systems, duration):
+        # The variable marks all descendants, also those whose command line has no path.
+        return subprocess.Popen(
+            [BENCH, "compare", "--json", "--systems", systems, "--rounds", "1", "--records", "300",
+             "--connections", "3", "--pipeline", "2", "--warm-up", "0", "--duration", duration,
+             "--probe", "0.05s", "--no-curve", "--node", NODE, "--directory", self.directory],
+            env=os.environ | {"BENCH_TEST": self.directory + "/"}, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE, text=True)
+
+    def check_end(self, process, code):
+        """Returns the output, after checking that no file and no process is left."""
+        out, errors = process.communicate(timeout=240)
+        self.assertEqual(process.returncode, code, errors)
+        self.assertEqual(os.listdir(self.directory), [])
+        deadline = time.monotonic() + 10  # Erlang's helpers end just after their node
+        while processes_in(self.directory):
+            self.assertLess(time.monotonic(), deadline, processes_in(self.directory))
+            time.sleep(0.05)
+        return json.loads(out)
+
+    def check_measured(self, *systems, duration="0.3s"):
+        cells = self.check_end(self.start(",".join(systems), duration), 0)["cells"]
+        self.assertEqual([(cell["system"], cell["work"]) for cell in cells],
+                         [(system, work) for system in systems for work in ("write", "read")])
+        for cell in cells:
+            self.assertGreater(cell["resident_anon_bytes"], 0)
+            self.assertEqual(cell["missing"], 0)
+            self.assertGreater(cell["answered"], cell["failed"])
+            # CouchDB refuses one of two concurrent writes of a record.
+            if (cell["system"], cell["work"]) != ("couchdb", "write"):
+                self.assertEqual(cell["failed"], 0)
+
+    def test_the_floor_and_the_redis_ports(self):
+        self.check_measured("floor", "coterie-redis", "redis-replicas")
+
+    @unittest.skipUnless(shutil.which("mongod"), "mongod is not installed; conda-forge has it")
+    def test_mongodb(self):
+        self.check_measured("mongodb")
+
+    @unittest.skipUnless(shutil.which("couchdb"), "couchdb is not installed; conda-forge has it")
+    def test_couchdb(self):
+        self.check_measured("couchdb", duration="2s")
+
+    def test_ctrl_c_stops_the_servers(self):
+        process = self.start("floor", "1h")
+        while process.poll() is None and not glob.glob(self.directory + "/*/log-2"):
+            time.sleep(0.05)
+        process.send_signal(signal.SIGINT)
+        self.check_end(process, 6)
 
 
 class SideBySide(unittest.TestCase):

@@ -10,7 +10,7 @@ ALLOWED = (
     ("release: process field_expiry", "(a current Redis|valkey-server) is not installed.*", PEERS),
     ("release: process live_analysis", "pyspark is not installed.*",
      "Spark needs Java and a large download, and only one example uses it."),
-    ("release: process bench", "garage is not installed.*",
+    ("release: process bench", "(garage|mongod|couchdb) is not installed.*",
      "The case only measures another product beside Coterie."),
     ("release: process s3 memory", "no cgroup can be made: .*|.* gets no memory controller",
      "The host decides whether a container may make cgroups. No package can change that."),

@@ -177,6 +177,7 @@ ARROWS = {
     "bench/cli": (*BENCH, "bench/*"),
     "bench/compare": (*BENCH, "bench/load", "bench/machine", "bench/plots", "bench/protocols",
                       "bench/workload"),
+    "bench/floor": (*MACHINE, "bench/machine"),
     "bench/load": (*BENCH, "bench/machine", "bench/protocols", "bench/workload"),
     "bench/machine": MACHINE,
     # These programs measure single parts of a node.

@@ -121,6 +121,8 @@ TEST_CASE("what is written of a comparison") {
 TEST_CASE("systems are named") {
   CHECK(systems_named("redis,coterie")->size() == 3);
   CHECK(systems_named("all")->size() == all_systems().size());
+  CHECK(systems_named(CompareSettings().systems)->size() == 8);
+  CHECK(systems_named("replicated")->size() == 6);
   CHECK(systems_named("redis,redis")->size() == 1);
   CHECK(systems_named("redis,mongo").error().message.contains("\"mongo\""));
   const Place place{.directory = {}, .node = "/nowhere/coterie-node"};
@@ -128,6 +130,10 @@ TEST_CASE("systems are named") {
   const System absent{
       .name = "x", .title = "x", .program = "no-such-server", .package = "x-server"};
   CHECK(why_not(absent, place).contains("apt-get install x-server"));
+  System from_conda = absent;
+  from_conda.is_from_conda = true;
+  CHECK(why_not(from_conda, place).contains("conda-forge x-server"));
+  CHECK(why_not(systems_named("floor")->at(0), place).empty());
 }
 
 TEST_CASE("a ramp goes on until two steps have brought nothing") {
