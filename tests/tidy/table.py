@@ -181,8 +181,10 @@ ARROWS = {
     "bench/load": (*BENCH, "bench/machine", "bench/protocols", "bench/workload"),
     "bench/machine": MACHINE,
     # These programs measure single parts of a node.
-    "bench/micro": (*SDK, *SHARD, "storage/*", "node/replica", "node/service", "node/shard/*",
-                    "node/transfer/*", "bench/machine"),
+    "bench/micro": (*BASE, "base/env/posix", "base/env/uv", "ring", "redis_formats",
+                    "storage/engine", "storage/fakes", "storage/lmdb", "storage/records",
+                    "storage/runs", "node/coordinator", "node/replica",
+                    "node/transfer/anti_entropy", "bench/machine"),
     "bench/plots": BASE,
     "bench/protocols": (*SDK, "bench/workload"),
     "bench/workload": SDK,
