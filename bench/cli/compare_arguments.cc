@@ -104,11 +104,12 @@ CompareArguments::CompareArguments(CLI::App& app, tool::Access& access)
                                    "Start Coterie and other systems on this machine, one "
                                    "after the other, and measure each in the same way");
   raw.compare
-      ->add_option("--systems", raw.comparison.systems,
-                   "systems to measure, separated by commas: redis, redis-everysec, redis-always, "
-                   "redis-cluster, memcached, etcd, coterie-interval, coterie-commit, "
-                   "coterie-redis, mongodb, couchdb, redis-replicas, floor; coterie, redis-aof, "
-                   "usual (the first eight), replicated (the last six) and all stand for several")
+      ->add_option(
+          "--systems", raw.comparison.systems,
+          "systems to measure, separated by commas: redis, redis-everysec, redis-always, "
+          "redis-cluster, memcached, etcd, coterie-interval, coterie-commit, "
+          "coterie-redis, mongodb, couchdb, redis-replicas, floor; coterie, redis-aof, "
+          "all (the first eight), replicated (the last six) and everything stand for several")
       ->capture_default_str();
   raw.compare->add_option("--rounds", raw.comparison.rounds, "how often each system is measured")
       ->check(CLI::Range(1, 1000))

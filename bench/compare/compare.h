@@ -18,7 +18,7 @@ namespace coterie::bench {
 struct CompareSettings {
   /// The workload that every system gets: connections, records, value sizes and durations.
   Settings load;
-  std::string systems = "usual";
+  std::string systems = "all";
   std::size_t rounds = 3;
   std::vector<std::size_t> pipelines{1, 16};
   std::chrono::milliseconds probe_duration{1000};

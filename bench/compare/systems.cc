@@ -88,7 +88,8 @@ struct SystemGroup {
 constexpr std::array system_groups{
     SystemGroup{"redis-aof", "redis-everysec redis-always"},
     SystemGroup{"coterie", "coterie-interval coterie-commit"},
-    SystemGroup{"usual",
+    // Scripts rely on what "all" measures, so it does not grow.
+    SystemGroup{"all",
                 "redis redis-everysec redis-always redis-cluster memcached etcd coterie-interval "
                 "coterie-commit"},
     SystemGroup{"replicated", "coterie-commit coterie-redis mongodb couchdb redis-replicas floor"},
@@ -96,7 +97,7 @@ constexpr std::array system_groups{
 
 bool stands_for(std::string_view name, const System& system) {
   const auto group = std::ranges::find(system_groups, name, &SystemGroup::name);
-  if (group == system_groups.end()) return name == "all" || name == system.name;
+  if (group == system_groups.end()) return name == "everything" || name == system.name;
   const auto members = pieces_of(group->members, ' ');
   return std::ranges::find(members, system.name) != members.end();
 }
@@ -169,10 +170,10 @@ Result<std::vector<System>> systems_named(std::string_view names) {
     if (is_known) continue;
     std::string known;
     for (const System& system : all_systems()) known.append(" ").append(system.name);
-    return fail(
-        ErrorCode::invalid_argument,
-        "there is no system \"" + std::string(name) + "\"; there are" + known +
-            ", redis-aof (two of them), coterie (two), usual (eight), replicated (six) and all");
+    return fail(ErrorCode::invalid_argument,
+                "there is no system \"" + std::string(name) + "\"; there are" + known +
+                    ", redis-aof (two of them), coterie (two), all (the first eight), replicated "
+                    "(the last six) and everything");
   }
   return chosen;
 }

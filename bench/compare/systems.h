@@ -63,8 +63,9 @@ struct System {
 
 /// Returns all systems, in the order in which they appear in the benchmark results.
 [[nodiscard]] const std::vector<System>& all_systems();
-/// Returns the systems in a comma-separated list of names. "redis-aof", "coterie", "usual",
-/// "replicated" and "all" each select several systems. Returns an error if a name is unknown.
+/// Returns the systems in a comma-separated list of names. "redis-aof", "coterie", "all",
+/// "replicated" and "everything" each select several systems. Returns an error if a name is
+/// unknown.
 [[nodiscard]] Result<std::vector<System>> systems_named(std::string_view names);
 /// Returns why the system cannot be started on this machine, and what to do about it. Returns an
 /// empty string if it can be started.

@@ -27,7 +27,7 @@ Result<int> connect_to(const Address& server) {
   address.sin_port = htons(server.port);
   if (::inet_pton(AF_INET, server.host.c_str(), &address.sin_addr) != 1) {
     return fail(
-        ErrorCode::invalid_argument,
+        ErrorCode::unavailable,
         "this protocol needs an IPv4 address, such as 127.0.0.1, and not \"" + server.host + "\"");
   }
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -120,7 +120,8 @@ TEST_CASE("what is written of a comparison") {
 
 TEST_CASE("systems are named") {
   CHECK(systems_named("redis,coterie")->size() == 3);
-  CHECK(systems_named("all")->size() == all_systems().size());
+  CHECK(systems_named("everything")->size() == all_systems().size());
+  CHECK(systems_named("all")->size() == 8);
   CHECK(systems_named(CompareSettings().systems)->size() == 8);
   CHECK(systems_named("replicated")->size() == 6);
   CHECK(systems_named("redis,redis")->size() == 1);

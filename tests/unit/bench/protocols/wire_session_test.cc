@@ -100,7 +100,7 @@ TEST_CASE("an insert that fails does not keep later records from being read") {
 TEST_CASE("a session that cannot connect names the cause") {
   const auto named = SessionAndServer().connect("localhost");
   REQUIRE_FALSE(named);
-  CHECK(named.error().code == ErrorCode::invalid_argument);
+  CHECK(named.error().code == ErrorCode::unavailable);  // coterie-bench exits with 5
   CHECK(named.error().message.contains("IPv4 address"));
   const auto refused = SessionAndServer().connect("127.0.0.1", false);
   REQUIRE_FALSE(refused);
