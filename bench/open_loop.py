@@ -1,25 +1,28 @@
 """Runs an open loop in the background, for scripts that do something to the peers meanwhile. In an
 open loop, requests begin when they are due, and latency counts from then."""
 
+import argparse
 import json
 import subprocess
 import time
+from collections.abc import Callable
+from typing import Any
 
-from peers import Failed, call
+from peers import Cluster, Failed, call
 
 
-def bench_command(options, cluster, *more):
+def bench_command(options: argparse.Namespace, cluster: Cluster, *more: str) -> list[str]:
     return [options.bench, "--json", "--seed", cluster.seeds(), "--bucket", "commit",
             "--records", str(options.records), "--value-size", str(options.value_size),
             "--connections", str(options.connections), "--read-ratio", "0.5", "--warm-up", "2s",
             *more]
 
 
-def closed_loop(options, cluster):
+def closed_loop(options: argparse.Namespace, cluster: Cluster) -> Any:
     return call(bench_command(options, cluster, "--duration", f"{options.steady}s"))["run"]
 
 
-def wait_until(condition, what, patience=120):
+def wait_until(condition: Callable[[], object], what: str, patience: float = 120) -> float:
     begun = time.monotonic()
     while not condition():
         if time.monotonic() - begun > patience:
@@ -31,21 +34,22 @@ def wait_until(condition, what, patience=120):
 class Load:
     """An open loop that runs in the background."""
 
-    def __init__(self, options, cluster, rate, seconds):
+    def __init__(self, options: argparse.Namespace, cluster: Cluster, rate: float,
+                 seconds: float) -> None:
         self.process = subprocess.Popen(
             bench_command(options, cluster, "--rate", str(rate), "--duration", f"{seconds}s"),
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         self.begun = time.monotonic() + 2  # when the warm-up ends
 
-    def at(self, second):
+    def at(self, second: float) -> None:
         time.sleep(max(0.0, self.begun + second - time.monotonic()))
 
-    def end(self):
+    def end(self) -> Any:
         out, _ = self.process.communicate(timeout=300)
         return json.loads(out)["run"]
 
 
-def worst(run, begin, end):
+def worst(run: dict[str, Any], begin: float, end: float) -> dict[str, float]:
     """Returns the failed and the answered operations in the seconds [begin, end) after the warm-up,
     and the p99 of the worst of these seconds."""
     seconds = [each for each in run["each_second"] if not each["warm_up"]]

@@ -7,7 +7,7 @@ import sys
 # These files have no type annotations.
 WITHOUT_TYPES = {
     "bench/cold", "bench/footprint", "bench/join", "bench/one_away",
-    "bench/open_loop.py", "bench/overload", "bench/scaling", "bench/three_peers",
+    "bench/overload", "bench/scaling", "bench/three_peers",
 }
 
 
