@@ -181,6 +181,7 @@ void PartitionSizes::read_leaves() {
 Result<std::uint64_t> PartitionSizes::read_leaf(const SampledLeaf& leaf) {
   const std::uint64_t most = std::min(leaf.records, limits::size_leaf_records);
   std::vector<std::uint64_t> sizes;
+  sizes.reserve(most);
   std::uint64_t bytes = 0;
   auto scanned = data_.scan_stored(leaf.range, [&](BytesView key, BytesView stored) {
     // A large value in the table itself has not been counted.
