@@ -301,8 +301,8 @@ void Lifecycle::look_at_copies() {
       const auto& held = running.copies();
       WeakCopies weak{.epoch = held.epoch().number(),
                       .unsure = held.unsure_partitions(),
-                      .without_votes = held.partitions_without_votes(),
-                      .catching_up = held.partitions_catching_up()};
+                      .without_votes = held.partitions_without_votes()};
+      weak.catching_up = held.partitions_catching_up(weak.without_votes);
       (void)parts_.mailbox.post([this, shard, weak = std::move(weak),
                                  damaged = running.anti_entropy().damaged_partitions()]() mutable {
         if (is_stopping_) return;

@@ -107,11 +107,11 @@ std::vector<PartitionId> HeldCopies::partitions_without_votes() const {
   return out;
 }
 
-std::vector<PartitionId> HeldCopies::partitions_catching_up() const {
-  auto out = partitions_without_votes();
-  std::erase_if(out,
+std::vector<PartitionId> HeldCopies::partitions_catching_up(
+    std::vector<PartitionId> without_votes) const {
+  std::erase_if(without_votes,
                 [this](PartitionId partition) { return votes_.needs_fence(*copy(partition)); });
-  return out;
+  return without_votes;
 }
 
 /// Pauses voting for an unsure copy, which may have forgotten a ballot that it promised. The pause

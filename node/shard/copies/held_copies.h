@@ -90,9 +90,10 @@ class HeldCopies {
   /// Returns the partitions whose copy was repaired after a loss of data, but may not yet vote on
   /// all of its registers. Returns none if there are no linearizable buckets.
   [[nodiscard]] std::vector<PartitionId> partitions_without_votes() const;
-  /// Returns those of partitions_without_votes() that have had their fence, and only wait for a
-  /// comparison with the other owners.
-  [[nodiscard]] std::vector<PartitionId> partitions_catching_up() const;
+  /// Returns those partitions that have had their fence, and only wait for a comparison with the
+  /// other owners. Pass the current result of partitions_without_votes().
+  [[nodiscard]] std::vector<PartitionId> partitions_catching_up(
+      std::vector<PartitionId> without_votes) const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
   // The following functions handle damaged records.

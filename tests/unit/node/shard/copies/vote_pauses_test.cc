@@ -77,7 +77,8 @@ TEST_CASE("a refilled copy votes on registers only in the next configuration") {
   restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
   CHECK(restarted.refusal(key, 4) == ErrorCode::unsure);
   CHECK(Process(store, fenced(*epoch)).refusal(key, 4) == ErrorCode::unsure);
-  CHECK(restarted.held.partitions_catching_up() == std::vector{partition});
+  CHECK(restarted.held.partitions_catching_up(restarted.held.partitions_without_votes()) ==
+        std::vector{partition});
   CHECK(*store.get(Space::meta, "u" + Bytes(3, 0) + static_cast<char>(partition.value)) ==
         Bytes("\1\1\0\0\0\0\0\0\0", 9));
   REQUIRE(restarted.held.refilled(partition));
