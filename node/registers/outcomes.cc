@@ -28,6 +28,11 @@ bool is_silent_at(const RegisterClient& client, std::uint64_t now_ms) {
 
 }  // namespace
 
+bool is_change_number(std::uint64_t number) {
+  // A stored number must be above the client's `answered_through`, which starts at 0.
+  return number != 0 && number != pin_number;
+}
+
 Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
     : clients_(clients), now_ms_(now_ms) {
   count_bytes();

@@ -14,6 +14,9 @@
 
 namespace coterie::registers {
 
+/// Returns true if a register can remember the answer to a change with this RequestId::low.
+[[nodiscard]] bool is_change_number(std::uint64_t number);
+
 /// The answers that a register remembers, so that no change is executed twice. In a RequestId,
 /// `high` identifies the client, and `low` is the client's sequence number for the change.
 class Outcomes {

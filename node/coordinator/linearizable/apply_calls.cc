@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/limits.h"
+#include "node/registers/outcomes.h"
 #include "storage/records/key.h"
 
 namespace coterie::coordinator {
@@ -42,6 +43,11 @@ Result<void> check_call(const Applies::Start& start) {
   const bool only_reads = function.only_reads(apply.arguments);
   if (!only_reads && apply.id.is_zero()) {
     return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
+  }
+  // The answer to a goodbye is not stored, so its number does not matter.
+  if (!only_reads && !function.ends_caller && !registers::is_change_number(apply.id.low)) {
+    return fail(ErrorCode::invalid_argument,
+                "the low half of a call's id must be from 1 to 2^64 - 2; count the calls from 1");
   }
   if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest_retry) {
     return fail(ErrorCode::unknown_outcome,

@@ -78,6 +78,29 @@ TEST_CASE("a change at one node is read at every other") {
   CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "two");
 }
 
+TEST_CASE("a change with a number that no register can store is refused, and delays no other") {
+  World world;
+  for (const RequestId id : {RequestId{}, RequestId{7, 0}, RequestId{7, UINT64_MAX}}) {
+    const auto client = world.apply(0, "k", put("bad"), {.id = id});
+    CHECK(world.queue.empty());
+    REQUIRE(world.answer(client).error);
+    CHECK(world.answer(client).error->code == ErrorCode::invalid_argument);
+  }
+  CHECK(world.now_at(0, put("one"), 1).revision == 1);
+}
+
+TEST_CASE("extreme client ids and change numbers leave a valid register") {
+  World world;
+  for (const ApplyOptions& options :
+       {ApplyOptions{.id = {0, 1}}, ApplyOptions{.id = {UINT64_MAX, UINT64_MAX - 1}},
+        ApplyOptions{.id = {7, 1}, .answered_through = UINT64_MAX}}) {
+    const auto client = world.apply(0, "k", add(1), options);
+    world.deliver_all();
+    CHECK(reply_of(world.answer(client)).is_applied);
+  }
+  CHECK(world.now_at(1, reading).revision == 3);
+}
+
 TEST_CASE("a further change of the same coordinator takes one round of messages") {
   World world;
   (void)world.now_at(0, put("one"), 1);
