@@ -22,6 +22,7 @@
 #include "base/spare_buffers.h"
 #include "storage/records/merkle_tree.h"
 #include "storage/records/record_counts.h"
+#include "storage/records/record_roles.h"
 
 namespace coterie {
 
@@ -305,6 +306,8 @@ class Store {
   /// Returns the keys and bytes of each bucket (storage/counts/shard_counts.h). Each append updates
   /// them. Returns null if this store does not count.
   [[nodiscard]] virtual ShardCounts* counts() { return nullptr; }
+  /// Returns the table with which the store weighs registers, or null if it does not count.
+  [[nodiscard]] virtual const RecordRoles* roles() const { return nullptr; }
   /// Returns the Write::old_weight for a record whose checksum was verified. Call this before the
   /// store is used again.
   [[nodiscard]] virtual std::optional<Weight> weight_of(BytesView /*key*/,

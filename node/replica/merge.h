@@ -35,7 +35,7 @@ struct Merged {
   /// copy must get a new actor.
   bool replaced_damaged = false;
   /// The weights of the local record and of the record to store, so that the store need not decode
-  /// them again. They are not set for registers, or if nothing must be stored.
+  /// them again. They are not set if nothing must be stored. merge() sets none for registers.
   std::optional<Weight> old_weight = {};
   std::optional<Weight> new_weight = {};
   /// The purge_time() of the record to store, if the merge has read that record.

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/planted.h"
 #include "node/replica/register_votes.h"
+#include "storage/counts/weight.h"
 #include "storage/records/register_skim.h"
 #include "storage/records/versions.h"
 
@@ -169,12 +170,24 @@ WallTime purge_time(const Register& value) {
   return register_purge_time(value, {.has_any = !value.entries.empty()});
 }
 
-Result<IncomingRegister> check_incoming_register(BytesView key, BytesView bytes) {
+Result<RegisterSummary> summarize_register(BytesView key, BytesView bytes,
+                                           const RecordRoles* roles) {
   EntrySummary entries;
-  const auto value = check_and_skim_register(key, bytes, std::ref(entries));
+  std::optional<RegisterWeigher> weigher;
+  if (roles != nullptr) weigher.emplace(*roles, key);
+  const auto value = check_and_skim_register(key, bytes, [&](const RegisterEntry& entry) {
+    entries(entry);
+    if (weigher) (*weigher)(entry);
+  });
   if (!value) return std::unexpected(value.error());
-  return IncomingRegister{.ballots = {.promised = value->promised, .accepted = value->accepted},
-                          .purge_due = register_purge_time(*value, entries)};
+  const std::uint64_t digest = digest_of_encoded(bytes);
+  const std::uint64_t leaf = leaf_hash(key, digest);
+  return RegisterSummary{
+      .ballots = {.promised = value->promised, .accepted = value->accepted},
+      .digest = digest,
+      .leaf_hash = leaf,
+      .purge_due = register_purge_time(*value, entries),
+      .weight = weigher ? std::optional(weigher->weight(*value, leaf)) : std::nullopt};
 }
 
 Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,

@@ -10,6 +10,8 @@
 #include "base/wire/messages.h"
 #include "storage/merging/tidying.h"
 #include "storage/records/record.h"
+#include "storage/records/record_counts.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 namespace coterie::replica {
@@ -73,12 +75,17 @@ struct Purged {
 /// The same for a decoded register.
 [[nodiscard]] WallTime purge_time(const Register& value);
 
-/// What an owner needs to know of a register that it may store.
-struct IncomingRegister {
+/// What an owner needs to know of a register that it may store or replace.
+struct RegisterSummary {
   RegisterBallots ballots;
+  std::uint64_t digest = 0;
+  std::uint64_t leaf_hash = 0;
   WallTime purge_due;  ///< its purge_time()
+  std::optional<Weight> weight;
 };
-/// Checks a register like check_register(), and finds its purge_time() in the same pass.
-[[nodiscard]] Result<IncomingRegister> check_incoming_register(BytesView key, BytesView bytes);
+/// Checks a register like check_register(), and summarizes it in the same pass. Without `roles`,
+/// the summary has no weight.
+[[nodiscard]] Result<RegisterSummary> summarize_register(BytesView key, BytesView bytes,
+                                                         const RecordRoles* roles = nullptr);
 
 }  // namespace coterie::replica

@@ -19,9 +19,13 @@ Ballot no_votes_in(ConfigurationNumber configuration) {
   return {.configuration = configuration, .counter = std::numeric_limits<std::uint64_t>::max()};
 }
 
+std::unexpected<Error> local_is_damaged(const Error& why) {
+  return fail(ErrorCode::unsure, "the local record is damaged: " + why.message);
+}
+
 Result<RegisterBallots> read_local(BytesView key, std::optional<BytesView> local) {
   auto ours = local ? check_register(key, *local) : RegisterBallots{};
-  if (!ours) ours = fail(ErrorCode::unsure, "the local record is damaged: " + ours.error().message);
+  if (!ours) ours = local_is_damaged(ours.error());
   return ours;
 }
 
@@ -126,8 +130,9 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
 }
 
 Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
-                             std::optional<BytesView> local, BytesView incoming, Source source) {
-  const auto checked = check_incoming_register(key, incoming);
+                             std::optional<BytesView> local, BytesView incoming, Source source,
+                             const RecordRoles* roles) {
+  const auto checked = summarize_register(key, incoming, roles);
   if (!checked) return std::unexpected(checked.error());
   const RegisterBallots& theirs = checked->ballots;
   if (source == Source::owner && local) {
@@ -136,13 +141,14 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   // The other owner has only promised a ballot and has accepted no contents, so there is nothing to
   // merge.
   if (theirs.accepted.is_none()) return Merged{};
-  Merged merged{.outcome = MergeOutcome::take_incoming, .digest = digest_of_encoded(incoming)};
-  merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  Merged merged{.outcome = MergeOutcome::take_incoming, .digest = checked->digest};
+  merged.new_leaf_hash = checked->leaf_hash;
+  merged.new_weight = checked->weight;
   merged.purge_due = checked->purge_due;
 
-  const auto ours = read_local(key, local);
-  if (!ours) {
-    if (source != Source::owner_for_damaged) return std::unexpected(ours.error());
+  const auto held = local ? summarize_register(key, *local, roles) : RegisterSummary{};
+  if (!held) {
+    if (source != Source::owner_for_damaged) return local_is_damaged(held.error());
     const Ballot promised =
         is_page_ballot(theirs.accepted) ? theirs.promised : no_votes_in(copy.configuration());
     merged.outcome = MergeOutcome::take_merged;
@@ -150,17 +156,18 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
     merged.replaced_damaged = true;
     return merged;
   }
+  const RegisterBallots& ours = held->ballots;
   // An unsure copy casts no further vote in this configuration, so no promise holds up its refill.
-  const bool votes = !is_mute(copy, *ours) && copy.state() != CopyState::unsure;
+  const bool votes = !is_mute(copy, ours) && copy.state() != CopyState::unsure;
   if (!votes && source == Source::proposal) return mute();
-  const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
-  merged.old_leaf_hash = leaf_hash(key, our_digest);
-  if (theirs.accepted <= ours->accepted) {
-    if (source == Source::proposal && theirs.accepted < ours->accepted &&
+  merged.old_leaf_hash = held->leaf_hash;
+  merged.old_weight = held->weight;
+  if (theirs.accepted <= ours.accepted) {
+    if (source == Source::proposal && theirs.accepted < ours.accepted &&
         !is_page_ballot(theirs.accepted)) {
-      return outbid(promised_by(*ours));
+      return outbid(promised_by(ours));
     }
-    return Merged{.digest = our_digest,
+    return Merged{.digest = held->digest,
                   .old_leaf_hash = merged.old_leaf_hash,
                   .new_leaf_hash = merged.old_leaf_hash};
   }
@@ -170,10 +177,10 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   bool is_vote = votes && theirs.accepted.configuration == copy.configuration();
   if (is_planted("streams keep promises")) is_vote = true;
   if (is_vote &&
-      (theirs.accepted < promised_by(*ours) || is_forgotten(copy, local, theirs.accepted))) {
-    return outbid(promised_by(*ours));
+      (theirs.accepted < promised_by(ours) || is_forgotten(copy, local, theirs.accepted))) {
+    return outbid(promised_by(ours));
   }
-  const Ballot kept = ours->promised > theirs.accepted.successor() ? ours->promised : Ballot{};
+  const Ballot kept = ours.promised > theirs.accepted.successor() ? ours.promised : Ballot{};
   if (theirs.promised != kept) {
     merged.outcome = MergeOutcome::take_merged;
     merged.record = replace_promise(key, incoming, kept);

@@ -8,6 +8,7 @@
 #include "base/instant.h"
 #include "node/replica/merge.h"
 #include "node/replica/partition_copy.h"
+#include "storage/records/record_roles.h"
 #include "storage/records/register.h"
 
 /// An owner's part in the decisions on registers (storage/records/register.h): Paxos in the manner
@@ -69,7 +70,8 @@ enum class Source : std::uint8_t {
   owner_for_damaged,
 };
 
-/// Accepts `incoming`, an encoded register, if it is newer than the local one. Errors:
+/// Accepts `incoming`, an encoded register, if it is newer than the local one. With `roles`, it
+/// also weighs both registers. Errors:
 /// - corrupt, unsupported_version: `incoming` is bad and must be refused.
 /// - outbid: this owner has promised a higher ballot, or may have done so before a purge. A
 ///   proposal (Source::proposal) also gets this error if this owner has accepted a higher ballot,
@@ -77,6 +79,6 @@ enum class Source : std::uint8_t {
 /// - unsure: the local register is damaged.
 [[nodiscard]] Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                                            std::optional<BytesView> local, BytesView incoming,
-                                           Source source);
+                                           Source source, const RecordRoles* roles = nullptr);
 
 }  // namespace coterie::replica

@@ -54,39 +54,32 @@ void add_held_leaves(const RecordRoles& roles, const Register& root, BytesView k
   }
 }
 
-Weight weigh_register(const RecordRoles& roles, BytesView key, const KeyParts& parts,
-                      BytesView encoded) {
-  Weight out;
-  bool has_elements = false;
-  const auto add = [&](const RegisterEntry& entry) {
-    const RecordRole role = roles.role_of(entry.sort_key, entry.value);
-    out.counts += counts_as(role, roles, entry, key);
-    out.first_expiry_ms = earlier_expiry(out.first_expiry_ms, entry.expires_ms);
-    has_elements = has_elements || role == RecordRole::element;
-  };
-  const auto value = skim_register(encoded, std::cref(add));
-  if (!value || (is_page(*value) && value->is_counted)) return {};
-  if (is_page(*value)) {
+/// Completes `out`, which is the weight of the register's entries.
+Weight weigh_register(const RecordRoles& roles, BytesView key, const Register& value, Weight out,
+                      bool has_elements) {
+  const auto parts = decode_key(key);
+  if (!parts || (is_page(value) && value.is_counted)) return {};
+  if (is_page(value)) {
     out.counts.records = 0;  // the root knows this number
     if (has_elements || out.counts.heads != 0) out.flushes = 0;
     // The root may hold a newer version of this page, or have dropped it.
     out.estimates = out.counts.heads != 0 ? 1 : 0;
     return out;
   }
-  for (const PageLink& link : value->links) out.counts += link.counts;
-  if (value->height > 0) {
-    out.first_expiry_ms = first_expiry_ms(*value);
-    out.estimates = out.counts.records != records_in(*value) ? 1 : 0;
-    add_held_leaves(roles, *value, key, out.counts);
-    out.counts.records = records_in(*value);
+  for (const PageLink& link : value.links) out.counts += link.counts;
+  if (value.height > 0) {
+    out.first_expiry_ms = first_expiry_ms(value);
+    out.estimates = out.counts.records != records_in(value) ? 1 : 0;
+    add_held_leaves(roles, value, key, out.counts);
+    out.counts.records = records_in(value);
   }
-  out.locks = value->marks.lock ? 1 : 0;
-  if (parts.partition_key == roles.exempt_partition_key) {
+  out.locks = value.marks.lock ? 1 : 0;
+  if (parts->partition_key == roles.exempt_partition_key) {
     out.counts.heads = out.counts.expiring_heads = out.estimates = 0;
   }
   if (out.counts.heads == 0 && out.estimates == 0) return out;
-  out.flushes = value->flushes;
-  if (parts.partition_key == roles.estimated_partition_key) out.estimates = 1;
+  out.flushes = value.flushes;
+  if (parts->partition_key == roles.estimated_partition_key) out.estimates = 1;
   return out;
 }
 
@@ -94,6 +87,20 @@ Weight weigh_register(const RecordRoles& roles, BytesView key, const KeyParts& p
 
 RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry, BytesView key) {
   return counts_as(roles.role_of(entry.sort_key, entry.value), roles, entry, key);
+}
+
+void RegisterWeigher::operator()(const RegisterEntry& entry) {
+  const RecordRole role = roles_.role_of(entry.sort_key, entry.value);
+  entries_.counts += counts_as(role, roles_, entry, key_);
+  entries_.first_expiry_ms = earlier_expiry(entries_.first_expiry_ms, entry.expires_ms);
+  has_elements_ = has_elements_ || role == RecordRole::element;
+}
+
+Weight RegisterWeigher::weight(const Register& skimmed, std::uint64_t leaf) const {
+  Weight out = weigh_register(roles_, key_, skimmed, entries_, has_elements_);
+  if (out.is_empty()) return {};
+  out.hash = leaf;
+  return out;
 }
 
 Weight weigh_decoded(BytesView key, const Record& record, std::uint64_t leaf) {
@@ -119,12 +126,9 @@ Weight weigh(const RecordRoles& roles, BytesView key, BytesView record) {
     if (!decoded) return {};
     return weigh_decoded(key, *decoded, leaf_hash(key, digest_of_encoded(record)));
   }
-  const auto parts = decode_key(key);
-  if (!parts) return {};
-  Weight out = weigh_register(roles, key, *parts, record);
-  if (out.is_empty()) return {};
-  out.hash = leaf_hash(key, digest_of_encoded(record));
-  return out;
+  RegisterWeigher weigher(roles, key);
+  const auto value = skim_register(record, std::ref(weigher));
+  return value ? weigher.weight(*value, leaf_hash(key, digest_of_encoded(record))) : Weight();
 }
 
 }  // namespace coterie

@@ -25,6 +25,23 @@ inline constexpr std::uint64_t element_weight_bytes = 8;
 /// Returns the same weight for a record that is decoded already. `leaf` is its leaf_hash().
 [[nodiscard]] Weight weigh_decoded(BytesView key, const Record& record, std::uint64_t leaf);
 
+/// Finds the same weight for a register that the caller skims anyway (register_skim.h).
+class RegisterWeigher {
+ public:
+  RegisterWeigher(const RecordRoles& roles, BytesView key) : roles_(roles), key_(key) {}
+
+  /// Call this for each entry of the register.
+  void operator()(const RegisterEntry& entry);
+  /// `leaf` is the register's leaf_hash().
+  [[nodiscard]] Weight weight(const Register& skimmed, std::uint64_t leaf) const;
+
+ private:
+  const RecordRoles& roles_;
+  BytesView key_;
+  Weight entries_;
+  bool has_elements_ = false;
+};
+
 /// Returns the counts of one record of the register that is stored under `key`.
 [[nodiscard]] RecordCounts counts_of(const RecordRoles& roles, const RegisterEntry& entry,
                                      BytesView key);

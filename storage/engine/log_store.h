@@ -73,6 +73,7 @@ class LogStore final : public Store {
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] std::vector<PartitionBytes> partition_bytes() override { return sizes_.report(); }
   [[nodiscard]] ShardCounts* counts() override { return &data_.counts(); }
+  [[nodiscard]] const RecordRoles* roles() const override { return &parts_.roles; }
   [[nodiscard]] std::optional<Weight> weight_of(BytesView key, const Stored& stored) const override;
   [[nodiscard]] Backlog backlog() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;

@@ -64,7 +64,7 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   const bool shrinks = stored->value && message.record.size() < stored->value->size() / 2;
   if (!ready && !shrinks) return std::unexpected(ready.error());
   auto taken = replica::take_register(copy, message.key, stored->value, message.record,
-                                      replica::Source::proposal);
+                                      replica::Source::proposal, store_.roles());
   if (!taken && taken.error().code == ErrorCode::unsure) {
     return held_.damaged(copy, message.key, taken.error());
   }
@@ -79,7 +79,8 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
                               .old_leaf_hash = taken->old_leaf_hash,
                               .new_leaf_hash = taken->new_leaf_hash,
                               .uses_reserve = message.uses_reserve,
-                              .old_weight = store_.weight_of(message.key, *stored),
+                              .old_weight = taken->old_weight,
+                              .new_weight = taken->new_weight,
                               .purge_due = taken->purge_due});
   if (!appended) return std::unexpected(appended.error());
   rests.position = *appended;

@@ -62,12 +62,12 @@ TEST_CASE("the check of an incoming register finds its purge time, and refuses b
   value.accepted = {.configuration = ConfigurationNumber{1}, .counter = 1, .coordinator = RunId{1}};
   value.entries.push_back({.sort_key = "b", .expires_ms = now_ms, .value = "v"});
   const Bytes bytes = encode_register(key, value);
-  const IncomingRegister checked = check_incoming_register(key, bytes).value();
+  const RegisterSummary checked = summarize_register(key, bytes).value();
   CHECK(checked.ballots.accepted == value.accepted);
   CHECK(checked.purge_due == now);
-  CHECK_FALSE(check_incoming_register("another key", bytes));
+  CHECK_FALSE(summarize_register("another key", bytes));
   value.entries.push_back({.sort_key = "a", .value = "v"});
-  CHECK_FALSE(check_incoming_register(key, encode_register(key, value)));
+  CHECK_FALSE(summarize_register(key, encode_register(key, value)));
 }
 
 TEST_CASE("an expired record gives up its values, and stays equal to the copies that have them") {

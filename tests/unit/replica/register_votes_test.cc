@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
+#include "storage/counts/weight.h"
+#include "storage/records/key.h"
 #include "storage/records/record.h"
 
 namespace coterie::replica::register_votes_test {
@@ -37,6 +39,24 @@ TEST_CASE("an owner keeps its promise") {
   const auto low = take_register(copy, key, record, accepted(ballot(4)), Source::proposal);
   CHECK(low.error().code == ErrorCode::outbid);
   CHECK(take_register(copy, key, record, accepted(ballot(5)), Source::proposal).has_value());
+}
+
+TEST_CASE("a vote weighs both registers as the store would") {
+  RecordRoles roles{};
+  roles.role_of = [](BytesView, BytesView) { return RecordRole::head; };
+  const Bytes stored_key =
+      encode_key({.token = Token{1}, .bucket = BucketId{1}, .partition_key = "k"}).value();
+  const auto record = [&](std::uint64_t counter, BytesView value) {
+    return encode_register(stored_key, {.accepted = ballot(counter),
+                                        .entries = {{.expires_ms = counter, .value = value}}});
+  };
+  const Bytes ours = record(5, "v");
+  const Bytes theirs = record(6, "longer");
+  const auto taken = take_register(copy_at(2), stored_key, ours, theirs, Source::proposal, &roles);
+  CHECK(taken->old_weight == weigh(roles, stored_key, ours));
+  CHECK(taken->new_weight == weigh(roles, stored_key, theirs));
+  CHECK(taken->new_weight.value_or(Weight()).counts.bytes == key_weight_bytes + 6);
+  CHECK_FALSE(take_register(copy_at(2), stored_key, ours, theirs, Source::proposal)->new_weight);
 }
 
 TEST_CASE("who accepts a ballot has promised its successor") {
