@@ -61,7 +61,7 @@ TEST_CASE("what waits leaves in order while more comes without end") {
     const std::string name = std::to_string(i);
     const auto position = world.append(name);
     // The log is written after every second answer.
-    world.gate.answer(position, Durability::interval, somebody, name);
+    world.gate.answer(position, Durability::interval, somebody, Bytes(name));
     expected.push_back(name);
     if (i % 2 == 0) continue;
     const auto unwritten = world.store.last();
