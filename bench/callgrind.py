@@ -55,6 +55,10 @@ def take(directory: str, pids: Sequence[int]) -> Costs:
         with open(path, encoding="utf-8", errors="replace") as lines:
             add_costs(lines, costs)
         path.unlink()
+    for function, own in costs.items():
+        # Without valgrind, Linux answers these calls in the process itself.
+        if re.search("clock_gettime|gettimeofday|^time$", function.symbol):
+            own["system calls"] = 0
     return costs
 
 
