@@ -67,7 +67,7 @@ inline Bytes frame_of(std::uint64_t request_id, std::size_t body_bytes, char fil
 /// Two transports in one process: one that listens and one that dials it.
 template <class Side>
 struct Peers {
-  explicit Peers(UvTransport::Options options = {}, UvListener::Options door = {})
+  explicit Peers(const UvTransport::Options& options = {}, const UvListener::Options& door = {})
       : server(side.make_transport(served, options)), client(side.make_transport(calls, options)) {
     auto made = side.listen(
         side.any_address(),

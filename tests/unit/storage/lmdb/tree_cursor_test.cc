@@ -112,11 +112,11 @@ TEST_CASE("a tree cursor finds what LMDB has written") {
     REQUIRE((changes < 1500 || file->main().depth >= 3));
     TreeCursor cursor(*file, file->main());
     TreeCursor::Item item;
-    const auto expect = [&](Found found, auto wanted, auto end) {
+    const auto expect = [&](Found found, const auto& wanted, const auto& end) {
       REQUIRE(found == (wanted == end ? Found::end : Found::item));
       REQUIRE((wanted == end || (item.key == wanted->first && item.value == wanted->second)));
     };
-    const auto walk = [&](auto at, auto end, Move start, Move onward) {
+    const auto walk = [&](auto at, const auto& end, Move start, Move onward) {
       expect(cursor.move(start, item), at, end);
       while (at != end) expect(cursor.move(onward, item), ++at, end);
     };

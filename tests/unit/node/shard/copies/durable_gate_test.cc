@@ -77,7 +77,7 @@ TEST_CASE("what is told may wait for more, which leaves in its turn") {
   MemoryStore store{16, MemoryStore::Durability::by_hand};
   std::vector<std::uint64_t> told;
   DurableGate* of_it = nullptr;
-  DurableGate gate{store, [](ConnectionId, Bytes) {},
+  DurableGate gate{store, [](ConnectionId, const Bytes&) {},
                    [&](coordinator::Tag tag) {
                      told.push_back(tag.value);
                      if (tag.value >= 500) return;
