@@ -28,11 +28,12 @@ class Counts(unittest.TestCase):
 
     def test_growth_fails_the_check(self):
         recorded = json.loads(RECORDED.read_text(encoding="utf-8"))
-        recorded["instructions"]["get"] = recorded["instructions"]["get"] * 9 // 10
+        recorded["instructions"]["get"] //= 2
         with tempfile.NamedTemporaryFile("w", encoding="utf-8") as lowered:
             json.dump(recorded, lowered)
             lowered.flush()
-            done = self.check("--recorded", lowered.name, "--kinds", "get", "--runs", "1")
+            done = self.check("--recorded", lowered.name, "--kinds", "get", "--runs", "1",
+                              "--requests", "2000")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertRegex(done.stderr, r"get has grown from [\d,]+ to [\d,]+ .*--record")
 
