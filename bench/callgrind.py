@@ -8,7 +8,7 @@ import re
 import subprocess
 from collections.abc import Iterable, Sequence
 
-from peers import Failed
+from peers import PATIENCE, Failed
 
 # Fixed sizes make the counts the same on every processor. The last level is a core's own cache.
 CACHES = ("--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=1048576,16,64")
@@ -41,7 +41,12 @@ def tell(directory: str, pids: Iterable[int], *words: str) -> None:
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
              for pid in pids]
     for call in calls:
-        _, said = call.communicate()
+        try:
+            _, said = call.communicate(timeout=PATIENCE)
+        except subprocess.TimeoutExpired:
+            for each in calls:
+                each.kill()
+            raise Failed(f"vgdb {' '.join(words)} did not end within {PATIENCE} s") from None
         if call.returncode != 0:
             raise Failed(f"vgdb {' '.join(words)} failed: {said}")
 

@@ -12,6 +12,8 @@ ALLOWED = (
      "Spark needs Java and a large download, and only one example uses it."),
     ("release: process bench", "(garage|mongod|couchdb) is not installed.*",
      "The case only measures another product beside Coterie."),
+    ("release: process instructions", "The counts were recorded for .* This build is .*unity=off.*",
+     "./check --long compiles each file alone, which changes the counts."),
     ("release: process s3 memory", "no cgroup can be made: .*|.* gets no memory controller",
      "The host decides whether a container may make cgroups. No package can change that."),
     ("(tsan|sanitizers): process s3 memory", "sanitizers multiply the memory of a process",
