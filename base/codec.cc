@@ -23,8 +23,8 @@ template <class Write>
   out.swap(larger);
 }
 
-/// Appends `size` bytes, which `write` puts into a RoomyWriter. This takes half the instructions of
-/// Bytes::append(), because the growth is a function of its own and numbers need no memcpy().
+/// Appends `size` bytes. `write` gets a RoomyWriter for them. This takes half the instructions of
+/// Bytes::append(), because it saves no registers for the rare growth, and calls no memcpy().
 template <class Write>
 void append_written(Bytes& out, std::size_t size, Write write) {
   if (out.size() + size > out.capacity()) [[unlikely]] {

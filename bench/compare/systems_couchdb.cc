@@ -47,7 +47,7 @@ class CouchCluster {
   }
 
   Result<void> start_node(std::size_t i, RunningSystem& running) const {
-    // The script of CouchDB changes its working directory.
+    // The paths must be absolute, because CouchDB's start script changes the working directory.
     const std::string files =
         std::filesystem::absolute(place_.directory) / fmt::format("couch{}", i);
     std::ofstream(files + ".args") << erlang_arguments(i);

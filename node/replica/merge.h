@@ -34,8 +34,8 @@ struct Merged {
   /// damaged record may have held dots of the copy's own actor that no other node knows. So the
   /// copy must get a new actor.
   bool replaced_damaged = false;
-  /// The weights of the local record and of the record to store, so that the store need not decode
-  /// them again. They are not set if nothing must be stored. merge() sets none for registers.
+  /// What the local record and the new record add to the counts. They save the store two decodes.
+  /// merge() sets them only if it has a record to store, and that record is not a register.
   std::optional<Weight> old_weight = {};
   std::optional<Weight> new_weight = {};
   /// The purge_time() of the record to store, if the merge has read that record.

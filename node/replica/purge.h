@@ -68,11 +68,11 @@ struct Purged {
 /// Returns a time before which the encoded record is neither purgeable nor untidy, or
 /// WallTime::max() if it never is. Does not verify the checksum.
 [[nodiscard]] WallTime purge_time(BytesView record, Resolver resolver);
-/// The same for a decoded record.
+/// Returns the purge time of a decoded record.
 [[nodiscard]] WallTime purge_time(const Record& record, Resolver resolver);
-/// The same for a record for which purge_for() has found no work at `now`.
+/// Returns the next purge time of a record in which purge_for() has found no work at `now`.
 [[nodiscard]] WallTime purge_time(const Record& record, Resolver resolver, WallTime now);
-/// The same for a decoded register.
+/// Returns the purge time of a decoded register.
 [[nodiscard]] WallTime purge_time(const Register& value);
 
 /// What an owner needs to know of a register that it may store or replace.

@@ -67,8 +67,8 @@ class Admission {
     Backlog backlog = Backlog::none;
     std::uint64_t not_after_ms = 0;  ///< as in wire::Apply, if this shard executes the request
     bool only_reads = false;
-    /// True if the request was admitted before, and now continues after a wait. It is already
-    /// counted as in flight. So admit() checks only the disk, the deadline and, for a read, memory.
+    /// True if the request continues after a wait. It counts as in flight already. admit() then
+    /// checks only the disk and the deadline, and for a read also the memory.
     bool is_resumed = false;
   };
   /// What an admitted request holds until finish().
@@ -104,8 +104,8 @@ class Admission {
   /// possible wait is used to detect overload. But the request is refused for its delay only if
   /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
   ///
-  /// Each caller knows most fields of `request` at compile time, so inlining removes most checks.
-  /// The attribute is needed because g++ stops inlining in a unit as large as this library.
+  /// Callers pass constants in most fields of `request`, so inlining removes most checks. Without
+  /// always_inline, g++ does not inline this function, because the library is too large.
   [[nodiscard, gnu::always_inline]] Result<void> admit(const Request& request,
                                                        ConnectionLoad& connection, Instant now) {
     if (request.backlog >= Backlog::clients_wait) return disk_refusal();
