@@ -34,6 +34,7 @@ class Evictor final : public ShardTask, public service::Evictions {
   void note_put(const Bucket& bucket, BytesView stored_key, const wire::Put& put) override;
   [[nodiscard]] bool begin(const Write& write) override;
   void delay(const Write& write, Instant until, std::move_only_function<void()> resume) override;
+  void announce(const Write& write) override { paces_[write.bucket].pacer.announce(write.bytes); }
   void end(const Write& write) override { paces_[write.bucket].pacer.end(write.bytes); }
   void listen(Listener listener) override { remover_.listen(std::move(listener)); }
   [[nodiscard]] std::uint64_t evicted() const override { return remover_.evicted(); }

@@ -37,6 +37,11 @@ class Pacer {
   void delay(const Write& write, Instant until, std::uint64_t ticket, Resume resume) {
     held_.push_back({write, until, ticket, std::move(resume)});
   }
+  /// Counts a write as running, although it takes no room. Another write has done that for it.
+  void announce(std::size_t bytes) {
+    begun_.bytes.back() += bytes;
+    running_bytes_ += bytes;
+  }
   void end(std::size_t bytes) {
     running_bytes_ -= bytes;
     ended_.bytes.back() += bytes;
@@ -105,9 +110,8 @@ class Pacer {
   }
   void start(std::size_t bytes) {
     if (!held_.empty()) passing_bytes_ -= std::min<std::uint64_t>(passing_bytes_, bytes);
-    begun_.bytes.back() += bytes;
     room_bytes_ -= std::min<std::uint64_t>(room_bytes_, bytes);
-    running_bytes_ += bytes;
+    announce(bytes);
   }
 
   std::vector<Held> held_;

@@ -91,13 +91,12 @@ Result<Admission::Verdict> Admission::on_write(Ticket& ticket, const Bucket& buc
 
 Admission::Verdict Admission::on_write(Ticket& ticket, const Bucket& bucket,
                                        BytesView partition_key) {
-  constexpr std::size_t record_overhead_bytes = 64;
   if (evictions_of(bucket) == nullptr || ticket.paced.bytes != 0) return Verdict::go;
   // A request need not add as much as it brings, so it gets at most a tenth of the limit.
   const std::uint64_t tenth = bucket.max_bytes / 10 + 1;
-  ticket.paced = {.bucket = bucket.id,
-                  .bytes = std::min<std::uint64_t>(ticket.bytes + record_overhead_bytes, tenth),
-                  .key_hash = hash64(partition_key)};
+  const std::uint64_t bytes = ticket.bytes + Evictions::record_overhead_bytes;
+  ticket.paced = {
+      .bucket = bucket.id, .bytes = std::min(bytes, tenth), .key_hash = hash64(partition_key)};
   return evictions_->begin(ticket.paced) ? Verdict::go : Verdict::wait;
 }
 

@@ -23,6 +23,8 @@ class Evictions : public registers::RecordUses {
   virtual void note_get(const Bucket& bucket, BytesView stored_key) = 0;
   virtual void note_put(const Bucket& bucket, BytesView stored_key, const wire::Put& put) = 0;
 
+  /// A record weighs about this much more than the request that writes it.
+  static constexpr std::size_t record_overhead_bytes = 64;
   struct Write {
     BucketId bucket;
     std::size_t bytes = 0;
@@ -32,7 +34,9 @@ class Evictions : public registers::RecordUses {
   [[nodiscard]] virtual bool begin(const Write& write) = 0;
   /// Calls `resume` in a later event, when the write may begin or soon after `until`.
   virtual void delay(const Write& write, Instant until, std::move_only_function<void()> resume) = 0;
-  /// Call this once for each write that has begun or was resumed.
+  /// Keeps room for a part of a transaction that has been answered, until that part is stored.
+  virtual void announce(const Write& write) = 0;
+  /// Call this once for each write that has begun, was resumed or was announced.
   virtual void end(const Write& write) = 0;
 
   using Listener = std::function<void(BucketId, std::span<const BytesView> keys)>;

@@ -21,6 +21,21 @@ bool decides_alone(const Epoch& epoch, NodeId node) {
          });
 }
 
+/// An unlock adds its writes after the client has had its answer. So a bucket that evicts must
+/// keep their room until then. Returns a write without bytes for all other calls.
+service::Evictions::Write announced(registers::Rpc::Kind kind,
+                                    const service::LocalClient::Call& call, const Epoch& epoch,
+                                    service::Evictions* evictions) {
+  if (kind != registers::Rpc::Kind::unlock || evictions == nullptr) return {};
+  const Bucket* bucket = epoch.bucket(call.bucket);
+  if (bucket == nullptr || !service::evicts(*bucket)) return {};
+  const service::Evictions::Write write{
+      .bucket = call.bucket,
+      .bytes = call.arguments.size() + service::Evictions::record_overhead_bytes};
+  evictions->announce(write);
+  return write;
+}
+
 }  // namespace
 
 CoordinatorPort::CoordinatorPort(Parts parts)
@@ -57,9 +72,11 @@ void CoordinatorPort::run_rpcs() {
                                     .only_reads = true};
     call.is_plain_read =
         rpc.kind == registers::Rpc::Kind::look || rpc.kind == registers::Rpc::Kind::recheck;
-    parts_.rpcs->apply(std::move(call), [this, active = id, sent = std::move(rpc)](
-                                            const Result<wire::ApplyReply>& reply) {
+    const auto write = announced(rpc.kind, call, *view_->epoch, parts_.service.evictions());
+    parts_.rpcs->apply(std::move(call), [this, active = id, sent = std::move(rpc),
+                                         write](const Result<wire::ApplyReply>& reply) {
       const ClampedClock::Hold hold(parts_.clock);
+      if (write.bytes != 0) parts_.service.evictions()->end(write);
       parts_.coordinator.on_rpc(
           active, sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()),
           now());

@@ -72,6 +72,20 @@ TEST_CASE_FIXTURE(Paced, "small writes to other keys pass a large one, but do no
   CHECK(resumed == "ab");
 }
 
+TEST_CASE_FIXTURE(Paced, "the parts of an answered transaction stay announced, and take no room") {
+  step(200);
+  CHECK(pacer.begin({100}));
+  pacer.end(100);
+  pacer.announce(90);
+  CHECK(pacer.begin({100}));
+  pacer.end(100);
+  for (std::size_t i = 0; i < 2 * limits::eviction_lag_steps; ++i) step(0);
+  CHECK(pacer.coming_bytes() == 90);
+  CHECK_FALSE(pacer.is_idle());
+  pacer.end(90);
+  CHECK(pacer.is_idle());
+}
+
 TEST_CASE_FIXTURE(Paced, "a write that hangs holds back only its own shard") {
   step(100);
   CHECK(pacer.begin({100}));

@@ -26,6 +26,7 @@ struct NotedEvictions final : Evictions {
     until = to;
     waiting = std::move(resume);
   }
+  void announce(const Write& write) override { held_bytes += write.bytes; }
   void end(const Write& write) override { held_bytes -= write.bytes; }
   void listen(Listener /*listener*/) override {}
   [[nodiscard]] std::uint64_t evicted() const override { return 0; }
