@@ -1,5 +1,7 @@
 #include "bench/compare/loaded_system.h"
 
+#include <cstdio>
+#include <string>
 #include <utility>
 
 namespace coterie::bench {
@@ -50,9 +52,12 @@ Result<void> LoadedSystem::load(Settings settings, const std::atomic<bool>& inte
   auto report = run(settings, no_events, interrupted, target);
   if (!report) return std::unexpected(report.error());
   for (const auto& [code, error] : report->load->total.tally.errors) {
-    // A write that met a conflict has found its record, or has stored it on too few copies so far.
-    if (code == ErrorCode::condition_failed) continue;
-    return fail(ErrorCode::unavailable, "loading failed: " + error.message);
+    if (code != ErrorCode::condition_failed) {
+      return fail(ErrorCode::unavailable, "loading failed: " + error.message);
+    }
+    // After CouchDB's status 202 or 409, at least one node has the record, so measuring can go on.
+    std::fprintf(stderr, "loading: writes without a quorum: %s; for example %s\n",
+                 std::to_string(error.count).c_str(), error.message.c_str());
   }
   return {};
 }
