@@ -83,6 +83,10 @@ std::string notes(const Comparison& comparison, const std::vector<SummaryRow>& r
   for (const SummaryRow& row : rows) {
     is_any_noisy = is_any_noisy || !row.is_quiet();
     is_bench_busy = is_bench_busy || row.bench_busy > bench_is_the_bound;
+    if (row.missing > 0) {
+      out += fmt::format("{}, {}, pipeline {}: reads that found no record: {}\n", row.system,
+                         name(row.work), row.pipeline, grouped(row.missing));
+    }
     if (row.records < comparison.settings.load.records && row.work == Work::write &&
         row.pipeline == comparison.settings.pipelines.front()) {
       out += fmt::format("{} has {} records: more were not loaded in {:.0f} s\n", row.system,
