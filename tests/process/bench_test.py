@@ -235,6 +235,7 @@ class Replicated(unittest.TestCase):
 
     def test_ctrl_c_stops_the_servers(self):
         process = self.start("floor", "1h")
+        self.addCleanup(process.kill)  # if SIGINT has no effect, it would run for hours
         while process.poll() is None and not glob.glob(self.directory + "/*/log-2"):
             time.sleep(0.05)
         process.send_signal(signal.SIGINT)
