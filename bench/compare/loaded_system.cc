@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/env/posix/system.h"
+
 namespace coterie::bench {
 namespace {
 
@@ -67,6 +69,9 @@ Result<PhaseReport> LoadedSystem::measure(Settings settings,
   settings.is_loading = false;
   settings.is_running = true;
   settings.records = records();
+  // With the same seed, a measurement would put the values that the previous one has stored.
+  // MongoDB writes nothing for such a put.
+  settings.random_seed = random_bits();
   settings.server_pids = pids_;
   Target target{.make_session = {}, .space = space_};
   if (running_) target.make_session = running_->sessions(settings, *space_);
