@@ -38,8 +38,8 @@ inline constexpr std::uint64_t eviction_slack_percent = 4;
 /// A shard spreads its part of that room over this many steps, because it hears late of the writes
 /// of other shards.
 inline constexpr std::size_t eviction_lag_steps = 3;
-/// Other shards keep room for a write during at most this many steps. That is at least a second,
-/// because a busy cluster may need so long for a transaction.
+/// A shard announces at most the bytes that have begun in this many steps. They take at least a
+/// second, because a busy cluster may need so long for a transaction.
 inline constexpr std::size_t eviction_announced_steps = 100;
 /// Small writes may take this part of a step's room to pass a large one, if at most so many wait.
 inline constexpr std::uint64_t eviction_passing_percent = 25;

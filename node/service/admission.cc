@@ -92,11 +92,9 @@ Result<Admission::Verdict> Admission::on_write(Ticket& ticket, const Bucket& buc
 Admission::Verdict Admission::on_write(Ticket& ticket, const Bucket& bucket,
                                        BytesView partition_key) {
   if (evictions_of(bucket) == nullptr || ticket.paced.bytes != 0) return Verdict::go;
-  // A request need not add as much as it brings, so it gets at most a tenth of the limit.
-  const std::uint64_t tenth = bucket.max_bytes / 10 + 1;
-  const std::uint64_t bytes = ticket.bytes + Evictions::record_overhead_bytes;
-  ticket.paced = {
-      .bucket = bucket.id, .bytes = std::min(bytes, tenth), .key_hash = hash64(partition_key)};
+  ticket.paced = {.bucket = bucket.id,
+                  .bytes = room_of(bucket, ticket.bytes),
+                  .key_hash = hash64(partition_key)};
   return evictions_->begin(ticket.paced) ? Verdict::go : Verdict::wait;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,6 +17,13 @@ namespace coterie::service {
   return bucket.eviction != Eviction::none && bucket.max_bytes != 0 && !bucket.is_staging();
 }
 
+/// Returns the room that a write needs in a bucket that evicts. A request need not add as much as
+/// it brings, so it gets at most a tenth of the limit.
+[[nodiscard]] inline std::size_t room_of(const Bucket& bucket, std::size_t request_bytes) {
+  constexpr std::size_t record_overhead_bytes = 64;
+  return std::min<std::uint64_t>(request_bytes + record_overhead_bytes, bucket.max_bytes / 10 + 1);
+}
+
 /// What a shard needs from node/eviction. It is told only of buckets that evict.
 class Evictions : public registers::RecordUses {
  public:
@@ -23,8 +31,6 @@ class Evictions : public registers::RecordUses {
   virtual void note_get(const Bucket& bucket, BytesView stored_key) = 0;
   virtual void note_put(const Bucket& bucket, BytesView stored_key, const wire::Put& put) = 0;
 
-  /// A record weighs about this much more than the request that writes it.
-  static constexpr std::size_t record_overhead_bytes = 64;
   struct Write {
     BucketId bucket;
     std::size_t bytes = 0;

@@ -29,9 +29,11 @@ service::Evictions::Write announced(registers::Rpc::Kind kind,
   if (kind != registers::Rpc::Kind::unlock || evictions == nullptr) return {};
   const Bucket* bucket = epoch.bucket(call.bucket);
   if (bucket == nullptr || !service::evicts(*bucket)) return {};
-  const service::Evictions::Write write{
-      .bucket = call.bucket,
-      .bytes = call.arguments.size() + service::Evictions::record_overhead_bytes};
+  const std::size_t bytes = call.arguments.size();
+  const bool has_writes = bytes > registers::unlock_arguments({.revision = UINT64_MAX}).size();
+  if (!has_writes) return {};
+  const service::Evictions::Write write{.bucket = call.bucket,
+                                        .bytes = service::room_of(*bucket, bytes)};
   evictions->announce(write);
   return write;
 }
