@@ -35,7 +35,7 @@ class Pacer {
   }
   /// Keeps a write until there is room, or until the time `until`. See Portion for `ticket`.
   void delay(const Write& write, Instant until, std::uint64_t ticket, Resume resume) {
-    held_.push_back({write, until, ticket, std::move(resume)});
+    held_.push_back({write, now_ + (until - now_) / 2, until, ticket, std::move(resume)});
   }
   /// Counts a write as running, although it takes no room. Another write has done that for it.
   void announce(std::size_t bytes) {
@@ -49,11 +49,12 @@ class Pacer {
 
   /// Begins a step. Returns the writes that may begin now; the caller must resume them.
   [[nodiscard]] std::vector<Resume> step(std::uint64_t room_bytes, Instant now) {
+    now_ = now;
     begun_.shift();
     ended_.shift();
     // The other shards do not keep room for the writes that hang, so this shard does.
     room_bytes -= std::min(room_bytes, running_bytes_ - announced_bytes());
-    room_bytes_ = room_bytes + std::min(saved_bytes(), ~room_bytes);
+    room_bytes_ = room_bytes + std::min(first_room_bytes(), ~room_bytes);
     step_bytes_ = room_bytes;
     passing_bytes_ = room_bytes / 100 * limits::eviction_passing_percent;
     std::vector<Resume> due;
@@ -67,9 +68,12 @@ class Pacer {
     }
     return due;
   }
-  /// Returns the room that the first waiting write has got so far.
+  /// Returns the room that all shards must keep for the waiting writes. That is what the first one
+  /// has got so far, and the whole size of those that have waited for half of their time.
   [[nodiscard]] std::uint64_t saved_bytes() const {
-    return held_.empty() ? 0 : std::min<std::uint64_t>(room_bytes_, held_.front().bytes);
+    std::uint64_t bytes = held_.empty() || is_urgent(held_.front()) ? 0 : first_room_bytes();
+    for (const Held& write : held_) bytes += is_urgent(write) ? write.bytes : 0;
+    return bytes;
   }
   /// Returns the size of the waiting writes, without saved_bytes().
   [[nodiscard]] std::uint64_t waiting_bytes() const {
@@ -84,6 +88,7 @@ class Pacer {
 
  private:
   struct Held : Write {
+    Instant urgent_from;
     Instant until;
     std::uint64_t ticket = 0;
     Resume resume;
@@ -98,6 +103,10 @@ class Pacer {
     [[nodiscard]] std::uint64_t sum() const { return std::reduce(bytes.begin(), bytes.end()); }
   };
 
+  [[nodiscard]] bool is_urgent(const Held& write) const { return write.urgent_from <= now_; }
+  [[nodiscard]] std::uint64_t first_room_bytes() const {
+    return held_.empty() ? 0 : std::min<std::uint64_t>(room_bytes_, held_.front().bytes);
+  }
   [[nodiscard]] std::uint64_t announced_bytes() const {
     return std::min(running_bytes_, begun_.sum());
   }
@@ -115,6 +124,7 @@ class Pacer {
   }
 
   std::vector<Held> held_;
+  Instant now_;  // of the last step
   std::uint64_t room_bytes_ = 0;
   std::uint64_t step_bytes_ = 0;     // the room that this step has added
   std::uint64_t passing_bytes_ = 0;  // what writes may still take in this step to pass the queue

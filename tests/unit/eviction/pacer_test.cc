@@ -58,6 +58,21 @@ TEST_CASE_FIXTURE(Paced, "a large write saves up its room, and stays announced a
   CHECK(pacer.coming_bytes() == 0);
 }
 
+TEST_CASE_FIXTURE(Paced, "a write that must begin soon has all its room made before that") {
+  step(10);
+  delay('a', 300, 800ms);
+  delay('b', 200, 400ms);
+  step(10, 199ms);
+  CHECK(pacer.saved_bytes() == 20);
+  step(10, 200ms);
+  CHECK(pacer.saved_bytes() == 230);
+  CHECK(pacer.waiting_bytes() == 270);
+  step(0, 400ms);
+  CHECK(resumed == "b");
+  CHECK(pacer.saved_bytes() == 300);
+  CHECK(pacer.waiting_bytes() == 0);
+}
+
 TEST_CASE_FIXTURE(Paced, "small writes to other keys pass a large one, but do not starve it") {
   step(100);
   delay('a', 699);
