@@ -1,10 +1,10 @@
 #pragma once
 
-// ThreadSanitizer makes a node so slow that healthy requests miss their deadlines. So the process
+// A sanitizer makes a node so slow that healthy requests miss their deadlines. So the process
 // tests stretch the timeouts on the path of a request, as they stretch their own.
 
 #if defined(__has_feature)
-#if __has_feature(thread_sanitizer)
+#if __has_feature(thread_sanitizer) || __has_feature(address_sanitizer)
 #define COTERIE_STRETCHES_TIMEOUTS
 #endif
 #endif

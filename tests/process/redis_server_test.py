@@ -93,7 +93,7 @@ class Healthy(Served):
         names = sorted([f"key{i}" for i in range(150)] + ["{small}a", "{small}b"]
                        + [f"{{large}}{i}" for i in range(300)])
         written = names + ["gone"]
-        step = len(written) if SLOWNESS == 1 else 10  # ASan stretches no timeouts
+        step = len(written) if SLOWNESS == 1 else 10  # sanitizers are slow
         for db in (PLAIN, ATOMIC, EVENTUAL):
             client = self.client(db=db)
             for at in range(0, len(written), step):

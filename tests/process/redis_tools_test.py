@@ -48,7 +48,7 @@ class Tools(unittest.TestCase):
         pipeline = self.client().pipeline(transaction=False)
         for tag in range(800):
             pipeline.mset({f"{{{tag}}}{i}": 1 for i in range(25)})
-            if (tag + 1) % (50 if SLOWNESS == 1 else 5) == 0:  # ASan stretches no timeouts
+            if (tag + 1) % (50 if SLOWNESS == 1 else 5) == 0:  # sanitizers are slow
                 pipeline.execute()
         self.assertAlmostEqual(self.counted(2)["db0"][0], 20_000, delta=4000)
 
