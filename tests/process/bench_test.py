@@ -291,6 +291,13 @@ class SideBySide(unittest.TestCase):
                          for method in ("none", "zstd"))
         self.assertLess(packed, plain)
 
+    def test_costs_compares_builds_and_measures_a_node_at_rest(self):
+        rows = self.rows("costs", "--duration", "0.2", "--records", "1000", "--parts", "builds",
+                         "rest", "--other-builds", BUILD + "/.", "--rest-seconds", "1")
+        ours, theirs, ratio = map(float, rows["`SET`, 16 in progress"])
+        self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
+        self.assertLess(float(rows["from 0 s after the load"][0]), 25)
+
     def test_merging_measures_additions_and_sets(self):
         rows = self.rows("merging", "--duration", "0.3", "--records", "1000", "--members", "10")
         self.assertGreater(float(rows["addition"][0]), 0)
