@@ -46,6 +46,9 @@ inline constexpr std::uint64_t eviction_passing_percent = 25;
 inline constexpr std::size_t eviction_passed_writes = 64;
 /// Eviction makes room for the writes that wait, up to this many percent of the limit.
 inline constexpr std::uint64_t eviction_ahead_percent = 10;
+/// It makes at most this many percent for the room that they have saved. Writes may replace
+/// existing keys, so without a bound they could empty the bucket and add nothing.
+inline constexpr std::uint64_t eviction_saved_percent = 30;
 
 /// Background work reads this many records in a step. Urgent work reads several such pages.
 inline constexpr std::size_t eviction_page_records = 512;

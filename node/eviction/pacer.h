@@ -37,7 +37,7 @@ class Pacer {
   void delay(const Write& write, Instant until, std::uint64_t ticket, Resume resume) {
     held_.push_back({write, now_ + (until - now_) / 2, until, ticket, std::move(resume)});
   }
-  /// Counts a write as running, although it takes no room. Another write has done that for it.
+  /// Counts bytes as running, without taking room for them.
   void announce(std::size_t bytes) {
     begun_.bytes.back() += bytes;
     running_bytes_ += bytes;

@@ -113,6 +113,8 @@ Assessment assess(std::span<const HeardPortion> portions, std::uint64_t max_byte
     }
     if (!heard.portion->slices.empty()) assessment.has_victims = true;
   }
+  assessment.saved_bytes =
+      std::min(assessment.saved_bytes, max_bytes / 100 * limits::eviction_saved_percent);
   const std::uint64_t ahead_bytes =
       assessment.saved_bytes +
       std::min(waiting_bytes, max_bytes / 100 * limits::eviction_ahead_percent);

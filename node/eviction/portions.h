@@ -63,7 +63,7 @@ struct HeardPortion {
 
 struct Assessment {
   std::uint64_t bytes = 0;         ///< the size of the whole bucket
-  std::uint64_t saved_bytes = 0;   ///< the sum of Portion::saved_bytes
+  std::uint64_t saved_bytes = 0;   ///< the sum of Portion::saved_bytes, up to its limit
   std::uint64_t coming_bytes = 0;  ///< the sum of Portion::coming_bytes
   std::uint64_t owed_bytes = 0;    ///< what the asking shard must evict, with the keys that leave
   std::uint64_t batch_bytes = 0;   ///< the part of `owed_bytes` that it may be deleting at once

@@ -61,6 +61,13 @@ TEST_CASE("a batch has all the room for the writes that wait") {
   CHECK(assess(heard, 1000).batch_bytes == 330);
 }
 
+TEST_CASE("urgent writes cannot empty the bucket") {
+  const Portion writer{.bytes = 400, .waiting_bytes = 5000, .saved_bytes = 5000};
+  const std::vector<HeardPortion> heard{{.portion = &old_keys}, {.portion = &writer}};
+  CHECK(assess(heard, 1000).owed_bytes == 400);
+  CHECK(assess(heard, 1000).saved_bytes == 300);
+}
+
 TEST_CASE("writes that wait get room in advance, up to a tenth of the limit") {
   CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 30}, 1000) == 30);
   CHECK(owed(old_keys, {.bytes = 400, .waiting_bytes = 5000}, 1000) == 100);

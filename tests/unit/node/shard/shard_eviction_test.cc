@@ -33,7 +33,7 @@ struct Cache : ShardWorld {
                   .arguments = wire::encode(both),
                   .transaction_keys = 2},
                  [this](const Result<wire::ApplyReply>& reply) { is_done = reply.has_value(); });
-    for (int turns = 0; turns < 100 && !is_done; ++turns) turn();
+    for (int i = 0; i < 100 && !is_done; ++i) turn();
     REQUIRE(is_done);
   }
   void turn() {
@@ -49,7 +49,7 @@ struct Cache : ShardWorld {
 TEST_CASE_FIXTURE(Cache, "an answered transaction keeps its room until its writes are stored") {
   transact({.action = wire::Action::put, .value = Bytes(1000, 'v')});
   CHECK(evictions.held_bytes > 1000);
-  for (int turns = 0; turns < 100; ++turns) turn();
+  for (int i = 0; i < 100; ++i) turn();
   CHECK(evictions.held_bytes == 0);
 }
 
