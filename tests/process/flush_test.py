@@ -105,6 +105,19 @@ class Moments(WithFlushes):
         self.cluster.wait_ready()
         self.assert_keys(2, "newer")
 
+    def test_anti_entropy_repairs_a_database_that_was_flushed(self):
+        self.start(3)
+        self.client().flushdb()
+        # The owner with the lower id compares. So only the node with the highest id needs pushes.
+        for number, absent in enumerate(self.cluster.peers):
+            absent.kill()
+            self.client((number + 1) % 3).mset({f"{number}:{i}": i for i in range(10)})
+            absent.start()
+            self.cluster.wait_ready()
+            wait_until(lambda: self.cluster.states() == ["alive"] * 3, "all alive")
+            wait_until(lambda: run([ADMIN, "--node", self.cluster.peers[0].address("admin"),
+                                    "verify"])[0] == 0, "equal copies")
+
     def test_without_a_quorum_nothing_is_flushed(self):
         self.start(3)
         self.client().set("kept", 1)

@@ -116,8 +116,12 @@ bool PeerOwners::ask(NodeId to, const wire::ReplicaRecords& message,
   return send<wire::ReplicaRecordsReply>(to, message, std::move(done));
 }
 
-bool PeerOwners::ask(NodeId to, const wire::ReplicaWrite& message,
+bool PeerOwners::ask(NodeId to, const wire::ReplicaWrite& write,
                      Done<wire::ReplicaWriteReply> done) {
+  // The other owner takes a register like a proposal, so it refuses a flush step that is too low.
+  wire::ReplicaWrite message = write;
+  const Bucket* bucket = bucket_of(held_.epoch(), message.key);
+  if (bucket != nullptr) message.flush_step = bucket->flush_step;
   if (!calls_.relays().is_far(to) || message.record.size() > limits::bundled_frame_bytes) {
     return send<wire::ReplicaWriteReply>(to, message, std::move(done));
   }
