@@ -1,6 +1,8 @@
 #include "bench/protocols/protocol.h"
 
 #include <array>
+#include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -195,6 +197,14 @@ TEST_CASE("BSON is written as its specification shows, and values of other types
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     CHECK_FALSE(BsonValue::of_document(bytes.substr(0, size)).exists());
   }
+  // With a fitting length and end, a cut document is whole only if the cut is between two fields.
+  std::vector<std::size_t> whole;
+  for (std::size_t size = 4; size < bytes.size(); ++size) {
+    std::string cut = bytes.substr(0, size) + '\0';
+    cut[0] = static_cast<char>(cut.size());
+    if (BsonValue::of_document(cut).exists()) whole.push_back(size);
+  }
+  CHECK(whole == std::vector<std::size_t>{4, 15, 30, 41, 44, 55, 66});
   CHECK_FALSE(BsonValue::of_document("\x0c\0\0\0\x02s\0\xff\xff\xff\xff\0"s).exists());
 }
 

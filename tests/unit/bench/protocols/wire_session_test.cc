@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,7 +33,7 @@ class SessionAndServer final : public SessionListener {
                              space)(loop_, *this, 0);
     std::optional<Result<void>> ready;
     session_->when_ready([&ready](const Result<void>& result) { ready = result; });
-    while (!ready) loop_.turn(turn_most);
+    turn_until([&ready] { return ready.has_value(); });
     while (*ready && sockets.size() < pool) {
       sockets.emplace_back(::accept(listener_.get(), nullptr, nullptr));
     }
@@ -60,7 +61,7 @@ class SessionAndServer final : public SessionListener {
 
   std::optional<ErrorCode> next_outcome() {
     const std::size_t before = outcomes_.size();
-    while (outcomes_.size() == before) loop_.turn(turn_most);
+    turn_until([&] { return outcomes_.size() > before; });
     return outcomes_.back();
   }
 
@@ -75,7 +76,12 @@ class SessionAndServer final : public SessionListener {
   std::vector<FileDescriptor> sockets;
 
  private:
-  static constexpr std::chrono::milliseconds turn_most{100};
+  void turn_until(const std::function<bool()>& is_done) {
+    for (int turns = 0; turns < 300 && !is_done(); ++turns) {
+      loop_.turn(std::chrono::milliseconds(100));
+    }
+    REQUIRE(is_done());
+  }
 
   FileDescriptor listener_ = bound_on_loopback(SOCK_STREAM, 0);
   UvLoop loop_;
