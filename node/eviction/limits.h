@@ -38,16 +38,16 @@ inline constexpr std::uint64_t eviction_slack_percent = 4;
 /// A shard spreads its part of that room over this many steps, because it hears late of the writes
 /// of other shards.
 inline constexpr std::size_t eviction_lag_steps = 3;
-/// A shard announces at most the bytes that have begun in this many steps. They take at least a
-/// second, because a busy cluster may need so long for a transaction.
+/// The other shards keep room for a running write for this many steps. That is at least a second,
+/// because a transaction can take so long in a busy cluster.
 inline constexpr std::size_t eviction_announced_steps = 100;
 /// Small writes may take this part of a step's room to pass a large one, if at most so many wait.
 inline constexpr std::uint64_t eviction_passing_percent = 25;
 inline constexpr std::size_t eviction_passed_writes = 64;
 /// Eviction makes room for the writes that wait, up to this many percent of the limit.
 inline constexpr std::uint64_t eviction_ahead_percent = 10;
-/// It makes at most this many percent for the room that they have saved. Writes may replace
-/// existing keys, so without a bound they could empty the bucket and add nothing.
+/// Eviction frees at most this many percent of the limit for Pacer::saved_bytes(). A waiting write
+/// may only replace a key, so without this bound the bucket could be emptied in vain.
 inline constexpr std::uint64_t eviction_saved_percent = 30;
 
 /// Background work reads this many records in a step. Urgent work reads several such pages.

@@ -68,8 +68,9 @@ class Pacer {
     }
     return due;
   }
-  /// Returns the room that all shards must keep for the waiting writes. That is what the first one
-  /// has got so far, and the whole size of those that have waited for half of their time.
+  /// Returns the room that all shards must keep for the waiting writes. A write that has waited for
+  /// half of its time counts with its whole size. Otherwise only the first write counts, with the
+  /// room that it has collected.
   [[nodiscard]] std::uint64_t saved_bytes() const {
     std::uint64_t bytes = held_.empty() || is_urgent(held_.front()) ? 0 : first_room_bytes();
     for (const Held& write : held_) bytes += is_urgent(write) ? write.bytes : 0;

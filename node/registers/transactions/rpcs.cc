@@ -97,12 +97,22 @@ Result<Bytes> run_pages(Draft& draft, BytesView arguments) {
   return out;
 }
 
-Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
+struct Unlock {
+  std::uint64_t holder = 0;
+  std::uint64_t revision = 0;
+  BytesView writes;
+};
+
+std::optional<Unlock> read_unlock(BytesView arguments) {
   ByteReader reader(arguments);
-  const std::uint64_t holder = reader.u64();
-  const std::uint64_t revision = reader.varint();
-  const BytesView writes = reader.sized();
-  if (!reader.finished()) return malformed_rpc();
+  const Unlock out{.holder = reader.u64(), .revision = reader.varint(), .writes = reader.sized()};
+  return reader.finished() ? std::optional(out) : std::nullopt;
+}
+
+Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
+  const auto unlock = read_unlock(arguments);
+  if (!unlock) return malformed_rpc();
+  const auto [holder, revision, writes] = *unlock;
   const auto& lock = draft.marks().lock;
   if (!lock || lock->holder != holder) return Bytes();
   // A lock with another revision was taken by a late duplicate of the lock request, after the
@@ -209,6 +219,11 @@ Bytes unlock_arguments(const RegisterDecision& decision) {
   writer.varint(decision.revision);
   writer.sized(decision.writes);
   return out;
+}
+
+bool unlock_has_writes(BytesView arguments) {
+  const auto unlock = read_unlock(arguments);
+  return unlock && !unlock->writes.empty();
 }
 
 Bytes settle_arguments(const Doubt& doubt) {

@@ -74,6 +74,8 @@ struct Doubt {
 [[nodiscard]] Bytes settle_arguments(const Doubt& doubt);
 
 // These functions return nullopt or false if the bytes are malformed.
+/// Returns true if these arguments of `unlock` change the register, besides removing its lock.
+[[nodiscard]] bool unlock_has_writes(BytesView arguments);
 [[nodiscard]] std::optional<RegisterLock> read_lock(BytesView arguments);
 [[nodiscard]] std::optional<Doubt> read_doubt(BytesView arguments);
 [[nodiscard]] std::optional<ReadEntry> decode_read_entry(BytesView answer);
