@@ -7,6 +7,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
 #include "base/wire/site_limits.h"
+#include "node/common/copy_health.h"
 #include "ring/flush/steps.h"
 #include "ring/sites.h"
 
@@ -21,19 +22,18 @@ bool decides_alone(const Epoch& epoch, NodeId node) {
          });
 }
 
-/// An unlock adds its writes after the client has had its answer. So a bucket that evicts must
-/// keep their room until then. Returns a write without bytes for all other calls.
-service::Evictions::Write announced(registers::Rpc::Kind kind,
-                                    const service::LocalClient::Call& call, const Epoch& epoch,
-                                    service::Evictions* evictions) {
+/// Announces the writes of an unlock to a bucket that evicts. They are stored after the client has
+/// had its answer, so the bucket must keep their room. Returns the announced write, or one without
+/// bytes if there is nothing to announce.
+service::Evictions::Write announce(registers::Rpc::Kind kind,
+                                   const service::LocalClient::Call& call, const Epoch& epoch,
+                                   service::Evictions* evictions) {
   if (kind != registers::Rpc::Kind::unlock || evictions == nullptr) return {};
   const Bucket* bucket = epoch.bucket(call.bucket);
   if (bucket == nullptr || !service::evicts(*bucket)) return {};
-  const std::size_t bytes = call.arguments.size();
-  const bool has_writes = bytes > registers::unlock_arguments({.revision = UINT64_MAX}).size();
-  if (!has_writes) return {};
+  if (!registers::unlock_has_writes(call.arguments)) return {};
   const service::Evictions::Write write{.bucket = call.bucket,
-                                        .bytes = service::room_of(*bucket, bytes)};
+                                        .bytes = service::room_of(*bucket, call.arguments.size())};
   evictions->announce(write);
   return write;
 }
@@ -44,7 +44,31 @@ CoordinatorPort::CoordinatorPort(Parts parts)
     : parts_(std::move(parts)),
       rpcs_due_(parts_.clock, parts_.timers, [this] { run_rpcs(); }),
       unconfirmed_(parts_.clock, parts_.timers,
-                   std::bind_front(&CoordinatorPort::mark_far_owners, this)) {}
+                   std::bind_front(&CoordinatorPort::mark_far_owners, this)),
+      missed_(parts_.clock, parts_.timers, std::bind_front(&CoordinatorPort::on_missed, this)) {}
+
+void CoordinatorPort::set_view(std::shared_ptr<const RingView> view) {
+  const auto before = std::exchange(view_, std::move(view));
+  if (before == nullptr) return;
+  // Anti-entropy compares all copies of a node that was away and has started again.
+  for (const PeerView& away : before->peers) {
+    if (away.liveness == wire::Liveness::alive) continue;
+    const PeerView* now = view_->peer(away.node);
+    if (now != nullptr && now->meta.run != away.meta.run) missed_.forget(away.node);
+  }
+}
+
+/// Has anti-entropy compare a copy that has missed a change. Returns false while that copy cannot
+/// take a register, for example because its owner is away.
+bool CoordinatorPort::on_missed(const MissedChanges::Copy& copy) {
+  // Only readers are compared. A new owner marks the other copies when its change ends.
+  const auto readers = view_->epoch->readers(copy.partition);
+  if (std::ranges::count(readers, parts_.relays.self()) == 0) return true;
+  if (std::ranges::count(readers, copy.owner) == 0) return true;
+  if (!copy_health(*view_, copy.owner, copy.partition).can_vote) return false;
+  parts_.compare_soon(copy.partition, copy.owner);
+  return true;
+}
 
 void CoordinatorPort::mark_far_owners(PartitionId partition, Instant sent) {
   if (!view_->epoch->holds(parts_.relays.self(), partition)) return;
@@ -74,7 +98,7 @@ void CoordinatorPort::run_rpcs() {
                                     .only_reads = true};
     call.is_plain_read =
         rpc.kind == registers::Rpc::Kind::look || rpc.kind == registers::Rpc::Kind::recheck;
-    const auto write = announced(rpc.kind, call, *view_->epoch, parts_.service.evictions());
+    const auto write = announce(rpc.kind, call, *view_->epoch, parts_.service.evictions());
     parts_.rpcs->apply(std::move(call), [this, active = id, sent = std::move(rpc),
                                          write](const Result<wire::ApplyReply>& reply) {
       const ClampedClock::Hold hold(parts_.clock);
@@ -104,6 +128,7 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
   switch (header.kind) {
     case wire::Kind::replica_write_reply:
       confirm_change(from, header.request_id);
+      missed_.on_answer(header.request_id);
       return hand_over<wire::ReplicaWriteReply>(from, header, body);
     case wire::Kind::replica_read_reply:
       return hand_over<wire::ReplicaReadReply>(from, header, body);
@@ -113,6 +138,8 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
       return hand_over<wire::RegisterPrepareReply>(from, header, body);
     case wire::Kind::error: {
       const Error error = wire::decode_peer_error(body);
+      // Most other refusals end the round, or come from a copy that can take no repair either.
+      if (error.code != ErrorCode::overloaded) missed_.on_answer(header.request_id);
       if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
       parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
       return true;
@@ -193,7 +220,17 @@ std::uint32_t CoordinatorPort::send_change(std::span<const coordinator::Target> 
     unconfirmed_.add(coordinator::split(targets.front().tag).operation, message.scope.partition,
                      message.key);
   }
-  return send_all(targets, message, deadline);
+  const std::uint32_t not_sent = send_all(targets, message, deadline);
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    if (is_far(targets[i])) continue;
+    const MissedChanges::Copy copy{.partition = message.scope.partition, .owner = targets[i].node};
+    if ((not_sent >> i & 1) != 0) {
+      missed_.on_not_sent(copy);
+    } else {
+      missed_.on_sent(targets[i].tag.value, copy);
+    }
+  }
+  return not_sent;
 }
 
 std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,

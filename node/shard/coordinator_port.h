@@ -19,6 +19,7 @@
 #include "node/service/mesh.h"
 #include "node/service/placements.h"
 #include "node/service/service.h"
+#include "node/shard/missed_changes.h"
 #include "node/shard/unconfirmed_changes.h"
 
 namespace coterie {
@@ -39,6 +40,8 @@ class CoordinatorPort final : public coordinator::Outbox {
     std::function<void(PartitionId, BytesView key, NodeId target, Duration age)> leave_hint;
     /// Marks the copy of `target` for anti-entropy. It has missed a write that is `age` old.
     std::function<void(PartitionId, NodeId target, Duration age)> mark;
+    /// Asks anti-entropy to compare the copy of `target` soon, because it may lack a write.
+    std::function<void(PartitionId, NodeId target)> compare_soon;
     coordinator::Coordinator& coordinator;
     Timers& timers;
     /// Makes the calls of transactions on other registers.
@@ -46,7 +49,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   };
 
   explicit CoordinatorPort(Parts parts);
-  void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
+  void set_view(std::shared_ptr<const RingView> view);
 
   /// Handles a frame from another node. Returns false if the frame is not a reply to one of the
   /// coordinator's requests.
@@ -94,6 +97,7 @@ class CoordinatorPort final : public coordinator::Outbox {
 
   void run_rpcs();
   void mark_far_owners(PartitionId partition, Instant sent);
+  [[nodiscard]] bool on_missed(const MissedChanges::Copy& copy);
   void confirm_change(NodeId from, std::uint64_t request_id);
   [[nodiscard]] wire::Envelope envelope(Instant deadline) const;
   [[nodiscard]] bool send_frame(const coordinator::Target& target, PartitionId partition,
@@ -111,7 +115,8 @@ class CoordinatorPort final : public coordinator::Outbox {
   // in an event of their own.
   std::vector<Unsent> unsent_;
   Alarm rpcs_due_;
-  UnconfirmedChanges unconfirmed_;
+  UnconfirmedChanges unconfirmed_;  // for the owners in other sites
+  MissedChanges missed_;            // for the owners in this site
   std::uint64_t hints_left_ = 0;
   std::uint64_t undecodable_ = 0;
 };

@@ -150,6 +150,11 @@ CoordinatorPort::Parts Shard::port_parts() {
           .leave_hint = std::bind_front(&Shard::leave_hint, this),
           .mark = [this](PartitionId partition, NodeId target,
                          Duration age) { upkeep_.handoff().mark(partition, target, age); },
+          .compare_soon =
+              [this](PartitionId partition, NodeId target) {
+                // Without anti-entropy, nothing would remove the mark.
+                if (options_.upkeep.anti_entropy.enabled) upkeep_.handoff().mark(partition, target);
+              },
           .coordinator = coordinator_,
           .timers = env_.timers,
           .rpcs = make_local_client("", 0)};

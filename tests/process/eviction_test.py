@@ -171,15 +171,9 @@ class Caches(unittest.TestCase):
             client.flushdb()  # the removal waits for a pause in the flushes
             return self.total("coterie_flushed_bytes")
 
-        def are_gone():
-            # A node that stalls misses some removals, and registers get no hints. A repair touches
-            # only the keys whose copies differ, so it does not do the work of the cleanup.
-            run([ADMIN, "--node", self.cluster.peers[0].address("admin"), "repair"])
-            return self.total("coterie_flushed_bytes") == 0
-
         wait_until(lambda: leftovers() > 0, "the leftovers of a flush")
         client.set("later", VALUE)
-        wait_until(are_gone, "no leftovers")
+        wait_until(lambda: self.total("coterie_flushed_bytes") == 0, "no leftovers")
         self.assertEqual(client.get("later"), VALUE)
         self.assertEqual(self.evicted(), before)
 

@@ -64,8 +64,8 @@ void judge_lagging(const Facts& facts, std::vector<Problem>& out) {
     text += ", and anti-entropy is off or paused; run `cluster-admin repair`";
   } else if (is_late) {
     text +=
-        ", and could not be compared yet; start the nodes that are away (`cluster-admin handoff` "
-        "shows more)";
+        ", and could not be compared yet; start the nodes that are away, or check the slow ones "
+        "(`cluster-admin handoff` shows more)";
   } else {
     text += "; they are being compared";
   }

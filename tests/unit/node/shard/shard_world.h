@@ -42,7 +42,8 @@ struct ShardWorld {
 
   explicit ShardWorld(std::size_t nodes = 3, std::uint16_t shards = 1)
       : ShardWorld(sample_epoch(nodes), shards) {}
-  explicit ShardWorld(std::shared_ptr<const Epoch> ring, std::uint16_t shards = 1)
+  explicit ShardWorld(std::shared_ptr<const Epoch> ring, std::uint16_t shards = 1,
+                      const transfer::AntiEntropyOptions& anti_entropy = {.enabled = false})
       : epoch(std::move(ring)),
         shard(Shard::Environment{.roles = redis::record_roles,
                                  .clock = clock,
@@ -54,7 +55,7 @@ struct ShardWorld {
               Shard::Options{.node = node_id(1),
                              .run = RunId{9},
                              .shards = shards,
-                             .upkeep = {.anti_entropy = {.enabled = false}},
+                             .upkeep = {.anti_entropy = anti_entropy},
                              .slow = std::chrono::milliseconds(100),
                              .memory_gauge = {[this] { return is_short_of_memory; }, nullptr}},
               Random(4), view()) {
