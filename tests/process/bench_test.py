@@ -298,6 +298,13 @@ class SideBySide(unittest.TestCase):
         self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
         self.assertLess(float(rows["from 0 s after the load"][0]), 25)
 
+    def test_costs_can_compare_only_the_reads_of_one_port(self):
+        rows = self.rows("costs", "--duration", "0.2", "--records", "1000", "--parts", "builds",
+                         "--ports", "native", "--only-reads")
+        self.assertEqual([title for title in rows if "in progress" in title or "new key" in title],
+                         ["a new key at the native port", "native get, 1 in progress",
+                          "native get, 16 in progress"])
+
     def test_merging_measures_additions_and_sets(self):
         rows = self.rows("merging", "--duration", "0.3", "--records", "1000", "--members", "10")
         self.assertGreater(float(rows["addition"][0]), 0)
