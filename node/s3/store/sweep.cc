@@ -5,6 +5,7 @@
 
 #include "node/s3/store/erasure.h"
 #include "node/shard/shard.h"
+#include "storage/counts/shard_counts.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 
@@ -20,6 +21,12 @@ std::optional<BlockName> block_in(BytesView key, BytesView outline, BucketId blo
   return BlockName::of_key(parts->partition_key);
 }
 
+/// Returns false if the shard's counts show that it has no block.
+bool may_have_blocks(Store& store, BucketId blocks) {
+  const ShardCounts* counts = store.counts();
+  return counts == nullptr || counts->wants_recount() || counts->total(blocks, 0).records != 0;
+}
+
 }  // namespace
 
 Sweep::Sweep(const StoreParts& parts, Shard& shard, Ledger& ledger)
@@ -31,7 +38,9 @@ Sweep::Sweep(const StoreParts& parts, Shard& shard, Ledger& ledger)
 }
 
 void Sweep::begin_page() {
-  if (!file_store_in(*shard_.view().epoch)) {
+  const auto ids = file_store_in(*shard_.view().epoch);
+  if (!ids || !may_have_blocks(shard_.store(), ids->blocks)) {
+    next_key_.clear();
     return alarm_.set(parts_.clock.now() + parts_.options.sweep_delay);
   }
   shard_.parked().when_at_hand(
