@@ -1,6 +1,8 @@
 #include "node/eviction/cleanup.h"
 
 #include <algorithm>
+#include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/limits.h"
@@ -81,6 +83,7 @@ void Cleanup::set_epoch(const Epoch& epoch, const std::vector<PartitionId>& part
     if (!is_watched(&bucket)) continue;
     Watched& watched = buckets_[bucket.id];
     watched.is_cache = is_cache(epoch, bucket);
+    watched.is_linearizable = bucket.is_linearizable();
     if (std::exchange(watched.flushes, bucket.flushes) == bucket.flushes) continue;
     if (now > watched.last_flush + limits::cleanup_after_flush) watched.first_flush = now;
     watched.last_flush = now;
@@ -145,6 +148,7 @@ bool Cleanup::enter(PartitionId partition) {
   is_blocked_ = is_purge_blocked(partition);
   ShardCounts& counts = *shard_.store().counts();
   bool has_work = false;
+  needs_all_records_ = false;
   for (auto& [bucket, watched] : buckets_) {
     const ShardCounts::Sum sum = counts.of(partition, bucket, watched.flushes);
     // A test suite flushes again and again, and mostly writes the same keys in between.
@@ -161,13 +165,44 @@ bool Cleanup::enter(PartitionId partition) {
                                                  may_hide_write(epoch, *known, partition, absent_));
     }
     watched.first_expiry_ms = 0;
-    if (watched.is_visited) counts.begin_expiry_search(partition, bucket);
-    has_work = has_work || watched.is_visited;
+    if (!watched.is_visited) continue;
+    counts.begin_expiry_search(partition, bucket);
+    has_work = true;
+    // In an eventual bucket, the purge's schedule knows only the last expiry of a record.
+    if (has_leftovers || !watched.is_linearizable ||
+        watched.vain_visits[partition]++ >= limits::cleanup_vain_visits) {
+      needs_all_records_ = true;
+      watched.vain_visits.erase(partition);
+    }
   }
   return has_work;
 }
 
-bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) {
+std::optional<std::vector<KeyRange>> Cleanup::ranges(PartitionId partition) {
+  const PartitionTree* tree = shard_.store().tree(partition);
+  const std::uint64_t records = tree == nullptr ? 0 : tree->root().records;
+  // The schedule's times are rounded down, so reading a small partition gives a better first
+  // expiry.
+  if (needs_all_records_ || records <= limits::eviction_page_records) return std::nullopt;
+  const PurgeSchedule& schedule = shard_.copies().writer().purge_schedule();
+  const WallTime now{std::chrono::milliseconds(now_ms_)};
+  std::vector<KeyRange> out;
+  Bytes from;
+  do {
+    auto page = schedule.due(partition, from, now);
+    std::ranges::move(page.ranges, std::back_inserter(out));
+    from = std::move(page.reach);
+  } while (!from.empty());
+  if (out.size() * Walk::scan_start_records >= records) return std::nullopt;
+  if (const WallTime next = schedule.next_due(partition, now); next != WallTime::max()) {
+    for (auto& [bucket, watched] : buckets_) {
+      watched.first_expiry_ms = static_cast<std::uint64_t>(next.time_since_epoch().count());
+    }
+  }
+  return out;
+}
+
+bool Cleanup::visit(PartitionId partition, BytesView key, BytesView record) {
   const wire::Key name = name_in(key);
   const auto found = buckets_.find(name.bucket);
   if (found == buckets_.end() || !found->second.is_visited) return true;
@@ -178,6 +213,7 @@ bool Cleanup::visit(PartitionId /*partition*/, BytesView key, BytesView record) 
   watched.first_expiry_ms = earlier_expiry(watched.first_expiry_ms, weight.first_expiry_ms);
   const bool is_flushed = watched.is_cache && weight.flushes < watched.flushes;
   if (!is_flushed && !has_expired(weight)) return true;
+  watched.vain_visits.erase(partition);
   const Bucket* bucket = shard_.view().epoch->bucket(name.bucket);
   if (bucket == nullptr || (!watched.is_cache && !awaits_purge(weight))) return true;
   const WallTime now = shard_.clock().passed();

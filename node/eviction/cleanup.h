@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/lifeline.h"
@@ -15,8 +16,8 @@ namespace coterie::eviction {
 
 /// Removes expired keys and the leftovers of flushes from Redis databases and from buckets with a
 /// limit. While an absent node holds up the purges, it also frees the space of expired values in
-/// all other eventual buckets. It reads only the partitions whose counts show such data. Used by
-/// the shard's thread.
+/// all other eventual buckets. It reads only the partitions whose counts show such data. For
+/// expired registers, it reads only the slices that are due. Used by the shard's thread.
 class Cleanup final : private Walk::Visitor {
  public:
   /// Without a remover, it changes only this node's copies. It also raises the first expiry in the
@@ -32,15 +33,19 @@ class Cleanup final : private Walk::Visitor {
  private:
   struct Watched {
     bool is_cache = false;  ///< true if expired keys are deleted also while all nodes are there
+    bool is_linearizable = false;
     std::uint64_t flushes = 0;
     /// The first and the last of the flushes that have followed each other closely.
     Instant first_flush = {};
     Instant last_flush = {};
     bool is_visited = false;            // in the walk's partition
-    std::uint64_t first_expiry_ms = 0;  // among the records that were visited there
+    std::uint64_t first_expiry_ms = 0;  // no record there expires earlier
+    /// The visits of each partition since the last one that found an expired key or read all.
+    std::map<PartitionId, unsigned> vain_visits = {};
   };
 
   [[nodiscard]] bool enter(PartitionId partition) override;
+  [[nodiscard]] std::optional<std::vector<KeyRange>> ranges(PartitionId partition) override;
   [[nodiscard]] bool visit(PartitionId partition, BytesView key, BytesView record) override;
   void leave(PartitionId partition, bool is_whole) override;
   /// Returns false if the sums of the whole shard show that no partition needs a visit.
@@ -58,7 +63,8 @@ class Cleanup final : private Walk::Visitor {
   std::vector<Remover::Removal> due_;
   std::vector<Bytes> to_shrink_;  // keys of records whose values this copy drops on its own
   std::vector<NodeId> absent_;
-  bool is_blocked_ = false;  // is_purge_blocked() of the walk's partition
+  bool is_blocked_ = false;         // is_purge_blocked() of the walk's partition
+  bool needs_all_records_ = false;  // true if the due slices of that partition are not enough
   std::size_t due_most_ = 0;
   std::size_t in_flight_ = 0;
   std::uint64_t now_ms_ = 0;

@@ -8,12 +8,6 @@
 #include "storage/records/key.h"
 
 namespace coterie::eviction {
-namespace {
-
-/// Beginning a scan costs about as much as reading this many records.
-constexpr std::size_t scan_start_records = 16;
-
-}  // namespace
 
 void Walk::set_partitions(const std::vector<PartitionId>& partitions) {
   if (std::ranges::equal(stops_, partitions, {}, &Stop::partition)) return;
@@ -26,9 +20,16 @@ std::size_t Walk::step(std::size_t records) {
   records_left_ = records;
   is_paused_ = false;
   while (records_left_ > 0 && !is_paused_ && !is_fetching_ && (partition_ || enter_next())) {
+    if (unread_.empty()) {
+      leave(true);
+      continue;
+    }
     is_fetching_ = true;
-    shard_.parked().when_at_hand(page_of(*partition_, shard_.view().epoch->partitions(), from_,
-                                         records_left_, limits::range_scan_bytes, Detail::outline),
+    shard_.parked().when_at_hand({.key = unread_.back().from,
+                                  .to = unread_.back().to,
+                                  .records = records_left_ + 1,
+                                  .bytes = limits::range_scan_bytes,
+                                  .detail = Detail::outline},
                                  lifeline_.guard([this] {
                                    is_fetching_ = false;
                                    if (partition_) read_page();
@@ -44,14 +45,17 @@ bool Walk::enter_next() {
     if (now < stop.not_before || !visitor_.enter(stop.partition)) continue;
     stop.not_before = now + limits::eviction_revisit;
     partition_ = stop.partition;
-    from_.clear();
+    auto ranges = visitor_.ranges(stop.partition);
+    unread_ = ranges ? *std::move(ranges)
+                     : std::vector{range_of(stop.partition, shard_.view().epoch->partitions())};
+    std::ranges::reverse(unread_);
     return true;
   }
   return false;
 }
 
 void Walk::read_page() {
-  const KeyRange range = range_of(*partition_, shard_.view().epoch->partitions());
+  KeyRange& range = unread_.back();
   const auto spend = [this](std::size_t records) {
     records_left_ -= std::min(records_left_, records);
   };
@@ -62,11 +66,12 @@ void Walk::read_page() {
     if (is_paused_ || records_left_ == 0) next = Bytes(key) + '\0';
     return next.empty();
   };
-  const auto read = shard_.store().skim(Detail::outline, Space::records,
-                                        std::max(range.from, from_), range.to, visit);
+  const auto read =
+      shard_.store().skim(Detail::outline, Space::records, range.from, range.to, visit);
   spend(scan_start_records);
-  from_ = std::move(next);
-  if (!read || from_.empty()) leave(read.has_value());
+  range.from = std::move(next);
+  if (range.from.empty()) unread_.pop_back();
+  if (!read || unread_.empty()) leave(read.has_value());
 }
 
 void Walk::leave(bool is_whole) {

@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/lifeline.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 class Shard;
@@ -30,11 +31,19 @@ class Walk {
     virtual ~Visitor() = default;
     /// Returns false to skip the partition.
     [[nodiscard]] virtual bool enter(PartitionId partition) = 0;
+    /// Is called after enter(). Returns the ranges to read, in ascending order, or nullopt for the
+    /// whole partition.
+    [[nodiscard]] virtual std::optional<std::vector<KeyRange>> ranges(PartitionId /*partition*/) {
+      return std::nullopt;
+    }
     /// Gets a record with Detail::outline. Returns false to end the step after this record.
     [[nodiscard]] virtual bool visit(PartitionId partition, BytesView key, BytesView record) = 0;
-    /// `is_whole` is false if some records of the partition were not visited.
+    /// `is_whole` is false if some records of these ranges were not visited.
     virtual void leave(PartitionId partition, bool is_whole) = 0;
   };
+
+  /// Beginning a scan costs about as much as reading this many records.
+  static constexpr std::size_t scan_start_records = 16;
 
   Walk(Shard& shard, Visitor& visitor) : shard_(shard), visitor_(visitor) {}
 
@@ -60,7 +69,7 @@ class Walk {
   std::vector<Stop> stops_;
   std::size_t next_stop_ = 0;
   std::optional<PartitionId> partition_;
-  Bytes from_;
+  std::vector<KeyRange> unread_;  // of that partition; the last one is read next
   std::size_t records_left_ = 0;  // in this step
   bool is_paused_ = false;        // true if the visitor has ended this step
   bool is_fetching_ = false;

@@ -7,7 +7,8 @@ import unittest
 import redis
 
 from cluster import ADMIN, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, with_merging
+from redis_cluster import ATOMIC, EVENTUAL, MERGING, PLAIN, SETTINGS, RedisCluster, with_merging
+from redis_cluster import BUCKETS as DATABASES
 
 BUCKETS = {PLAIN: "redis", ATOMIC: "redis-atomic", EVENTUAL: "redis-eventual", MERGING: "merging"}
 LIMIT = 200_000
@@ -186,6 +187,35 @@ class Caches(unittest.TestCase):
                    "the death is noticed")
         self.churn(client, reader)
         self.settles(PLAIN)
+
+
+class LargePartitions(unittest.TestCase):
+    def test_keys_expire_in_turn(self):
+        """The cleanup reads only the due slices of such partitions, and must return for the rest.
+        The pipelines are unordered, because locks would leave many slices due."""
+        cluster = self.enterContext(RedisCluster(
+            peers=1, partitions=16, extra=DATABASES + "[purge]\ninterval_seconds = 86400\n",
+            settings=SETTINGS + "ordered_pipelines = false\n"))
+        cluster.start()
+        client = redis.Redis("127.0.0.1", cluster.redis_ports[0], PLAIN, socket_timeout=PATIENCE)
+        self.addCleanup(client.connection_pool.disconnect)
+
+        def write(numbers, value="", seconds=None):
+            pipeline = client.pipeline(transaction=False)
+            for number in numbers:
+                pipeline.set(f"{seconds}:{number}", value, ex=seconds)
+            pipeline.execute()
+
+        def size():
+            return client.info("memory")["used_memory_dataset"]
+
+        for first in range(0, 9000, 100):
+            write(range(first, first + 100))
+        lasting = size()
+        for seconds in (6, 2):
+            write(range(200), VALUE, seconds)
+        wait_until(lambda: size() <= lasting, "no expired key")
+        self.assertEqual(client.dbsize(), 9000)
 
 
 if __name__ == "__main__":

@@ -93,6 +93,17 @@ PurgeSchedule::Page PurgeSchedule::due(PartitionId partition, BytesView from, Wa
   return out;
 }
 
+WallTime PurgeSchedule::next_due(PartitionId partition, WallTime now) const {
+  if (partition.value >= partitions_.size()) return WallTime::max();
+  const Seconds time = seconds_of(now);
+  Seconds next = never;
+  for (const Slice& slice : partitions_[partition.value].slices) {
+    const Seconds due = std::min(slice.key_due, slice.others_due);
+    if (due > time) next = std::min(next, due);
+  }
+  return next == never ? WallTime::max() : WallTime(std::chrono::seconds(next));
+}
+
 void PurgeSchedule::forget(PartitionId partition, const KeyRange& read) {
   Partition& own = partitions_[partition.value];
   own.slices.resize(slice_count(), {.others_due = std::exchange(own.is_known, true) ? never : 0});

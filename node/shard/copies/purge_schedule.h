@@ -17,8 +17,8 @@ namespace coterie {
 
 /// Knows where and when a purge may find work in a shard's records (docs/internals/repair.md). It
 /// divides each partition into equal slices of tokens, and keeps the earliest due time of each. A
-/// slice may be due in vain, but never too late. Nothing is stored on disk, so after a start all
-/// slices are due. Used by one thread.
+/// slice may be due in vain, but never too late; the cleanup of expired keys relies on that, too.
+/// Nothing is stored on disk, so after a start all slices are due. Used by one thread.
 class PurgeSchedule {
  public:
   /// A partition has at most 2^8 slices, and the ring at most 2^18. So a node needs at most 4 MiB.
@@ -42,6 +42,8 @@ class PurgeSchedule {
   /// Returns the due ranges of a partition from the key `from` on. It ends early if they probably
   /// hold more records than one listing reads.
   [[nodiscard]] Page due(PartitionId partition, BytesView from, WallTime now) const;
+  /// Returns the first time after `now` at which another slice becomes due, or WallTime::max().
+  [[nodiscard]] WallTime next_due(PartitionId partition, WallTime now) const;
   /// Forgets the times of a range whose records were all read just now. The caller must then
   /// note() each of these records that will ever be due.
   void forget(PartitionId partition, const KeyRange& read);

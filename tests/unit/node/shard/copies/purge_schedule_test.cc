@@ -103,6 +103,21 @@ TEST_CASE("a purge reads only the slices that have tombstones") {
   CHECK(world.pass().read == 0);
 }
 
+TEST_CASE("the schedule knows when the next slice of a partition will be due") {
+  using std::chrono::seconds;
+  ScheduleWorld world;
+  PurgeSchedule& schedule = world.held.writer().purge_schedule();
+  const WallTime start = std::chrono::floor<seconds>(now);
+  const auto next_due = [&](WallTime time) { return schedule.next_due(world.partition, time); };
+  CHECK(next_due(start) == WallTime::max());
+  schedule.note(ScheduleWorld::key_in(9, 0), start + std::chrono::milliseconds(5500));
+  schedule.note(ScheduleWorld::key_in(9, 1), start + seconds(30));
+  schedule.note(ScheduleWorld::key_in(3, 0), start + seconds(20));
+  CHECK(next_due(start) == start + seconds(5));
+  CHECK(next_due(start + seconds(5)) == start + seconds(20));
+  CHECK(next_due(start + seconds(20)) == WallTime::max());
+}
+
 TEST_CASE("a purge reads an expiring value only when it is due") {
   ScheduleWorld world;
   world.fill();

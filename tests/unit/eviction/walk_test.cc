@@ -1,0 +1,67 @@
+#include "node/eviction/walk.h"
+
+#include <doctest/doctest.h>
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "storage/records/record.h"
+#include "tests/unit/node/shard/shard_world.h"
+
+namespace coterie::eviction::walk_test {
+namespace {
+
+Bytes key_of(std::uint64_t token) {
+  return *encode_key(
+      {.token = Token{token}, .bucket = BucketId{1}, .partition_key = "k", .sort_key = {}});
+}
+
+/// Partition 0 has the keys 0 to 99.
+struct Walker : ShardWorld, Walk::Visitor {
+  Walker() {
+    for (std::uint64_t token = 0; token < 100; ++token) {
+      const Bytes at = key_of(token);
+      Write write{.key = at, .value = encode_record(at, Record{})};
+      REQUIRE(store.append(std::span(&write, 1)));
+    }
+    walk.set_partitions({PartitionId{0}});
+  }
+  /// Walks in steps that end within the ranges. Returns the tokens of the visited keys.
+  std::vector<std::uint64_t> run() {
+    for (int step = 0; step < 100 && !is_left; ++step) walk.step(3);
+    CHECK(is_left);
+    return visited;
+  }
+
+  bool enter(PartitionId /*partition*/) override { return true; }
+  std::optional<std::vector<KeyRange>> ranges(PartitionId /*partition*/) override { return wanted; }
+  bool visit(PartitionId /*partition*/, BytesView at, BytesView /*record*/) override {
+    visited.push_back(decode_key(at)->token.value);
+    return true;
+  }
+  void leave(PartitionId /*partition*/, bool is_whole) override { is_left = is_whole; }
+
+  std::optional<std::vector<KeyRange>> wanted;
+  std::vector<std::uint64_t> visited;
+  bool is_left = false;
+  Walk walk{shard, *this};
+};
+
+TEST_CASE_FIXTURE(Walker, "a walk reads the whole partition by default") {
+  CHECK(run().size() == 100);
+}
+
+TEST_CASE_FIXTURE(Walker, "a walk reads only the ranges that its visitor names") {
+  wanted = std::vector<KeyRange>{{key_of(5), key_of(10)}, {key_of(50), key_of(52)}};
+  CHECK(run() == std::vector<std::uint64_t>{5, 6, 7, 8, 9, 50, 51});
+}
+
+TEST_CASE_FIXTURE(Walker, "a walk without ranges ends at once") {
+  wanted.emplace();
+  CHECK(run().empty());
+}
+
+}  // namespace
+}  // namespace coterie::eviction::walk_test
