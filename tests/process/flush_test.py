@@ -108,7 +108,8 @@ class Moments(WithFlushes):
     def test_anti_entropy_repairs_a_database_that_was_flushed(self):
         self.start(3)
         self.client().flushdb()
-        # The owner with the lower id compares. So only the node with the highest id needs pushes.
+        # Of two owners, the one with the lower id starts the repair. So the other nodes must send
+        # their records to the node with the highest id. Ids are random, so each node has a turn.
         for number, absent in enumerate(self.cluster.peers):
             absent.kill()
             self.client((number + 1) % 3).mset({f"{number}:{i}": i for i in range(10)})
