@@ -72,5 +72,9 @@ class CollectingTest(unittest.TestCase):
     def values(self, bucket):
         return sorted(value for _, _, value in self.records(bucket))
 
-    def wait_for_values(self, bucket, values):
-        wait_until(lambda: self.values(bucket) == sorted(values), f"the values {values[:9]}")
+    def wait_for_values(self, bucket, values, reader=None):
+        try:
+            wait_until(lambda: self.values(bucket) == sorted(values), f"the values {values[:9]}")
+        except AssertionError as error:
+            said = f". Its reader has said:\n{reader.errors()}" if reader else ""
+            self.fail(f"{error}; the bucket {bucket} has {self.values(bucket)[:9]}{said}")

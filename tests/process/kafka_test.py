@@ -31,7 +31,7 @@ class Kafka(CollectingTest):
             peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
             extra=buckets("in", "in-lin", "fields", "group", "copy", "copy-lin", "followed",
                           "redis-lin", "rows", "rows-lin", "quiet", "steady", "anew", "anew-lin",
-                          "paused", "half")))
+                          "paused", "half", "hung")))
         cls.cluster.start()
         node = "--node=" + cls.cluster.peers[0].address("admin")
         for words in [("set", "redis-lin")] + [
@@ -162,25 +162,42 @@ class Kafka(CollectingTest):
         self.assertEqual([each.end() for each in both], [UNAVAILABLE, DONE])
         self.assertNotIn("anew", both[0].errors() + both[1].errors())
 
-    def test_a_topic_that_is_created_anew_is_noticed(self):
-        # The mock cannot delete a topic, so a second mock takes the place of the first.
+    def old_and_new_kafka(self):
+        """The mock cannot delete a topic, so a second mock takes the place of the first. The
+        second one is down at first."""
         old, new = self.kafka, self.enterContext(MockKafka())
         for self.kafka, text in ((new, "c=3\nd=4\ne=5\n"), (old, "a=1\nb=2\n")):
             self.kafka.create("anew", partitions=1)
             self.kafka.create("lost", partitions=1)
             self.produce("anew", text)
         new.set_up(False)
-        url = f"kafka://{old.brokers},{new.brokers}/"
+        return old, new, f"kafka://{old.brokers},{new.brokers}/"
+
+    def test_a_new_topic_is_noticed_if_requests_have_only_timed_out(self):
+        old, new, url = self.old_and_new_kafka()
+        reader = self.start("import", "hung", "--follow", url + "anew")
+        self.wait_for_values("hung", ["1", "2"], reader)
+        old.hang(PATIENCE)
+        outage_end = time.monotonic() + 5
+        reader.wait_for("waiting for Kafka")
+        wait_until(lambda: time.monotonic() > outage_end, "the end of the outage")
+        new.set_up(True)
+        old.set_up(False)
+        self.wait_for_values("hung", list("12345"), reader)
+        self.assertEqual(reader.errors().count("all of it is read again"), 1)
+
+    def test_a_topic_that_is_created_anew_is_noticed(self):
+        old, new, url = self.old_and_new_kafka()
         readers = {bucket: self.start("import", bucket, "--follow", *words, url + "anew")
                    for bucket, *words in (("anew",), ("paused",), ("anew-lin", "--group=g"))}
         self.coterie("put", "lost", "a", "1")
         writer = self.start("changes", "lost", "--follow", "--to", url + "lost")
         writer.wait_for("reading the topic lost back")
-        for bucket in readers:
-            self.wait_for_values(bucket, ["1", "2"])
+        for bucket, reader in readers.items():
+            self.wait_for_values(bucket, ["1", "2"], reader)
         readers["paused"].process.send_signal(signal.SIGSTOP)
-        pause_end = time.monotonic() + 5
         old.set_up(False)
+        pause_end = time.monotonic() + 5
         for bucket in ("anew", "anew-lin"):
             readers[bucket].wait_for("waiting for Kafka")
         wait_until(lambda: time.monotonic() > pause_end, "the end of the pause")
@@ -188,7 +205,7 @@ class Kafka(CollectingTest):
         readers["paused"].process.send_signal(signal.SIGCONT)
         self.coterie("put", "lost", "b", "2")
         for bucket, reader in readers.items():
-            self.wait_for_values(bucket, list("12345"))
+            self.wait_for_values(bucket, list("12345"), reader)
             self.assertEqual(reader.errors().count("all of it is read again"), 1)
         writer.wait_for("the topic lost was created anew")
 

@@ -44,6 +44,11 @@ class MockKafka:
         for broker in brokers:
             call("mock_broker_set_" + ("up" if is_up else "down"), c_int, self.cluster, broker)
 
+    def hang(self, seconds):
+        """The brokers keep their connections, but each answer comes late."""
+        for broker in range(1, BROKERS + 1):
+            call("mock_broker_set_rtt", c_int, self.cluster, broker, seconds * 1000)
+
     def fail_next(self, request, error):
         call("mock_push_request_errors_array", None, self.cluster, request, c_size_t(1),
              (c_int * 1)(error))

@@ -17,7 +17,7 @@ constexpr std::size_t read_message_bytes_most = 4U << 20;
 constexpr int read_wait_ms = 50;
 /// Offsets are stored at least this often. A broker keeps them for a minute or more.
 constexpr std::chrono::seconds offset_renewal_pause{5};
-/// A follower that has not looked at its topic for this long may have missed a fault.
+/// If no broker has confirmed a follower's topic for this long, it may be another topic by now.
 constexpr std::chrono::seconds unwatched_topic_time{5};
 
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
@@ -144,11 +144,20 @@ Result<TopicReader::Offsets> TopicReader::starts_of_new_partitions(int count) {
   return out;
 }
 
+/// Also notes whether the present consumer may go on at its offsets.
+Result<int> TopicReader::count_partitions() {
+  auto count = connection_->partitions();
+  if (partitions_ == 0) return count;
+  // Only a new topic can have fewer partitions.
+  if (connection_->has_lost_topic() || (count && *count < partitions_)) is_broken_ = true;
+  notice_pause(count.has_value());
+  return count;
+}
+
 /// Begins to read the partitions that are new to the consumer. After a breakdown, a new consumer
 /// goes on with all partitions.
 Result<void> TopicReader::add_partitions() {
-  auto count = connection_->partitions();
-  if (count && *count < partitions_) is_broken_ = true;  // only a new topic can have fewer
+  auto count = count_partitions();
   if (count && is_broken_) {
     if (auto connected = connection_->reconnect(); !connected) return connected;
     is_broken_ = false;
@@ -160,6 +169,7 @@ Result<void> TopicReader::add_partitions() {
   if (auto loaded = load_positions(*count); !loaded) return loaded;
   const auto starts = starts_of_new_partitions(*count);
   if (!starts) return std::unexpected(starts.error());
+  if (partitions_ == 0) confirmed_ = SystemClock().now();
   partitions_ = *count;
   if (starts->empty()) return {};
   const PartitionList list = partition_list(topic(), *starts);
@@ -261,8 +271,14 @@ void TopicReader::begin_anew(std::int32_t partition) {
   is_broken_ = owes_commit_ = true;
 }
 
-void TopicReader::notice_pause() {
-  if (options_.follows && SystemClock().now() - checked_ > unwatched_topic_time) is_broken_ = true;
+/// librdkafka reconnects by itself, and goes on at its old offsets. So a request can succeed after
+/// an outage during which the other requests have only timed out. The time since the last answer
+/// reveals such an outage, and also a pause of this process.
+void TopicReader::notice_pause(bool is_confirmed) {
+  if (!options_.follows || partitions_ == 0) return;
+  const Instant now = SystemClock().now();
+  if (now - confirmed_ > unwatched_topic_time) is_broken_ = true;
+  if (is_confirmed) confirmed_ = now;
 }
 
 /// Silence is normal only for a reader that follows. That reader asks the brokers from time to
@@ -273,10 +289,7 @@ Result<void> TopicReader::check_brokers() {
   if (SystemClock().now() - checked_ < (is_reading ? kafka_answer_time : kafka_reconnect_pause)) {
     return {};
   }
-  checked_ = SystemClock().now();
   auto added = add_partitions();
-  if (is_reading) notice_pause();
-  if (is_reading && connection_->has_lost_topic()) is_broken_ = true;
   checked_ = SystemClock().now();
   if (!added && added.error().code != ErrorCode::unavailable) return added;
   if (!added) return wait_for_brokers(added.error().message);
@@ -285,7 +298,8 @@ Result<void> TopicReader::check_brokers() {
   if (!options_.follows) return wait_for_brokers("the brokers do not send the messages");
   // One broker may answer while the leader of a partition cannot be reached.
   const auto ends = ask_offsets(partitions_, RD_KAFKA_OFFSET_END);
-  notice_pause();
+  notice_pause(ends.has_value());
+  if (!ends) (void)count_partitions();  // the other partitions go on if a broker knows the topic
   checked_ = SystemClock().now();
   if (!ends) return wait_for_brokers(ends.error().message);
   connection_->note_success();

@@ -53,11 +53,12 @@ class TopicReader {
   Result<Offsets> ask_offsets(int count, std::int64_t which);
   Result<void> find_ends(int count);
   Result<Offsets> starts_of_new_partitions(int count);
+  Result<int> count_partitions();
   Result<void> add_partitions();
   Result<void> load_positions(int count);
   Result<void> take(const rd_kafka_message_t& message, std::vector<KafkaMessage>& out);
   void begin_anew(std::int32_t partition);
-  void notice_pause();
+  void notice_pause(bool is_confirmed = false);
   Result<void> check_brokers();
   Result<void> wait_for_brokers(const std::string& why);
   Result<void> try_commit();
@@ -76,6 +77,7 @@ class TopicReader {
   bool is_broken_ = false;  // the present consumer must be replaced
   Instant heard_;           // when a broker has last sent a message or the end of a partition
   Instant checked_;         // when check_brokers() has last asked
+  Instant confirmed_;       // when a broker has last answered a question about the topic
   bool is_silent_ = false;
 };
 
