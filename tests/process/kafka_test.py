@@ -11,12 +11,14 @@ import subprocess
 import threading
 import time
 import unittest
+from unittest import mock
 
 import redis
 import side_by_side
 from cluster import ADMIN, PATIENCE, run, wait_until
 from collecting import DONE, FAILED, UNAVAILABLE, USAGE, CollectingTest, buckets
-from mock_kafka import FETCH, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE, MockKafka, RefusingBroker, call
+from mock_kafka import (FETCH, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE, CarefulPopen, MockKafka,
+                        RefusingBroker, call)
 from redis_cluster import RedisCluster
 
 # Errors in Kafka's protocol.
@@ -27,6 +29,7 @@ SERVER_ERROR, UNKNOWN_TOPIC, MESSAGE_TOO_LARGE, OUT_OF_ORDER = -1, 3, 10, 45
 class Kafka(CollectingTest):
     @classmethod
     def setUpClass(cls):
+        cls.enterClassContext(mock.patch("subprocess.Popen", CarefulPopen))
         cls.cluster = cls.enterClassContext(RedisCluster(
             peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
             extra=buckets("in", "in-lin", "fields", "group", "copy", "copy-lin", "followed",

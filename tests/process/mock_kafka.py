@@ -4,6 +4,8 @@ import contextlib
 import ctypes
 import socketserver
 import struct
+import subprocess
+import threading
 from ctypes import c_char_p, c_int, c_size_t, c_void_p
 
 LIBRARY = ctypes.CDLL("librdkafka.so.1")
@@ -11,6 +13,16 @@ BROKERS = 2
 # The numbers of requests in Kafka's protocol.
 PRODUCE, FETCH, LIST_OFFSETS, OFFSET_COMMIT = 0, 1, 2, 8
 SASL_HANDSHAKE, API_VERSIONS, SASL_AUTHENTICATE = 17, 18, 36
+SPAWNING = threading.Lock()
+
+
+class CarefulPopen(subprocess.Popen):
+    """A broker that goes down binds its port again, and aborts the process if that fails. It fails
+    while a child of another thread still has the old socket, between fork and exec."""
+
+    def __init__(self, *arguments, **options):
+        with SPAWNING:
+            super().__init__(*arguments, **options)
 
 
 def call(name, result, *arguments):
@@ -42,7 +54,8 @@ class MockKafka:
 
     def set_up(self, is_up, brokers=range(1, BROKERS + 1)):
         for broker in brokers:
-            call("mock_broker_set_" + ("up" if is_up else "down"), c_int, self.cluster, broker)
+            with SPAWNING:
+                call("mock_broker_set_" + ("up" if is_up else "down"), c_int, self.cluster, broker)
 
     def hang(self, seconds):
         """The brokers keep their connections, but each answer comes late."""
