@@ -91,6 +91,8 @@ enum class ErrorReason : std::uint8_t {
   damaged_cursor = 9,      ///< the cursor of a feed cannot be read
   cursors_forbidden = 10,  ///< the user may not use the bucket that keeps the readers' cursors
   output_failed = 11,      ///< a tool cannot write to its standard output
+  // Programs act on this reason, too.
+  rate_limited = 12,  ///< the bucket is above its rate limit, so no other node takes the request
 };
 
 /// Whether a failed request may have taken effect.

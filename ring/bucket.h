@@ -117,7 +117,13 @@ struct Bucket {
   NodeId flusher = {};  ///< the node that has prepared the flush; zero while none is prepared
   /// One entry for each node that has missed a flush, the oldest first.
   std::vector<MissedFlush> missed_flushes = {};
+  /// The rate limits for the whole cluster. 0 means that there is none.
+  std::uint64_t max_requests_per_second = 0;
+  std::uint64_t max_bytes_per_second = 0;  ///< counts the bytes of requests and of answers
 
+  [[nodiscard]] bool has_max_rate() const {
+    return max_requests_per_second != 0 || max_bytes_per_second != 0;
+  }
   /// Returns true while a flush is prepared. Requests wait meanwhile.
   [[nodiscard]] bool is_flushing() const { return flush_step % 2 == 1; }
   /// Returns true if only a cluster with EpochContents::has_large_changes can have this bucket.

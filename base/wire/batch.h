@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/wire/range_shape.h"
 
 /// Arguments and results for the functions of a linearizable bucket. Each function reads or changes
 /// records that share a partition key (docs/reference/protocol.md, Linearizable buckets).
@@ -98,7 +99,13 @@ struct RangeRead {
   BytesView to;    ///< the range ends before this sort key; empty if there is no end
   /// The maximum number of records to return; 0 means as many as fit in the reply.
   std::uint32_t records = 0;
+  bool descends = false;  ///< the reply begins with the highest sort key
+  RangeShape shape = RangeShape::records;
 };
+
+/// The name of the function that removes a range of records. Its arguments are a RangeRead, of
+/// which only `from` and `to` count. Its result is a RangeReply with the `count` of the records.
+inline constexpr BytesView remove_range_function = "remove_range";
 
 struct RangeRecord {
   BytesView sort_key;
@@ -108,6 +115,11 @@ struct RangeRecord {
 struct RangeReply {
   std::vector<RangeRecord> records;
   bool has_more = false;  ///< there are further records in the range
+  /// The number of records that RangeShape::count has found. `records` is then empty.
+  std::uint64_t count = 0;
+  /// If this is set, the next request must use it as `from`, or as `to` if it descends. Otherwise
+  /// the next request continues behind the last record.
+  Bytes next = {};
 };
 
 [[nodiscard]] Bytes encode(const Batch& batch);

@@ -83,12 +83,19 @@ inline constexpr std::uint64_t glances_feature = 134217728;
 /// The node knows format 2 of an S3 bucket's index: policies, versions, locks and size limits.
 inline constexpr std::uint64_t file_versions_feature = 268435456;
 
+/// The node serves RemoveRange, and ranges that descend or return less than whole records.
+inline constexpr std::uint64_t ranges_feature = 536870912;
+
+/// The node reads epochs in which buckets have rate limits, and enforces them.
+inline constexpr std::uint64_t rate_limits_feature = 1073741824;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
     transactions_feature | packing_feature | files_feature | feeds_feature | sites_feature |
     write_windows_feature | slow_nodes_feature | snapshots_feature | merging_feature |
-    autopilot_feature | large_changes_feature | glances_feature | file_versions_feature;
+    autopilot_feature | large_changes_feature | glances_feature | file_versions_feature |
+    ranges_feature | rate_limits_feature;
 
 }  // namespace coterie::wire

@@ -56,6 +56,9 @@ constexpr auto known_values(RecordState) {
 constexpr auto known_values(Purging) {
   return std::pair(Purging::erase, Purging::fold);
 }
+constexpr auto known_values(RangeShape) {
+  return std::pair(RangeShape{}, RangeShape::count);
+}
 constexpr auto known_values(ValueType) {
   return std::pair(ValueType{}, ValueType::map);
 }

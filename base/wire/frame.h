@@ -106,6 +106,9 @@ enum class Kind : std::uint16_t {
 
   glance = 120,
   glance_reply = 121,
+
+  remove_range = 122,
+  remove_range_reply = 123,
 };
 
 /// The header of every frame. It has these 24 bytes, little-endian:

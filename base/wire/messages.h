@@ -9,6 +9,7 @@
 #include "base/hlc.h"
 #include "base/ids.h"
 #include "base/small_vector.h"
+#include "base/wire/range_shape.h"
 
 /// The protocol's messages, as plain structs. A decoded message points into its frame, so its
 /// BytesViews are valid only while the frame's body exists.
@@ -190,6 +191,11 @@ struct Scan {
   BytesView backup;  ///< an encoded BackupScan (backup.h), or empty for an ordinary scan
   /// Makes the scan ask at least W owners. A key on which they differ gets an entry without values.
   bool for_feed = false;
+  bool descends = false;  ///< begins with the highest sort key; only allowed with a partition key
+  RangeShape shape = RangeShape::records;
+
+  /// Returns true if only nodes with ranges_feature can serve the scan.
+  [[nodiscard]] bool is_shaped() const { return descends || shape != RangeShape::records; }
 };
 
 struct ScanEntry {
@@ -204,6 +210,29 @@ struct ScanReply {
   BytesView cursor;             // the cursor of the next page, or empty if this was the last one
   std::uint16_t stand_ins = 0;  // how many fallbacks answered in place of owners
   BytesView backup;             // an encoded BackupPage (backup.h) if the scan was for a backup
+  std::uint32_t count = 0;      // the records that RangeShape::count has left out of `entries`
+  bool is_shaped = false;       // repeats Scan::is_shaped(); false from an older node
+};
+
+/// Deletes the records of one partition key, or a range of them. The node works for a limited time.
+/// In a linearizable bucket, it deletes all of the range or nothing.
+struct RemoveRange {
+  BucketId bucket;
+  BytesView partition_key;
+  BytesView sort_key_from = {};  ///< as in Scan
+  BytesView sort_key_to = {};
+  Quorum r = {};
+  Quorum w = {};
+  Durability durability = Durability::bucket_default;
+  Sloppy sloppy = Sloppy::bucket_default;
+  /// The node deletes no record that it has read after this wall-clock time. 0 allows any time.
+  std::uint64_t not_after_ms = 0;
+};
+
+struct RemoveRangeReply {
+  std::uint64_t removed = 0;
+  bool has_more = false;         ///< the node has not reached the end of the range
+  BytesView next_sort_key = {};  ///< with `has_more`: the `sort_key_from` of the next request
 };
 
 struct RingRequest {
@@ -306,6 +335,11 @@ struct ReplicaScan {
   BucketId bucket;                  // send only this bucket's records; 0 means all
   std::uint64_t known_hash = 0;     // omit the records if the page has this hash; 0: never omit
   std::uint64_t flush_step = 0;     // see RegisterPrepare::flush_step
+  bool descends = false;            // the page begins with the highest key
+  /// If not 0, the copy may leave out the records that have no value at this wall-clock time.
+  std::uint64_t dead_at_ms = 0;
+  bool wants_outlines = false;  // the copy may leave out the values (outline_of())
+  bool takes_reach = false;     // the sender understands ReplicaScanReply::reach
 };
 
 struct ReplicaScanEntry {
@@ -320,6 +354,10 @@ struct ReplicaScanReply {
   Generation generation;
   Generation purged;      // generation of the last purge that this copy applied
   bool is_known = false;  // the entries were omitted: the requester has the same ones
+  /// The last key that a truncated page covers. If it is empty, that is the key of the last entry.
+  BytesView reach = {};
+  bool lacks_dead = false;  // the copy may have left out records without a value
+  bool descends = false;    // repeats ReplicaScan::descends; false from an older node
 };
 
 /// Asks a copy for its version of one record. Used by the `explain` command.

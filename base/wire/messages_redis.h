@@ -24,10 +24,11 @@ struct Broadcast {
     shard_subscribers = 9,  ///< like `subscribers`, for shard channels
     catalog_changed = 10,   ///< `words` holds the new event setting, or nothing for libraries
     key_events = 11,        ///< `words` holds the event setting, a database number, and events
-    // The receiver does not pass the next three on to its other shards.
-    journal = 12,  ///< asks for the next page of the shard's journal of keys
-    survey = 20,   ///< asks for the shard's counts of keys and bytes
-    eviction = 21  ///< `words` holds a report, and uses of keys
+    // The receiver does not pass the next four on to its other shards.
+    journal = 12,   ///< asks for the next page of the shard's journal of keys
+    survey = 20,    ///< asks for the shard's counts of keys and bytes
+    eviction = 21,  ///< `words` holds a report, and uses of keys
+    rates = 22      ///< `words` holds the sender's demand for buckets with rate limits
   };
   /// The maximum number of entries in `words`, and in BroadcastReply::counts.
   static constexpr std::size_t entries_most = 65536;

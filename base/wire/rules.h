@@ -80,7 +80,7 @@ void page_records(auto& scan, Fields& /*fields*/) {
       std::min(scan.limit_records, static_cast<std::uint32_t>(limits::scan_page_records));
 }
 
-inline void sort_key_range(const Scan& scan, Fields& fields) {
+void sort_key_range(const auto& scan, Fields& fields) {
   const std::size_t sort_key_bytes = std::max(scan.sort_key_from.size(), scan.sort_key_to.size());
   fields.require(sort_key_bytes == 0 || !scan.partition_key.empty(),
                  "a range of sort keys needs a partition key; name it");

@@ -62,6 +62,9 @@ constexpr auto feature_rows = std::to_array<FeatureRow>({
      [](const EpochContents& e) { return e.has_large_changes; }},
     {wire::glances_feature, "glances"},
     {wire::file_versions_feature, "policies, versions, locks or size limits of S3 buckets"},
+    {wire::ranges_feature, "descending ranges and the deletion of ranges"},
+    {wire::rate_limits_feature, "rate limits of buckets",
+     [](const EpochContents& e) { return std::ranges::any_of(e.buckets, &Bucket::has_max_rate); }},
 });
 static_assert(wire::own_features ==
               std::accumulate(feature_rows.begin(), feature_rows.end(), std::uint64_t{0},

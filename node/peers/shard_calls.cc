@@ -21,6 +21,7 @@ bool is_answered_with_bytes(ShardCalls::Topic topic) {
   switch (topic) {
     case journal:
     case survey:
+    case rates:
       return true;
     case publish:
     case channels:

@@ -81,7 +81,7 @@ class ShardCalls {
     std::map<Bytes, std::uint64_t, std::less<>> all_;
     std::size_t bytes_ = 0;
   };
-  /// Frames and the topics `journal` and `survey` are answered with bytes, all others with counts.
+  /// Frames and the topics `journal`, `survey` and `rates` get bytes, all other topics counts.
   struct Answer {
     Bytes bytes = {};
     Counts counts = {};

@@ -33,7 +33,7 @@ void use_views(wire::Put& put, const auto& use) {
 
 void use_views(wire::Scan& scan, const auto& use) {
   auto& [bucket, partition, partition_key, from, to, cursor, limit_records, r, forwarded, sloppy,
-         backup, for_feed] = scan;
+         backup, for_feed, descends, shape] = scan;
   for (BytesView* view : {&partition_key, &from, &to, &cursor, &backup}) use(*view);
 }
 
@@ -62,7 +62,7 @@ void use_views(wire::PutReply& reply, const auto& use) {
 }
 
 void use_views(wire::ScanReply& reply, const auto& use) {
-  auto& [entries, cursor, stand_ins, backup] = reply;
+  auto& [entries, cursor, stand_ins, backup, count, is_shaped] = reply;
   for (auto& [partition_key, sort_key, context, siblings] : entries) {
     for (BytesView* view : {&partition_key, &sort_key, &context}) use(*view);
     use_views(siblings, use);

@@ -13,6 +13,7 @@
 #include "node/coordinator/common/parts.h"
 #include "node/service/activity/report.h"
 #include "node/service/standing.h"
+#include "node/service/tenants/held_back.h"
 #include "node/shard/copies/local_replicas.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "node/transfer/hinted_handoff/handoff.h"
@@ -62,6 +63,7 @@ struct ShardStatus {
   bool are_owners_new = false;                ///< see UncheckedCopies::are_owners_new()
   std::vector<Unreached> unreached;           ///< see PeerLinks::unreached()
   std::vector<BucketId> full_buckets;         ///< the buckets that refuse data at their size limit
+  std::vector<tenants::HeldBack> held_back;   ///< sorted by bucket
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;

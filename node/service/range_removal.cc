@@ -1,0 +1,150 @@
+#include "node/service/range_removal.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/wire/batch.h"
+#include "base/wire/exact_context.h"
+#include "base/wire/write_window.h"
+
+namespace coterie::service {
+namespace {
+
+/// A removal reads this many keys, and then deletes them at the same time.
+constexpr std::uint32_t removal_page_records = 128;
+
+/// One removal in an eventual bucket. The callbacks of its requests keep it alive.
+class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
+ public:
+  RangeRemoval(LocalClient& requests, const Clock& clock, const Bucket& bucket,
+               const wire::RemoveRange& range, Instant until,
+               LocalClient::Then<wire::RemoveRangeReply> then)
+      : requests_(requests),
+        clock_(clock),
+        range_(range),
+        key_(range.partition_key),
+        bounds_{Bytes(range.sort_key_from), Bytes(range.sort_key_to)},
+        next_(range.sort_key_from),
+        is_exact_(bucket.resolver == Resolver::lww),
+        until_(until),
+        then_(std::move(then)) {
+    range_.partition_key = key_;
+    range_.sort_key_from = bounds_.from;
+    range_.sort_key_to = bounds_.to;
+  }
+
+  void read_page() {
+    requests_.scan({.bucket = range_.bucket,
+                    .partition_key = range_.partition_key,
+                    .sort_key_from = range_.sort_key_from,
+                    .sort_key_to = range_.sort_key_to,
+                    .cursor = cursor_,
+                    .limit_records = removal_page_records,
+                    .r = range_.r,
+                    .sloppy = range_.sloppy,
+                    .shape = wire::RangeShape::keys},
+                   [self = shared_from_this()](const Result<wire::ScanReply>& page) {
+                     page ? self->on_page(*page) : self->stop(page.error());
+                   });
+  }
+
+ private:
+  void on_page(const wire::ScanReply& page) {
+    // A client that has given up may have written these records since.
+    const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now().time_since_epoch().count());
+    if (auto in_time = check_window(range_.not_after_ms, now_ms); !in_time) {
+      return stop(in_time.error());
+    }
+    cursor_ = page.cursor;
+    in_flight_ = page.entries.size();
+    if (in_flight_ == 0) return go_on();
+    next_ = page.entries.back().sort_key;
+    for (const wire::ScanEntry& entry : page.entries) remove(entry);
+  }
+
+  /// Under last write wins, a plain delete would also beat a value that was written meanwhile.
+  void remove(const wire::ScanEntry& entry) {
+    const Bytes context = Bytes(is_exact_ ? wire::exact_context_mark : "").append(entry.context);
+    requests_.put({.key = {range_.bucket, key_, entry.sort_key},
+                   .context = context,
+                   .is_delete = true,
+                   .w = range_.w,
+                   .durability = range_.durability,
+                   .sloppy = range_.sloppy,
+                   .r = range_.r},
+                  [self = shared_from_this(), sort_key = Bytes(entry.sort_key)](const auto& reply) {
+                    self->on_removed(sort_key, reply);
+                  });
+  }
+
+  void on_removed(const Bytes& sort_key, const Result<wire::PutReply>& reply) {
+    if (reply) {
+      ++removed_;
+    } else if (!is_exact_ || reply.error().code != ErrorCode::refused) {
+      if (!error_ || executed(reply.error().code) == Executed::unknown) error_ = reply.error();
+      next_ = std::min(next_, sort_key);
+    }
+    if (--in_flight_ == 0) error_ ? stop(*error_) : go_on();
+  }
+
+  void go_on() {
+    if (cursor_.empty()) return then_(wire::RemoveRangeReply{.removed = removed_});
+    // The next request can only continue at a record that was found.
+    if (clock_.now() < until_ || next_ == bounds_.from) return read_page();
+    report_progress();
+  }
+
+  void stop(const Error& error) {
+    removed_ > 0 ? report_progress() : then_(std::unexpected(error));
+  }
+
+  void report_progress() {
+    then_(wire::RemoveRangeReply{.removed = removed_, .has_more = true, .next_sort_key = next_});
+  }
+
+  LocalClient& requests_;
+  const Clock& clock_;
+  wire::RemoveRange range_;  // points into key_ and bounds_
+  Bytes key_;
+  wire::SortKeyRange bounds_;
+  Bytes next_;  // all records before this sort key are deleted
+  Bytes cursor_;
+  bool is_exact_;
+  Instant until_;
+  LocalClient::Then<wire::RemoveRangeReply> then_;
+  std::size_t in_flight_ = 0;
+  std::uint64_t removed_ = 0;
+  std::optional<Error> error_;
+};
+
+void remove_from_register(LocalClient& requests, const wire::RemoveRange& range,
+                          LocalClient::Then<wire::RemoveRangeReply> then) {
+  const wire::RangeRead bounds{.from = range.sort_key_from, .to = range.sort_key_to};
+  requests.apply({.bucket = range.bucket,
+                  .partition_key = Bytes(range.partition_key),
+                  .function = wire::remove_range_function,
+                  .arguments = wire::encode(bounds)},
+                 [done = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
+                   if (!reply) return done(std::unexpected(reply.error()));
+                   const auto result = wire::decode_range_reply(reply->result);
+                   if (!result)
+                     return done(fail(ErrorCode::unknown_outcome, result.error().message));
+                   done(wire::RemoveRangeReply{.removed = result->count});
+                 });
+}
+
+}  // namespace
+
+void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
+                  const wire::RemoveRange& range, Instant until,
+                  LocalClient::Then<wire::RemoveRangeReply> then) {
+  if (bucket.is_linearizable()) return remove_from_register(requests, range, std::move(then));
+  std::make_shared<RangeRemoval>(requests, clock, bucket, range, until, std::move(then))
+      ->read_page();
+}
+
+}  // namespace coterie::service
