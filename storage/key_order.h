@@ -30,4 +30,12 @@ namespace coterie {
   return left_head != right_head ? left_head < right_head : left.compare(right) < 0;
 }
 
+enum class ScanOrder : std::uint8_t { ascending, descending };
+
+/// Returns true if a scan in this order reaches `left` before `right`.
+template <ScanOrder order>
+[[nodiscard, gnu::always_inline]] inline bool comes_before(BytesView left, BytesView right) {
+  return order == ScanOrder::ascending ? is_key_below(left, right) : is_key_below(right, left);
+}
+
 }  // namespace coterie

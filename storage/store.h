@@ -88,7 +88,7 @@ class ShardCounts;
 class StoreSnapshot;
 
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
-/// the start of [key, to). An empty `to` means no upper bound.
+/// one end of [key, to). An empty `to` means no upper bound.
 struct Wanted {
   Space space = Space::records;
   Bytes key;
@@ -99,6 +99,8 @@ struct Wanted {
   std::size_t bytes = limits::range_scan_bytes;
   Detail detail = Detail::whole;
   std::shared_ptr<const PinnedTable> pinned = {};  ///< if set, this state of the table is read
+  /// True if a range read takes the last records of the range, as Store::skim_back() does.
+  bool descends = false;
 };
 
 /// Whether a store accepts writes.
@@ -280,6 +282,9 @@ class Store {
                                           BytesView to, const Visitor& visit) const {
     return scan(space, from, to, visit);
   }
+  /// Like skim(), but visits the keys of [from, to) in descending order.
+  [[nodiscard]] virtual Result<void> skim_back(Detail detail, Space space, BytesView from,
+                                               BytesView to, const Visitor& visit) const = 0;
 
   /// Keeps the records as they are after the last append (storage/store_snapshot.h). Does not wait
   /// for the disk. Errors: closed.

@@ -82,9 +82,9 @@ class TimedTable final : public Table {
   Result<std::optional<BytesView>> get(Space space, BytesView key) const override {
     return table_.get(space, key);
   }
-  Result<void> scan(Space space, BytesView from, BytesView to,
-                    const Store::Visitor& visit) const override {
-    return table_.scan(space, from, to, visit);
+  Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                       const Store::Visitor& visit) const override {
+    return table_.scan_in(order, space, from, to, visit);
   }
   Result<void> scan_apart(Space space, BytesView from, BytesView to,
                           const Store::Visitor& visit) const override {

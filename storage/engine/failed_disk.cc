@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/map_scan.h"
+
 namespace coterie {
 namespace failed_disk {
 
@@ -84,12 +86,9 @@ class MetaTable final : public Table {
   Result<std::shared_ptr<const PinnedTable>> pin() const override {
     return fail(ErrorCode::corrupt, "the shard has no table");
   }
-  Result<void> scan(Space space, BytesView from, BytesView to,
-                    const Store::Visitor& visit) const override {
-    if (space != Space::meta) return {};
-    for (auto at = meta_.lower_bound(from); at != meta_.end(); ++at) {
-      if ((!to.empty() && at->first >= to) || !visit(at->first, at->second)) break;
-    }
+  Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                       const Store::Visitor& visit) const override {
+    if (space == Space::meta) scan_map(meta_, order, from, to, visit);
     return {};
   }
   Result<void> scan_apart(Space space, BytesView from, BytesView to,

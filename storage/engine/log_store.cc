@@ -222,6 +222,12 @@ Result<void> LogStore::skim(Detail detail, Space space, BytesView from, BytesVie
   return data_.scan(space, from, to, visit, detail);
 }
 
+Result<void> LogStore::skim_back(Detail detail, Space space, BytesView from, BytesView to,
+                                 const Visitor& visit) const {
+  arm_turn_end();
+  return data_.scan(space, from, to, visit, detail, ScanOrder::descending);
+}
+
 Result<std::shared_ptr<StoreSnapshot>> LogStore::snapshot() {
   if (auto checked = check_writes({}); !checked) return std::unexpected(checked.error());
   return snapshots_.take();

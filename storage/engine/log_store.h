@@ -65,6 +65,8 @@ class LogStore final : public Store {
                                   const Visitor& visit) const override;
   [[nodiscard]] Result<void> skim(Detail detail, Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  [[nodiscard]] Result<void> skim_back(Detail detail, Space space, BytesView from, BytesView to,
+                                       const Visitor& visit) const override;
   [[nodiscard]] Result<std::shared_ptr<StoreSnapshot>> snapshot() override;
   void set_packing(const PackingRules& rules) override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;

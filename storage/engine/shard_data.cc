@@ -48,7 +48,7 @@ Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail)
 }
 
 Result<void> ShardData::scan(const Layers& layers, Space space, BytesView from, BytesView to,
-                             const Store::Visitor& visit, Detail detail) const {
+                             const Store::Visitor& visit, Detail detail, ScanOrder order) const {
   ShardValues::Buffers buffers;
   Result<void> read;
   const auto load = [&](BytesView key, BytesView stored) {
@@ -59,8 +59,8 @@ Result<void> ShardData::scan(const Layers& layers, Space space, BytesView from, 
     read = std::unexpected(std::move(loaded).error());
     return false;
   };
-  auto scanned =
-      scan_merged(layers.newer, layers.older, layers.table, space, from, to, std::cref(load));
+  auto scanned = scan_merged(layers.newer, layers.older, layers.table, space, from, to,
+                             std::cref(load), order);
   return scanned ? read : scanned;
 }
 

@@ -8,6 +8,7 @@
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/shard_trees.h"
 #include "storage/engine/shard_values.h"
+#include "storage/key_order.h"
 #include "storage/overlay/overlay.h"
 #include "storage/overlay/overlay_memory.h"
 #include "storage/records/record_roles.h"
@@ -30,9 +31,10 @@ class ShardData {
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key,
                                            Detail detail = Detail::whole) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit,
-                                  Detail detail = Detail::whole) const {
-    return scan({active_.get(), checkpointer_.frozen(), table_}, space, from, to, visit, detail);
+                                  const Store::Visitor& visit, Detail detail = Detail::whole,
+                                  ScanOrder order = ScanOrder::ascending) const {
+    return scan({active_.get(), checkpointer_.frozen(), table_}, space, from, to, visit, detail,
+                order);
   }
   /// Visits records in their stored form. A large value in the table is only a reference.
   [[nodiscard]] Result<void> scan_stored(const KeyRange& range, const Store::Visitor& visit) const {
@@ -46,7 +48,8 @@ class ShardData {
     const TableView& table;
   };
   [[nodiscard]] Result<void> scan(const Layers& layers, Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit, Detail detail) const;
+                                  const Store::Visitor& visit, Detail detail,
+                                  ScanOrder order = ScanOrder::ascending) const;
   /// Copies the stored form of a record to `out`, or an erasure if there is no such record.
   [[nodiscard]] Result<void> copy_record(BytesView key, Overlay& out) const;
   /// Returns true if one of the overlays has an entry for the key, so that read() does not need the

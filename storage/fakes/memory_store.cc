@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/key_check.h"
+#include "storage/map_scan.h"
 #include "storage/store_snapshot.h"
 
 namespace coterie {
@@ -91,15 +92,24 @@ void MemoryStore::set_progress_handler(std::function<void()> handler) {
 
 Result<void> MemoryStore::scan(Space space, BytesView from, BytesView to,
                                const Visitor& visit) const {
+  return scan_in(ScanOrder::ascending, space, from, to, visit);
+}
+
+Result<void> MemoryStore::skim_back(Detail /*detail*/, Space space, BytesView from, BytesView to,
+                                    const Visitor& visit) const {
+  return scan_in(ScanOrder::descending, space, from, to, visit);
+}
+
+Result<void> MemoryStore::scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                  const Visitor& visit) const {
   if (scan_failure_) return std::unexpected(*scan_failure_);
   const auto map = maps_.find(space);
   if (map == maps_.end()) return {};
-  for (auto place = map->second.lower_bound(from); place != map->second.end(); ++place) {
-    if (!to.empty() && place->first >= to) break;
-    if (!place->second.value) continue;
+  scan_map(map->second, order, from, to, [&](BytesView key, const Entry& entry) {
+    if (!entry.value) return true;
     ++scanned_entries_;
-    if (!visit(place->first, *place->second.value)) break;
-  }
+    return visit(key, *entry.value);
+  });
   return {};
 }
 
@@ -116,9 +126,7 @@ Result<std::shared_ptr<StoreSnapshot>> MemoryStore::snapshot() {
   struct Copy final : StoreSnapshot {
     Result<bool> prepare() override { return true; }
     Result<void> scan(BytesView from, BytesView to, const Visitor& visit) const override {
-      auto at = records.lower_bound(from);
-      while (at != records.end() && (to.empty() || at->first < to) && visit(at->first, at->second))
-        ++at;
+      scan_map(records, ScanOrder::ascending, from, to, visit);
       return {};
     }
     std::shared_ptr<const PinnedTable> table() const override { return nullptr; }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "storage/engine/shard_trees.h"
+#include "storage/key_order.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -64,6 +65,8 @@ class MemoryStore final : public Store {
   void set_progress_handler(std::function<void()> handler) override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  [[nodiscard]] Result<void> skim_back(Detail detail, Space space, BytesView from, BytesView to,
+                                       const Visitor& visit) const override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell) override;
@@ -82,6 +85,8 @@ class MemoryStore final : public Store {
     LogPosition position;
   };
 
+  [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                     const Visitor& visit) const;
   void tell();
 
   const Durability durability_;

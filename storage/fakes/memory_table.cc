@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/map_scan.h"
 
 namespace coterie {
 
@@ -64,9 +65,9 @@ Result<std::optional<BytesView>> MemoryTable::get(Space space, BytesView key) co
 
 Result<std::shared_ptr<const PinnedTable>> MemoryTable::pin() const {
   struct Copy final : PinnedTable {
-    Result<void> scan(Space space, BytesView from, BytesView to,
-                      const Store::Visitor& visit) const override {
-      return table.scan(space, from, to, visit);
+    Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                         const Store::Visitor& visit) const override {
+      return table.scan_in(order, space, from, to, visit);
     }
     std::uint64_t kept_bytes() const override { return 0; }
 
@@ -78,14 +79,10 @@ Result<std::shared_ptr<const PinnedTable>> MemoryTable::pin() const {
   return copy;
 }
 
-Result<void> MemoryTable::scan(Space space, BytesView from, BytesView to,
-                               const Store::Visitor& visit) const {
+Result<void> MemoryTable::scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                  const Store::Visitor& visit) const {
   const std::scoped_lock lock(mutex_);
-  const auto& map = maps_[index_of(space)];
-  for (auto place = map.lower_bound(from); place != map.end(); ++place) {
-    if (!to.empty() && place->first >= to) break;
-    if (!visit(place->first, place->second)) break;
-  }
+  scan_map(maps_[index_of(space)], order, from, to, visit);
   return {};
 }
 

@@ -25,8 +25,8 @@ class MemoryTable final : public Table {
   [[nodiscard]] Result<LogPosition> position() const override;
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
   [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override;
-  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit) const override;
+  [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                     const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                         const Store::Visitor& visit) const override {
     return scan(space, from, to, visit);

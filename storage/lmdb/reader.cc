@@ -33,14 +33,20 @@ class Database final : public runs::SortedFile {
     return std::make_unique<TreeCursor>(*file_, tree_);
   }
 
-  void read_ahead(const SortedCursor::Item& item, std::uintptr_t& window) const override {
+  void read_ahead(const SortedCursor::Item& item, ScanOrder order,
+                  std::uintptr_t& window) const override {
     constexpr std::size_t windows_ahead = 3;
     // The pages of `data.mdb` lie in no order. Those of a run ascend.
     const auto here = reinterpret_cast<std::uintptr_t>(item.key.data()) / window_bytes;
     const auto before = std::exchange(window, here);
     if (before == here || before == 0 || filter_.empty()) return;
+    const char* begin = item.key.data();
+    if (order == ScanOrder::descending) {
+      begin -=
+          std::min(windows_ahead * window_bytes, static_cast<std::size_t>(begin - file_->page(0)));
+    }
     for (std::size_t i = 0; i < windows_ahead; ++i) {
-      ask_for_pages(item.key.data() + i * window_bytes, window_bytes);
+      ask_for_pages(begin + i * window_bytes, window_bytes);
     }
   }
 

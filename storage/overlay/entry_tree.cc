@@ -118,6 +118,7 @@ struct EntryTree::Node {
 
 struct EntryTree::Leaf : Node {
   Leaf* next = nullptr;
+  Leaf* previous = nullptr;
 };
 
 struct EntryTree::Inner : Node {
@@ -148,6 +149,15 @@ const OverlayEntry* EntryTree::Cursor::entry() const {
 void EntryTree::Cursor::advance() {
   ++at_;
   skip_end();
+}
+
+void EntryTree::Cursor::retreat() {
+  if (at_ == 0) {
+    leaf_ = leaf_->previous;
+    if (leaf_ == nullptr) return;
+    at_ = leaf_->count;
+  }
+  --at_;
 }
 
 EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* path) const {
@@ -190,7 +200,7 @@ OverlayEntry* EntryTree::find(BytesView key) const {
 EntryTree::Found EntryTree::find_or_make(Arena& arena, BytesView key) {
   const auto head = key_head(key);
   if (root_ == nullptr) {
-    root_ = first_ = new (arena.allocate(sizeof(Leaf))) Leaf();
+    root_ = first_ = last_ = new (arena.allocate(sizeof(Leaf))) Leaf();
     first_->put(0, head, OverlayEntry::make(arena, key));
     return {.entry = first_->entries[0], .is_new = true};
   }
@@ -216,6 +226,8 @@ void EntryTree::split_and_insert(Arena& arena, std::uint64_t head, OverlayEntry*
   const bool is_last = leaf->next == nullptr && place.at == leaf->count;
   leaf->split(is_last ? fan_out - 1 : fan_out / 2, *right);
   right->next = std::exchange(leaf->next, right);
+  right->previous = leaf;
+  (right->next != nullptr ? right->next->previous : last_) = right;
   if (place.at > leaf->count) {
     right->put(place.at - leaf->count, head, entry);
   } else {
@@ -263,6 +275,14 @@ EntryTree::Cursor EntryTree::lower_bound(BytesView key) const {
   if (root_ == nullptr) return {};
   const auto place = descend(key_head(key), key, nullptr);
   return {place.leaf, place.at};
+}
+
+EntryTree::Cursor EntryTree::last_below(BytesView key) const {
+  if (root_ == nullptr) return {};
+  Cursor cursor = key.empty() ? Cursor() : lower_bound(key);
+  if (cursor.entry() == nullptr) return {last_, last_->count - 1};
+  cursor.retreat();
+  return cursor;
 }
 
 }  // namespace coterie

@@ -58,9 +58,11 @@ class EntryTree {
    public:
     Cursor() = default;
     Cursor(const Leaf* leaf, std::size_t at);
-    // Returns the current entry, or null if the cursor is past the last one.
+    // Returns the current entry, or null if the cursor has passed either end.
     [[nodiscard]] const OverlayEntry* entry() const;
     void advance();
+    /// Moves to the previous entry. Requires a current entry.
+    void retreat();
 
    private:
     void skip_end();
@@ -81,6 +83,8 @@ class EntryTree {
   [[nodiscard]] Cursor begin() const { return {first_, 0}; }
   /// Returns a cursor at the first key that is not less than `key`.
   [[nodiscard]] Cursor lower_bound(BytesView key) const;
+  /// Returns a cursor at the last key that is less than `key`. An empty `key` means no bound.
+  [[nodiscard]] Cursor last_below(BytesView key) const;
 
  private:
   struct Inner;
@@ -100,6 +104,7 @@ class EntryTree {
   Node* root_ = nullptr;
   std::size_t depth_ = 0;  // number of levels above the leaves
   Leaf* first_ = nullptr;
+  Leaf* last_ = nullptr;
   // The position where the last find() ended. An insert at the same position can skip the search
   // from the root.
   mutable Place hint_;

@@ -26,13 +26,17 @@ std::uint64_t filter_bits(std::uint64_t hash) {
 
 /// Iterates in order over a key range of up to two overlays. If both contain a key, the newer
 /// overlay's entry wins.
+template <ScanOrder order>
 class OverlayCursor {
  public:
   OverlayCursor(const Overlay* newer, const Overlay* older, Space space, BytesView from,
                 BytesView to)
-      : to_(to) {
-    if (newer != nullptr) newer_ = newer->entries(space).lower_bound(from);
-    if (older != nullptr) older_ = older->entries(space).lower_bound(from);
+      : end_(ascends ? to : from) {
+    const auto start = [&](const EntryTree& tree) {
+      return ascends ? tree.lower_bound(from) : tree.last_below(to);
+    };
+    if (newer != nullptr) newer_ = start(newer->entries(space));
+    if (older != nullptr) older_ = start(older->entries(space));
     choose();
   }
 
@@ -41,28 +45,62 @@ class OverlayCursor {
 
   void advance() {
     const auto* older = older_.entry();
-    if (older != nullptr && older->key() == current_->key()) older_.advance();
-    if (newer_.entry() == current_) newer_.advance();
+    if (older != nullptr && older->key() == current_->key()) step(older_);
+    if (newer_.entry() == current_) step(newer_);
     choose();
   }
 
  private:
+  static constexpr bool ascends = order == ScanOrder::ascending;
+
+  static void step(EntryTree::Cursor& cursor) { ascends ? cursor.advance() : cursor.retreat(); }
+
   void choose() {
     const auto* newer = newer_.entry();
     const auto* older = older_.entry();
     const bool is_older =
-        newer == nullptr || (older != nullptr && is_key_below(older->key(), newer->key()));
+        newer == nullptr || (older != nullptr && comes_before<order>(older->key(), newer->key()));
     current_ = is_older ? older : newer;
-    if (current_ != nullptr && !to_.empty() && !is_key_below(current_->key(), to_)) {
+    if (current_ != nullptr && !end_.empty() && is_key_below(current_->key(), end_) != ascends) {
       current_ = nullptr;
     }
   }
 
   EntryTree::Cursor newer_;
   EntryTree::Cursor older_;
-  BytesView to_;
+  BytesView end_;  // the bound of the range at which the cursor stops; empty if there is none
   const OverlayEntry* current_ = nullptr;
 };
+
+template <ScanOrder order>
+Result<void> scan_layers(const Overlay* newer, const Overlay* older, const TableView& table,
+                         Space space, BytesView from, BytesView to, const Store::Visitor& visit) {
+  OverlayCursor<order> cursor(newer, older, space, from, to);
+  bool goes_on = true;
+  // Visits the overlays' entries as far as `key`, or all remaining entries if `key` is null.
+  // Returns true if an overlay has an entry for `key` itself. The table's entry for this key is
+  // then outdated.
+  const auto show_before = [&](const BytesView* key) {
+    while (goes_on) {
+      const auto* entry = cursor.current();
+      if (entry == nullptr || (key != nullptr && comes_before<order>(*key, entry->key())))
+        return false;
+      const bool is_same = key != nullptr && *key == entry->key();
+      if (const auto value = entry->value()) goes_on = visit(entry->key(), *value);
+      cursor.advance();
+      if (is_same) return true;
+    }
+    return false;
+  };
+  auto scanned = table.scan_in(order, space, from, to, [&](BytesView key, BytesView value) {
+    const bool is_hidden = show_before(&key);
+    if (goes_on && !is_hidden) goes_on = visit(key, value);
+    return goes_on;
+  });
+  if (!scanned) return scanned;
+  show_before(nullptr);
+  return {};
+}
 
 }  // namespace
 
@@ -131,31 +169,11 @@ const EntryTree& Overlay::entries(Space space) const {
 }
 
 Result<void> scan_merged(const Overlay* newer, const Overlay* older, const TableView& table,
-                         Space space, BytesView from, BytesView to, const Store::Visitor& visit) {
-  OverlayCursor cursor(newer, older, space, from, to);
-  bool goes_on = true;
-  // Visits the overlays' entries with keys up to `key`, or all remaining entries if `key` is null.
-  // Returns true if an overlay has an entry for `key` itself. The table's entry for this key is
-  // then outdated.
-  const auto show_before = [&](const BytesView* key) {
-    while (goes_on) {
-      const auto* entry = cursor.current();
-      if (entry == nullptr || (key != nullptr && is_key_below(*key, entry->key()))) return false;
-      const bool is_same = key != nullptr && *key == entry->key();
-      if (const auto value = entry->value()) goes_on = visit(entry->key(), *value);
-      cursor.advance();
-      if (is_same) return true;
-    }
-    return false;
-  };
-  auto scanned = table.scan(space, from, to, [&](BytesView key, BytesView value) {
-    const bool is_hidden = show_before(&key);
-    if (goes_on && !is_hidden) goes_on = visit(key, value);
-    return goes_on;
-  });
-  if (!scanned) return scanned;
-  show_before(nullptr);
-  return {};
+                         Space space, BytesView from, BytesView to, const Store::Visitor& visit,
+                         ScanOrder order) {
+  using enum ScanOrder;
+  return order == ascending ? scan_layers<ascending>(newer, older, table, space, from, to, visit)
+                            : scan_layers<descending>(newer, older, table, space, from, to, visit);
 }
 
 }  // namespace coterie

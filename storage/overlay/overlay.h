@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "storage/key_order.h"
 #include "storage/overlay/arena.h"
 #include "storage/overlay/entry_tree.h"
 #include "storage/store.h"
@@ -63,6 +64,7 @@ class Overlay {
 /// Errors: those of the table.
 [[nodiscard]] Result<void> scan_merged(const Overlay* newer, const Overlay* older,
                                        const TableView& table, Space space, BytesView from,
-                                       BytesView to, const Store::Visitor& visit);
+                                       BytesView to, const Store::Visitor& visit,
+                                       ScanOrder order = ScanOrder::ascending);
 
 }  // namespace coterie

@@ -95,7 +95,7 @@ Result<void> RunFile::read_remains(const OnEntry& on_entry, const OnGap& on_gap)
     for (std::uint64_t left = 2 * facts_.entries; found == FileCursor::Found::item && left > 0;
          --left, found = cursor.cursor_->move(next, cursor.item_)) {
       if (!cursor.decode() || cursor.entry_.key <= before) continue;
-      cursor.read_ahead();
+      cursor.read_ahead(ScanOrder::ascending);
       const bool follows =
           before.empty() ? cursor.entry_.key == facts_.first : cursor.link_ == link;
       auto done = follows ? Result<void>() : gap_until(cursor.entry_.key);
@@ -159,6 +159,14 @@ bool FileCursor::is_below_next() {
          cursor_->move(SortedCursor::Move::previous, other) == Found::item;
 }
 
+/// Like is_below_next(), for a descending reader and damage that makes a key smaller.
+bool FileCursor::is_above_previous() {
+  if (entry_.key <= file_.facts_.first) return entry_.key == file_.facts_.first;
+  SortedCursor::Item other;
+  return cursor_->move(SortedCursor::Move::previous, other) == Found::item &&
+         other.key < entry_.key && cursor_->move(SortedCursor::Move::next, other) == Found::item;
+}
+
 FileCursor::Found FileCursor::seek(BytesView key) {
   const FileFacts& facts = file_.facts_;
   if (is_key_below(facts.last, key)) return Found::end;
@@ -177,6 +185,20 @@ FileCursor::Found FileCursor::seek(BytesView key) {
   return next();
 }
 
+FileCursor::Found FileCursor::seek_below(BytesView key) {
+  const FileFacts& facts = file_.facts_;
+  if (!is_key_below(facts.first, key)) return Found::end;
+  if (is_key_below(facts.last, key)) {
+    const bool is_read = cursor_->move(SortedCursor::Move::last, item_) == Found::item && decode();
+    return is_read && entry_.key == facts.last ? Found::item : Found::damage;
+  }
+  // Prove that nothing is missing: two linked neighbours lie on both sides of the key.
+  const bool is_proven = cursor_->seek(key, item_) == Found::item && decode() &&
+                         !is_key_below(entry_.key, key) && (!facts.is_old || is_below_next()) &&
+                         previous() == Found::item && is_key_below(entry_.key, key);
+  return is_proven ? Found::item : Found::damage;
+}
+
 FileCursor::Found FileCursor::next() {
   const BytesView before = entry_.key;
   const std::uint64_t link = hash_ & link_mask;
@@ -185,6 +207,17 @@ FileCursor::Found FileCursor::next() {
   if (found == Found::damage || !decode()) return Found::damage;
   const bool follows = file_.facts_.is_old ? entry_.key > before && is_below_next() : link_ == link;
   return follows ? Found::item : Found::damage;
+}
+
+FileCursor::Found FileCursor::previous() {
+  const BytesView after = entry_.key;
+  const std::uint64_t link = link_;
+  const Found found = cursor_->move(SortedCursor::Move::previous, item_);
+  if (found == Found::end) return after == file_.facts_.first ? Found::end : Found::damage;
+  if (found == Found::damage || !decode()) return Found::damage;
+  const bool precedes =
+      file_.facts_.is_old ? entry_.key < after && is_above_previous() : (hash_ & link_mask) == link;
+  return precedes ? Found::item : Found::damage;
 }
 
 std::unexpected<Error> FileCursor::damage() const {

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "storage/key_order.h"
 #include "storage/runs/key_filter.h"
 #include "storage/runs/sorted_files.h"
 #include "storage/store.h"
@@ -115,8 +116,11 @@ class FileCursor {
 
   /// Moves to the first key that is not below `key`.
   [[nodiscard]] Found seek(BytesView key);
+  /// Moves to the last key that is below `key`.
+  [[nodiscard]] Found seek_below(BytesView key);
   [[nodiscard]] Found next();
-  void read_ahead() { file_.file_->read_ahead(item_, window_); }
+  [[nodiscard]] Found previous();
+  void read_ahead(ScanOrder order) { file_.file_->read_ahead(item_, order, window_); }
   [[nodiscard]] const RunEntry& entry() const { return entry_; }
   /// Returns the error for Found::damage, and marks the file as damaged.
   [[nodiscard]] std::unexpected<Error> damage() const;
@@ -126,6 +130,7 @@ class FileCursor {
 
   [[nodiscard]] bool decode();
   [[nodiscard]] bool is_below_next();
+  [[nodiscard]] bool is_above_previous();
   [[nodiscard]] Found rewind_from_end(BytesView above);
 
   const RunFile& file_;

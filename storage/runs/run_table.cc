@@ -17,9 +17,9 @@ class RunTable::Pinned final : public PinnedTable {
   }
 
   [[nodiscard]] const runs::Version& version() const { return version_; }
-  Result<void> scan(Space space, BytesView from, BytesView to,
-                    const Store::Visitor& visit) const override {
-    return table_.scan_version(version_, space, from, to, visit);
+  Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                       const Store::Visitor& visit) const override {
+    return table_.scan_version(version_, order, space, from, to, visit);
   }
   std::uint64_t kept_bytes() const override {
     const auto current = table_.folder_.current();
@@ -289,29 +289,33 @@ bool RunTable::may_hold(Space space, BytesView key) const {
   return !is_current || runs::may_read_disk(read_->runs(space), key);
 }
 
-Result<void> RunTable::scan(Space space, BytesView from, BytesView to,
-                            const Store::Visitor& visit) const {
+Result<void> RunTable::scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                               const Store::Visitor& visit) const {
   follow();
   if (auto checked = check_no_loss(space); !checked) return checked;
   // The visitor may call get(), which may replace `read_`.
   const auto version = read_;
-  return scan_version(*version, space, from, to, visit);
+  return scan_version(*version, order, space, from, to, visit);
 }
 
 Result<void> RunTable::scan_apart(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const {
-  return scan_version(*folder_.current(), space, from, to, visit);
+  return scan_version(*folder_.current(), ScanOrder::ascending, space, from, to, visit);
 }
 
-Result<void> RunTable::scan_version(const runs::Version& version, Space space, BytesView from,
-                                    BytesView to, const Store::Visitor& visit) const {
-  runs::MergedCursor cursor(version.runs(space), {.space = space, .from = from, .to = to});
+Result<void> RunTable::scan_version(const runs::Version& version, ScanOrder order, Space space,
+                                    BytesView from, BytesView to,
+                                    const Store::Visitor& visit) const {
+  runs::MergedCursor cursor(version.runs(space),
+                            {.space = space, .from = from, .to = to, .order = order});
   // The keys without a value that the scan has passed since the last key with one.
   std::size_t dead = 0;
   BytesView first_dead;
   BytesView last_dead;
   const auto end_dead_range = [&] {
-    if (dead >= limits::dead_entries_passed) note_dead_range(space, first_dead, last_dead);
+    if (dead >= limits::dead_entries_passed) {
+      note_dead_range(space, std::min(first_dead, last_dead), std::max(first_dead, last_dead));
+    }
     dead = 0;
   };
   while (cursor.next()) {
@@ -367,17 +371,23 @@ bool RunTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
     return false;
   }
   const Bytes from = wanted.key;
-  runs::MergedCursor cursor(version->runs(wanted.space),
-                            {.space = wanted.space,
-                             .from = from,
-                             .to = wanted.to,
-                             .reads_ahead = wanted.records >= limits::scan_page_records});
+  runs::MergedCursor cursor(
+      version->runs(wanted.space),
+      {.space = wanted.space,
+       .from = from,
+       .to = wanted.to,
+       .reads_ahead = wanted.records >= limits::scan_page_records,
+       .order = wanted.descends ? ScanOrder::descending : ScanOrder::ascending});
   std::size_t bytes = 0;
   for (std::size_t passed = 0; cursor.next(); ++passed) {
     if (cursor.is_hidden()) continue;
     const auto& [key, value] = cursor.entry();
     if (passed >= limits::touched_entries || bytes >= limits::fetch_reader_bytes) {
-      wanted.key = key;
+      if (wanted.descends) {
+        wanted.to = runs::key_after(key);
+      } else {
+        wanted.key = key;
+      }
       return true;
     }
     if (!value) continue;

@@ -48,8 +48,8 @@ class RunTable final : public Table {
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
   [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override;
   [[nodiscard]] bool may_hold(Space space, BytesView key) const override;
-  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit) const override;
+  [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                     const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                         const Store::Visitor& visit) const override;
   [[nodiscard]] Result<void> look_up_apart(std::span<const Entry> entries,
@@ -88,8 +88,9 @@ class RunTable final : public Table {
   RunTable(FileSystem& files, runs::SortedFiles& sorted, Options options);
   void follow() const;
   [[nodiscard]] Result<void> check_no_loss(Space space) const;
-  [[nodiscard]] Result<void> scan_version(const runs::Version& version, Space space, BytesView from,
-                                          BytesView to, const Store::Visitor& visit) const;
+  [[nodiscard]] Result<void> scan_version(const runs::Version& version, ScanOrder order,
+                                          Space space, BytesView from, BytesView to,
+                                          const Store::Visitor& visit) const;
   void note_dead_range(Space space, BytesView first, BytesView last) const;
   [[nodiscard]] std::unexpected<Error> on_damage(Error error) const;
   [[nodiscard]] Result<void> check_room_for_conversion(bool has_begun) const;

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "storage/key_order.h"
 #include "storage/store.h"
 
 /// The interface to files that hold a sorted map and never change. Production uses LMDB for them
@@ -42,7 +43,8 @@ class SortedFile {
   [[nodiscard]] virtual std::unique_ptr<SortedCursor> cursor() const = 0;
   /// Call this for each item of a long scan. It reads the next pages in advance, and keeps its
   /// place in `window`, which is 0 at first.
-  virtual void read_ahead(const SortedCursor::Item& /*item*/, std::uintptr_t& /*window*/) const {}
+  virtual void read_ahead(const SortedCursor::Item& /*item*/, ScanOrder /*order*/,
+                          std::uintptr_t& /*window*/) const {}
   /// Copies a part of the file's filter. Returns false if that part is missing or unreadable.
   [[nodiscard]] virtual bool read_filter(std::size_t offset, std::span<char> out) const = 0;
 };

@@ -85,6 +85,12 @@ std::span<const Piece> Run::pieces_from(BytesView key) const {
   return {std::ranges::partition_point(pieces, ends_before), pieces.end()};
 }
 
+std::span<const Piece> Run::pieces_below(BytesView key) const {
+  if (key.empty()) return pieces;
+  const auto begins_below = [key](const Piece& piece) { return is_key_below(piece.from, key); };
+  return {pieces.begin(), std::ranges::partition_point(pieces, begins_below)};
+}
+
 void Run::cut(BytesView from, BytesView to) {
   std::vector<Piece> kept;
   for (Piece& piece : pieces) {

@@ -48,6 +48,8 @@ struct Run {
 
   /// Returns the pieces that end above `key`.
   [[nodiscard]] std::span<const Piece> pieces_from(BytesView key) const;
+  /// Returns the pieces that begin below `key`. An empty `key` means no bound.
+  [[nodiscard]] std::span<const Piece> pieces_below(BytesView key) const;
   /// Takes a range out of the pieces. An empty `to` means no upper bound.
   void cut(BytesView from, BytesView to);
   /// The piece must overlap no other one.

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "storage/key_order.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -17,8 +18,14 @@ namespace coterie {
 class TableView {
  public:
   virtual ~TableView() = default;
-  [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
-                                          const Store::Visitor& visit) const = 0;
+  /// Visits the keys in [from, to) until the visitor returns false. An empty `to` means no upper
+  /// bound.
+  [[nodiscard]] virtual Result<void> scan_in(ScanOrder order, Space space, BytesView from,
+                                             BytesView to, const Store::Visitor& visit) const = 0;
+  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
+                                  const Store::Visitor& visit) const {
+    return scan_in(ScanOrder::ascending, space, from, to, visit);
+  }
 };
 
 /// The records of a table at one time. The table must outlive the calls of its methods.

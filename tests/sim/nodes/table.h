@@ -30,9 +30,9 @@ class SimTable final : public Table {
   [[nodiscard]] Result<std::shared_ptr<const PinnedTable>> pin() const override {
     return inner_->pin();
   }
-  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit) const override {
-    return inner_->scan(space, from, to, visit);
+  [[nodiscard]] Result<void> scan_in(ScanOrder order, Space space, BytesView from, BytesView to,
+                                     const Store::Visitor& visit) const override {
+    return inner_->scan_in(order, space, from, to, visit);
   }
   [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                         const Store::Visitor& visit) const override {

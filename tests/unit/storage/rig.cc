@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "base/codec.h"
 #include "base/hash.h"
 #include "redis_formats/record_roles.h"
@@ -50,6 +52,21 @@ std::map<Bytes, Bytes> everything(const Store& store, Space space) {
   });
   REQUIRE(scanned);
   return all;
+}
+
+void check_skim_back(const Store& store, Space space) {
+  for (const Detail detail : {Detail::whole, Detail::outline, Detail::key}) {
+    std::vector<std::pair<Bytes, Bytes>> seen;
+    const auto note = [&](BytesView key, BytesView value) {
+      seen.emplace_back(key, value);
+      return true;
+    };
+    REQUIRE(store.skim(detail, space, {}, {}, note));
+    const auto ascending = std::exchange(seen, {});
+    REQUIRE(store.skim_back(detail, space, {}, {}, note));
+    std::ranges::reverse(seen);
+    CHECK((seen == ascending));
+  }
 }
 
 void check_trees(const Store& store) {

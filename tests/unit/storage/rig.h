@@ -28,6 +28,8 @@ inline constexpr std::uint32_t rig_partitions = 16;
 
 /// Returns all keys and values of a space.
 [[nodiscard]] std::map<Bytes, Bytes> everything(const Store& store, Space space);
+/// Checks that skim_back() shows the same as skim() in reverse, with each Detail.
+void check_skim_back(const Store& store, Space space);
 /// Checks that the hash trees of the store match its records.
 void check_trees(const Store& store);
 

@@ -2,6 +2,7 @@
 
 #include "base/env/posix/posix_file.h"
 #include "base/limits.h"
+#include "base/random.h"
 #include "storage/fakes/memory_store.h"
 #include "storage/lmdb/lmdb_files.h"
 #include "storage/runs/run_table.h"
@@ -156,6 +157,45 @@ TEST_CASE_TEMPLATE("a scan merges what is where, in order, and stops when told",
   CHECK(scan("", "", 2) == "a+b ");
   CHECK(scan("i", "", 99) == "");
   CHECK(scan("g", "c", 99) == "");
+}
+
+TEST_CASE_TEMPLATE("a descending scan equals its model, also during checkpoints and after merges",
+                   World, OverMemory, OverLmdb, Fake) {
+  World world;
+  auto& store = world.store();
+  Random random(72);
+  std::map<Bytes, Bytes> model;
+  const auto draw_key = [&] { return std::to_string(random.below(150)); };
+  const auto draw_bound = [&] {
+    return random.chance(0.2) ? Bytes() : draw_key().append(random.below(2), '\0');
+  };
+  for (int step = 0; step < 600; ++step) {
+    CAPTURE(step);
+    Write write{.space = Space::hints, .key = draw_key()};
+    if (random.chance(0.7)) write.value = std::to_string(step);
+    write.value ? (void)(model[write.key] = *write.value) : (void)model.erase(write.key);
+    append(store, {write});
+    // A full overlay stays frozen until the store settles.
+    if (random.chance(0.03)) world.settle();
+    if (random.chance(0.01)) world.checkpoint();
+
+    const Bytes from = draw_bound();
+    const Bytes to = draw_bound();
+    const std::size_t most = 1 + random.below(100);
+    std::vector<std::pair<Bytes, Bytes>> expected;
+    for (auto at = model.rbegin(); at != model.rend() && expected.size() < most; ++at) {
+      if (at->first >= from && (to.empty() || at->first < to)) expected.emplace_back(*at);
+    }
+    std::vector<std::pair<Bytes, Bytes>> found;
+    REQUIRE(
+        store.skim_back(Detail::whole, Space::hints, from, to, [&](BytesView key, BytesView value) {
+          found.emplace_back(key, value);
+          return found.size() < most;
+        }));
+    REQUIRE((found == expected));
+  }
+  check_skim_back(store, Space::hints);
+  check_skim_back(store, Space::acceptors);
 }
 
 TEST_CASE_TEMPLATE("a store keeps trees and counts of its records", World, OverMemory, OverLmdb,

@@ -52,6 +52,7 @@ TEST_CASE("bad sectors: an unreadable value counts as damaged, and hides no othe
   }
   CHECK(value_at(*rig.store, 1) == "damaged");
   CHECK(everything(*rig.store, Space::records).size() == count);
+  check_skim_back(*rig.store, Space::records);
   refill(rig, 1);
   rig.rest();
   rig.kill();

@@ -22,6 +22,7 @@ void put_secrets(Rig& rig) {
 void check_secrets(const Rig& rig) {
   for (std::uint64_t n = 0; n < secrets; ++n) CHECK(value_at(*rig.store, n) == secret_of(n));
   CHECK(**rig.store->get(Space::hints, "a hint") == secret_of(1));
+  check_skim_back(*rig.store, Space::records);
   check_trees(*rig.store);
 }
 

@@ -162,6 +162,7 @@ TEST_CASE("an outline needs no value file, and damage shows as a wrong checksum"
     damaged += value == "damaged" ? 1U : 0U;
   }
   CHECK(damaged > 0);
+  check_skim_back(*rig.store, Space::records);
 }
 
 TEST_CASE("no value is given up because of a damaged list") {
@@ -210,6 +211,7 @@ TEST_CASE("compression follows the rules, and old values stay readable") {
   CHECK(rig.memory_table.used_bytes() < 4000);
   CHECK(store_format(rig) == 2);
   for (std::uint64_t n = 0; n < 3; ++n) CHECK(value_at(*rig.store, n) == text);
+  check_skim_back(*rig.store, Space::records);
   check_trees(*rig.store);
 }
 

@@ -118,6 +118,7 @@ TEST_CASE("a table in LMDB files keeps values of all sizes over merges and openi
     world.rest();
     if (round % 3 == 0) world.open();
     world.check_contents();
+    world.check_descending();
   }
   world.check_keys(600);
   world.check_no_leftovers();
@@ -132,6 +133,8 @@ TEST_CASE("the pages of a run are full") {
   }
   world.commit(changes);
   CHECK(world.table->sizes().file_bytes < 30'000 * (8 + 170 + 18) * 104 / 100);
+  // This scan is so long that it reads ahead, down to the start of the file.
+  world.check_descending();
 }
 
 TEST_CASE("the estimate of a file's size holds for values of all sizes") {
@@ -174,6 +177,24 @@ TEST_CASE("a damaged key or name in the table of an earlier release drops no oth
   }
 }
 
+TEST_CASE("a descending scan of the table of an earlier release skips no key after a damaged one") {
+  World world;
+  for (int i = 1000; i < 2000; ++i) world.model[{Space::records, "key" + std::to_string(i)}] = "v";
+  world.write_old_file(1);
+  const auto file = *world.disk->open("table/data.mdb", FileSystem::Mode::read_write);
+  const std::size_t at = file->read_at(0, *file->size())->find("key1234");
+  for (const BytesView bad : {"key1034", "key1236", "key1834", "aey1234", "zey1234"}) {
+    world.table.reset();
+    REQUIRE(file->write_at(at, bad));
+    world.open();
+    CAPTURE(bad);
+    CHECK(!world.table->scan_in(ScanOrder::descending, Space::records, "key1200", "key1300",
+                                [](auto, auto) { return true; }));
+    for (int to = 1230; to < 1240; ++to)
+      check_damaged_descending(world, "key" + std::to_string(to), 1);
+  }
+}
+
 TEST_CASE("the table of an earlier release serves, changes its format, and is converted") {
   World world;
   world.model = changed({}, world.draw(5000, 5000, 0));
@@ -189,6 +210,9 @@ TEST_CASE("the table of an earlier release serves, changes its format, and is co
 
   world.commit(world.draw(500, 5000, 0.5));
   world.check_contents();
+  world.check_descending();
+  for (std::uint64_t number = 0; number < 50; ++number)
+    world.check_descending({}, spread_key(number), 3);
   CHECK(world.files.open_main("table/data.mdb")->format == 2);
   world.open();
   world.check_keys(5000);

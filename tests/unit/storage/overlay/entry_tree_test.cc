@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <string>
@@ -31,6 +32,11 @@ void check_equal(const Overlay& overlay, Space space, const Model& model) {
   }
   CHECK(cursor.entry() == nullptr);
   CHECK(overlay.records() == model.size());
+  cursor = overlay.entries(space).last_below({});
+  for (auto at = model.rbegin(); at != model.rend(); ++at, cursor.retreat()) {
+    REQUIRE((cursor.entry() != nullptr && cursor.entry()->key() == at->first));
+  }
+  CHECK(cursor.entry() == nullptr);
 }
 
 void check_lower_bound(const Overlay& overlay, Space space, const Model& model, const Bytes& key) {
@@ -38,6 +44,9 @@ void check_lower_bound(const Overlay& overlay, Space space, const Model& model, 
   const auto expected = model.lower_bound(key);
   REQUIRE((found == nullptr) == (expected == model.end()));
   if (found != nullptr) REQUIRE(found->key() == expected->first);
+  const auto* below = overlay.entries(space).last_below(key).entry();
+  REQUIRE((below == nullptr) == (expected == model.begin()));
+  if (below != nullptr) REQUIRE(below->key() == std::prev(expected)->first);
 }
 
 /// Returns a random key of one of five kinds. They test different parts of the comparison of keys.
@@ -63,9 +72,11 @@ Bytes draw_key(Random& random, unsigned kind) {
 }
 
 struct TableInMap final : TableView {
-  [[nodiscard]] Result<void> scan(Space /*space*/, BytesView from, BytesView to,
-                                  const Store::Visitor& visit) const override {
-    for (const auto& [key, value] : entries) {
+  [[nodiscard]] Result<void> scan_in(ScanOrder order, Space /*space*/, BytesView from, BytesView to,
+                                     const Store::Visitor& visit) const override {
+    std::vector<std::pair<BytesView, BytesView>> all(entries.begin(), entries.end());
+    if (order == ScanOrder::descending) std::ranges::reverse(all);
+    for (const auto& [key, value] : all) {
       if (key >= from && (to.empty() || key < to) && !visit(key, value)) break;
     }
     return {};
@@ -111,15 +122,16 @@ TEST_CASE("a merged scan shows the newest value of each key in its range") {
     std::array<Overlay, 2> overlays;
     const Overlay* older = fill(overlays[0], "older");
     const Overlay* newer = fill(overlays[1], "newer");
-    for (int scans = 0; scans < 10; ++scans) {
+    for (int scans = 0; scans < 20; ++scans) {
+      const ScanOrder order = scans % 2 == 0 ? ScanOrder::ascending : ScanOrder::descending;
       const Bytes from = random.chance(0.3) ? Bytes() : any_key();
       const Bytes to = random.chance(0.3) ? Bytes() : any_key();
       const std::size_t most = 1 + random.below(keys.size());
       const auto of_layers = [&](const Store::Visitor& visit) {
-        return scan_merged(newer, older, table, Space::records, from, to, visit);
+        return scan_merged(newer, older, table, Space::records, from, to, visit, order);
       };
       const auto of_map = [&](const Store::Visitor& visit) {
-        return merged.scan(Space::records, from, to, visit);
+        return merged.scan_in(order, Space::records, from, to, visit);
       };
       REQUIRE(first_visited(most, of_layers) == first_visited(most, of_map));
     }
@@ -150,6 +162,7 @@ TEST_CASE("an overlay holds what a map would") {
     check_equal(overlay, Space::records, model);
     CHECK(overlay.find(Space::hints, model.begin()->first) == nullptr);
     CHECK(overlay.entries(Space::hints).lower_bound("").entry() == nullptr);
+    CHECK(overlay.entries(Space::hints).last_below("").entry() == nullptr);
 
     Overlay newer;
     for (std::uint64_t step = 6001; step <= 7000; ++step) {

@@ -32,6 +32,19 @@ inline void write_three_runs(TableWorld& world, std::uint64_t keys) {
   return ByteReader(got->substr(size)).u64() != hash64(got->substr(0, size));
 }
 
+/// Checks that a descending scan below `to` skips none of the first `most` keys without an error.
+inline void check_damaged_descending(const TableWorld& world, const Bytes& to, std::size_t most) {
+  auto next = to.empty() ? world.model.end() : world.model.lower_bound({Space::records, to});
+  const auto visit = [&](BytesView key, BytesView value) {
+    REQUIRE((next != world.model.begin() && (--next)->first.second == key));
+    REQUIRE(is_right_or_noticed(world, key, value));
+    return --most > 0;
+  };
+  const auto scanned = world.table->scan_in(ScanOrder::descending, Space::records, {}, to, visit);
+  REQUIRE((scanned ? most == 0 || next == world.model.begin()
+                   : scanned.error().code == ErrorCode::corrupt));
+}
+
 /// Checks a table of write_three_runs() in which a file is damaged. No read may return an outdated
 /// value, or miss a key without an error. After the background work, all keys must be readable, and
 /// only those in the table's losses may be missing. Returns how many keys are missing.
@@ -49,11 +62,17 @@ inline std::size_t check_damaged(TableWorld& world, std::uint64_t keys) {
     return true;
   });
   REQUIRE((!scanned || next == world.model.end()));
+  check_damaged_descending(world, {}, SIZE_MAX);
+  for (std::uint64_t number = 0; number < keys; number += 1 + keys / 50) {
+    check_damaged_descending(world, spread_key(number), 1);
+  }
 
   world.compact();
   if (world.table->has_new_losses()) {
     REQUIRE(!world.table->get(Space::records, spread_key(0)));
     REQUIRE(!world.table->scan(Space::records, {}, {}, [](auto, auto) { return true; }));
+    REQUIRE(!world.table->scan_in(ScanOrder::descending, Space::records, {}, {},
+                                  [](auto, auto) { return true; }));
   }
   world.open();
   const auto losses = world.table->take_losses();

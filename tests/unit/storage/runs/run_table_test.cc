@@ -37,6 +37,36 @@ struct World : OnDisk, TableWorld {
   }
 };
 
+/// Counts the seeks and moves of its cursors.
+struct CountingFile final : SortedFile {
+  struct Cursor final : SortedCursor {
+    Found seek(BytesView key, Item& item) override {
+      ++*moves;
+      return inner->seek(key, item);
+    }
+    Found move(Move where, Item& item) override {
+      ++*moves;
+      return inner->move(where, item);
+    }
+
+    std::unique_ptr<SortedCursor> inner;
+    std::size_t* moves = nullptr;
+  };
+
+  std::unique_ptr<SortedCursor> cursor() const override {
+    auto out = std::make_unique<Cursor>();
+    out->inner = file->cursor();
+    out->moves = moves;
+    return out;
+  }
+  bool read_filter(std::size_t offset, std::span<char> out) const override {
+    return file->read_filter(offset, out);
+  }
+
+  std::shared_ptr<const SortedFile> file;
+  std::size_t* moves = nullptr;
+};
+
 /// Enough entries that a scan of their markers asks for a merge.
 Changes queue_entries(bool erases) {
   Changes changes;
@@ -70,9 +100,18 @@ TEST_CASE("a table of runs equals its model after each commit, merge step and re
     CAPTURE(seed);
     World world(seed);
     const std::uint64_t keys = 20 + world.random.below(300);
+    Random of_ranges(seed);
+    // A bound is absent, a key, or lies just above or below a key.
+    const auto draw_bound = [&] {
+      const Bytes key = spread_key(of_ranges.below(keys));
+      return std::array{Bytes(), key, key_after(key), key.substr(0, 7)}[of_ranges.below(4)];
+    };
     for (int step = 0; step < 500; ++step) {
       act_at_random(world, keys);
       world.check_contents();
+      const Bytes from = draw_bound();
+      const Bytes to = draw_bound();
+      world.check_descending(from, to, 1 + of_ranges.below(keys));
       if (step % 50 == 0) world.check_keys(keys);
     }
     world.table->cancel_compaction();
@@ -114,8 +153,51 @@ TEST_CASE("a scan of any range finds the keys of the model, also of one partitio
       std::erase_if(expected,
                     [&](auto& one) { return one.first.second < from || one.first.second >= to; });
       REQUIRE((found == expected));
+      world.check_descending(from, to);
     }
   }
+}
+
+TEST_CASE("the last keys of a long range cost about as many moves as the first ones") {
+  World world;
+  for (std::uint64_t run = 0; run < 3; ++run)
+    world.commit(World::records(run * 700, (run + 1) * 700));
+  std::size_t moves = 0;
+  Version version = *world.table->version();
+  for (Run& run : version.by_space[index_of(Space::records)]) {
+    for (Piece& piece : run.pieces) {
+      const auto counting = std::make_shared<CountingFile>();
+      counting->file = *world.files.open(piece.file->path());
+      counting->moves = &moves;
+      piece.file = std::make_shared<RunFile>(piece.file->facts(), piece.file->path(), counting);
+    }
+  }
+  const Runs runs = version.runs(Space::records);
+  for (const ScanOrder order : {ScanOrder::ascending, ScanOrder::descending}) {
+    for (const BytesView to : {"", "\xc0"}) {
+      moves = 0;
+      MergedCursor cursor(runs, {.from = "\x20", .to = to, .order = order});
+      for (int i = 0; i < 20; ++i) REQUIRE(cursor.next());
+      CHECK(moves >= 20);
+      CHECK(moves <= 20 + 3 * runs.size());
+    }
+  }
+}
+
+TEST_CASE("a descending scan also asks for a merge of a long range of markers") {
+  World world;
+  Changes changes = queue_entries(false);
+  // With these values, the markers are too small a share to cause a merge by themselves.
+  for (int i = 0; i < 400; ++i) changes[{Space::hints, "a" + std::to_string(i)}] = Bytes(900, 'v');
+  world.commit(changes);
+  world.commit(queue_entries(true));
+  world.rest();
+  REQUIRE(world.entries_in(Space::hints) > world.model.size());
+  REQUIRE(world.table->scan_in(ScanOrder::descending, Space::hints, {}, {},
+                               [](auto, auto) { return false; }));
+  world.rest();
+  CHECK(world.entries_in(Space::hints) == world.model.size());
+  world.check_contents();
 }
 
 TEST_CASE("new keys are rewritten about once for each fourfold growth, and leave few runs") {

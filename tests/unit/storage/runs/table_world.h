@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/codec.h"
 #include "base/hash.h"
@@ -132,6 +133,23 @@ struct TableWorld {
     const auto contents = contents_of(*table);
     REQUIRE_MESSAGE(contents, (contents ? "" : contents.error().message));
     REQUIRE((*contents == model));
+  }
+
+  /// Compares the first `most` records of a descending scan with the model.
+  void check_descending(BytesView from = {}, BytesView to = {}, std::size_t most = SIZE_MAX) const {
+    std::vector<std::pair<Bytes, Bytes>> expected;
+    for (auto at = model.rbegin(); at != model.rend() && expected.size() < most; ++at) {
+      const auto& [space, key] = at->first;
+      if (space != Space::records || key < from || (!to.empty() && key >= to)) continue;
+      expected.emplace_back(key, at->second);
+    }
+    std::vector<std::pair<Bytes, Bytes>> found;
+    REQUIRE(table->scan_in(ScanOrder::descending, Space::records, from, to,
+                           [&](BytesView key, BytesView value) {
+                             found.emplace_back(key, value);
+                             return found.size() < most;
+                           }));
+    REQUIRE((found == expected));
   }
 
   /// Reads the first `keys` keys of each space one by one.

@@ -179,6 +179,16 @@ TEST_CASE("a table's pages are touched by key and by range, and a long range in 
   CHECK(*table->get(Space::records, "key250") == large);
   CHECK(touch_all(*table, {.key = "key1", .to = {}, .records = limits::touched_entries}) == 1);
   CHECK(touch_all(*table, {.key = "key1", .to = {}, .records = limits::touched_entries + 1}) == 2);
+
+  Wanted last{.key = "key150", .to = "key390", .records = 200, .descends = true};
+  std::vector<Bytes> touched;
+  const auto note = [&](const Wanted&, BytesView key, BytesView) {
+    touched.emplace_back(key);
+    return std::size_t{0};
+  };
+  CHECK(table->touch(last, note));
+  CHECK_FALSE(table->touch(last, note));
+  CHECK((touched == std::vector(keys.rbegin() + 10, keys.rbegin() + 210)));
 }
 
 TEST_CASE("of a range of large values no more is touched than a page may have") {
