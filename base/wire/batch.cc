@@ -13,6 +13,8 @@ namespace coterie::wire {
 namespace {
 
 constexpr std::uint8_t format = 1;
+// A range or its reply has this format only if it needs the further fields. Older nodes refuse it.
+constexpr std::uint8_t long_range_format = 2;
 // Each encoded step, and each encoded result, has at least this many bytes.
 constexpr std::size_t step_least = 8;
 constexpr std::size_t result_least = 4;
@@ -46,6 +48,10 @@ StepResult read_result(ByteReader& reader) {
 
 std::unexpected<Error> malformed(std::string_view what) {
   return fail(ErrorCode::corrupt, std::string(what) + " is truncated or malformed");
+}
+
+std::unexpected<Error> unknown_range_option() {
+  return fail(ErrorCode::unsupported_version, "this build does not know an option of the range");
 }
 
 Result<void> check_step(const Step& step) {
@@ -131,39 +137,58 @@ Bytes encode(const BatchReply& reply) {
 Bytes encode(const RangeRead& range) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(format);
+  writer.u8(range.has_options() ? long_range_format : format);
   writer.sized(range.from);
   writer.sized(range.to);
   writer.varint(range.records);
+  if (range.has_options()) {
+    writer.u8(range.descends ? 1 : 0);
+    writer.u8(std::to_underlying(range.shape));
+  }
   return out;
 }
 
 Bytes encode(const RangeReply& reply) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(format);
+  const bool is_long = reply.count != 0 || !reply.next.empty();
+  writer.u8(is_long ? long_range_format : format);
   writer.u8(reply.has_more ? 1 : 0);
   writer.varint(reply.records.size());
   for (const RangeRecord& each : reply.records) {
     writer.sized(each.sort_key);
     write_result(writer, each.record);
   }
+  if (is_long) {
+    writer.varint(reply.count);
+    writer.sized(reply.next);
+  }
   return out;
 }
 
 Result<RangeRead> decode_range(BytesView bytes) {
   ByteReader reader(bytes);
-  if (reader.u8() != format) return malformed("the range");
+  const std::uint8_t version = reader.u8();
+  if (version > long_range_format) return unknown_range_option();
+  if (version < format) return malformed("the range");
   RangeRead out{.from = reader.sized()};
   out.to = reader.sized();
   out.records = static_cast<std::uint32_t>(reader.varint());
+  if (version == long_range_format) {
+    const std::uint8_t direction = reader.u8();
+    out.descends = direction == 1;
+    out.shape = static_cast<RangeShape>(reader.u8());
+    if (direction > 1 || out.shape > RangeShape::count) return unknown_range_option();
+  }
   if (!reader.finished()) return malformed("the range");
   return out;
 }
 
 Result<RangeReply> decode_range_reply(BytesView bytes) {
   ByteReader reader(bytes);
-  if (reader.u8() != format) return malformed("the records of the range");
+  const std::uint8_t version = reader.u8();
+  const bool is_long = version == long_range_format;
+  if (version != format && !is_long) return malformed("the records of the range");
   RangeReply out{.records = {}, .has_more = reader.u8() != 0};
   const std::uint64_t count = reader.varint();
   if (count > reader.left() / result_least) return malformed("the records of the range");
@@ -171,6 +196,10 @@ Result<RangeReply> decode_range_reply(BytesView bytes) {
   for (std::uint64_t i = 0; i < count; ++i) {
     const BytesView sort_key = reader.sized();
     out.records.push_back({.sort_key = sort_key, .record = read_result(reader)});
+  }
+  if (is_long) {
+    out.count = reader.varint();
+    out.next = reader.sized();
   }
   if (!reader.finished()) return malformed("the records of the range");
   return out;

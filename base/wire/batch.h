@@ -101,10 +101,14 @@ struct RangeRead {
   std::uint32_t records = 0;
   bool descends = false;  ///< the reply begins with the highest sort key
   RangeShape shape = RangeShape::records;
+
+  /// Returns false if older nodes understand the request. Its reply then never has `next`.
+  [[nodiscard]] bool has_options() const { return descends || shape != RangeShape::records; }
 };
 
 /// The name of the function that removes a range of records. Its arguments are a RangeRead, of
 /// which only `from` and `to` count. Its result is a RangeReply with the `count` of the records.
+/// If that has `has_more`, only expired records were removed, and the call must be made again.
 inline constexpr BytesView remove_range_function = "remove_range";
 
 struct RangeRecord {
@@ -128,7 +132,7 @@ struct RangeReply {
 [[nodiscard]] Bytes encode(const RangeReply& reply);
 [[nodiscard]] Bytes encode(const BatchReply& reply);
 /// These functions decode what encode() wrote. The decoded values point into `bytes`. Errors:
-/// corrupt; too_large (too many steps, or a key that is too long).
+/// corrupt; too_large (too many steps, or a key that is too long); unsupported_version.
 [[nodiscard]] Result<Batch> decode_batch(BytesView bytes);
 [[nodiscard]] Result<Transact> decode_transact(BytesView bytes);
 [[nodiscard]] Result<BatchReply> decode_batch_reply(BytesView bytes);
