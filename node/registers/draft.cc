@@ -143,7 +143,7 @@ std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
   note_lookup();
   const auto entry = probes_ ? tree_.probe(sort_key) : tree_.find(sort_key);
   if (!entry) return entry;
-  if (entry->expires_ms == 0 || entry->expires_ms > now_ms()) {
+  if (!is_due(*entry, now_ms())) {
     note_use(RecordUse::Kind::read, sort_key, entry->expires_ms);
     return entry;
   }
@@ -290,6 +290,22 @@ TransactionMarks& Draft::change_marks() {
 
 void Draft::expire(const RegisterEntry& entry) {
   erase(entry.sort_key, Bytes(entry.sort_key) + '\0');
+  finish_expiry(entry);
+}
+
+std::optional<RegisterEntry> Draft::first_expired(const SortKeyRange& keys, bool descends) {
+  note_lookup();
+  return tree_.expired(now_ms(), keys, descends);
+}
+
+void Draft::expire_page(BytesView sort_key) {
+  check(home_ == nullptr && !is_large_, "a journal cannot describe the expiry of a page");
+  for (const RegisterEntry& entry : tree_.remove_expired(sort_key, now_ms())) finish_expiry(entry);
+  note_write();
+}
+
+/// Removes the records that an expired record has owned, and counts that record.
+void Draft::finish_expiry(const RegisterEntry& entry) {
   if (!entry.owns.empty()) remove_range(entry.owns, after_prefix(entry.owns));
   if (!is_stuck()) ++expired_;
 }

@@ -67,6 +67,11 @@ class Draft {
   [[nodiscard]] RegisterEntry at(std::size_t index);
   /// Returns the index of the first record whose sort key is not less than this one.
   [[nodiscard]] std::size_t position(BytesView sort_key);
+  /// Returns the first expired record of a range, or the last one if `descends` is set.
+  [[nodiscard]] std::optional<RegisterEntry> first_expired(const SortKeyRange& keys, bool descends);
+  /// Removes this expired record, and all other expired records in its page. A borrowed draft
+  /// cannot do this.
+  void expire_page(BytesView sort_key);
 
   /// Stores a record. `owns` is an optional prefix of sort keys: all records with that prefix
   /// expire together with this one.
@@ -217,6 +222,7 @@ class Draft {
 
   void erase(BytesView from, BytesView to);
   void expire(const RegisterEntry& entry);
+  void finish_expiry(const RegisterEntry& entry);
   [[nodiscard]] bool may_read(std::size_t count, std::size_t elements);
   void note_lookup();
   void note_write();

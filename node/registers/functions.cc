@@ -12,6 +12,7 @@
 #include "base/wire/batch.h"
 #include "node/registers/backup.h"
 #include "node/registers/flush.h"
+#include "node/registers/ranges.h"
 #include "node/registers/transactions/rpcs.h"
 
 namespace coterie::registers {
@@ -187,32 +188,6 @@ bool batch_only_reads(BytesView arguments) {
   return !batch || batch->only_reads();
 }
 
-Result<Bytes> run_range(Draft& draft, BytesView arguments) {
-  const auto range = wire::decode_range(arguments);
-  if (!range) return std::unexpected(range.error());
-  const std::size_t asked = range->records;
-  const std::size_t most =
-      asked == 0 ? limits::scan_page_records : std::min(asked, limits::scan_page_records);
-  wire::RangeReply reply;
-  std::size_t bytes = 0;
-  for (std::size_t index = draft.position(range->from); index < draft.size();) {
-    const RegisterEntry entry = draft.at(index);
-    if (!range->to.empty() && entry.sort_key >= range->to) break;
-    if (entry.expires_ms != 0 && !draft.get(entry.sort_key)) {
-      index = draft.position(entry.sort_key);
-      continue;
-    }
-    ++index;
-    if (reply.records.size() == most || bytes > limits::scan_page_bytes) {
-      reply.has_more = true;
-      break;
-    }
-    bytes += entry.sort_key.size() + entry.value.size();
-    reply.records.push_back({.sort_key = entry.sort_key, .record = result_of(entry)});
-  }
-  return wire::encode(reply);
-}
-
 /// A goodbye changes no record. Calls::run() has the register forget the caller.
 Result<Bytes> run_goodbye(Draft& /*draft*/, BytesView /*arguments*/) {
   return Bytes();
@@ -247,6 +222,10 @@ const Function* find_function(std::string_view name, std::span<const Function> m
                .only_reads = always,
                .right = read,
                .keeps_records = true},
+      Function{.name = wire::remove_range_function,
+               .run = run_remove_range,
+               .only_reads = never,
+               .right = write},
       Function{.name = "backup",
                .run = run_backup,
                .only_reads = always,

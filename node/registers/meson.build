@@ -1,7 +1,7 @@
 registers_lib = static_library('coterie_registers',
   'backup.cc', 'calls.cc', 'draft.cc', 'flush.cc', 'functions.cc', 'quorum_read.cc',
   'outcomes.cc', 'page_traffic.cc',
-  'page_tree.cc', 'pages.cc', 'proposer.cc', 'rehearsal.cc',
+  'page_tree.cc', 'pages.cc', 'proposer.cc', 'ranges.cc', 'rehearsal.cc',
   'transactions/borrower.cc', 'transactions/rpcs.cc', 'transactions/attempt.cc',
   'transactions/graft.cc', 'transactions/large_change.cc', 'transactions/large_rpcs.cc',
   'transactions/other_drafts.cc', 'transactions/settlements.cc',

@@ -1,6 +1,7 @@
 #include "node/registers/page_tree.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -132,18 +133,63 @@ std::size_t PageTree::position(BytesView sort_key) {
 }
 
 std::optional<RegisterEntry> PageTree::expired(std::uint64_t now_ms) {
-  const auto is_due = [now_ms](const auto& item) {
-    return item.expires_ms != 0 && item.expires_ms <= now_ms;
-  };
+  const auto has_expired = [now_ms](const auto& item) { return is_due(item, now_ms); };
   const Page* page = top();
   while (page != nullptr && page->height > 0) {
-    const auto link = std::ranges::find_if(page->links, is_due);
+    const auto link = std::ranges::find_if(page->links, has_expired);
     if (link == page->links.end()) return std::nullopt;
     page = below(*page, static_cast<std::size_t>(link - page->links.begin()));
   }
   if (page == nullptr) return std::nullopt;
-  const auto entry = std::ranges::find_if(page->entries, is_due);
+  const auto entry = std::ranges::find_if(page->entries, has_expired);
   return entry == page->entries.end() ? std::nullopt : std::optional(*entry);
+}
+
+std::optional<RegisterEntry> PageTree::expired(std::uint64_t now_ms, const SortKeyRange& keys,
+                                               bool descends) {
+  return pages_.is_stuck() ? std::nullopt : expired(pages_.root(), now_ms, keys, descends);
+}
+
+std::optional<RegisterEntry> PageTree::expired(const Page& page, std::uint64_t now_ms,
+                                               const SortKeyRange& keys, bool descends) {
+  for (std::size_t i = 0; i < page.entries.size(); ++i) {
+    const RegisterEntry& entry = page.entries[descends ? page.entries.size() - 1 - i : i];
+    if (is_due(entry, now_ms) && keys.has(entry.sort_key)) return entry;
+  }
+  if (page.links.empty()) return std::nullopt;
+  const std::size_t first = link_for(page, keys.from);
+  const std::size_t last = keys.to ? link_for(page, *keys.to) : page.links.size() - 1;
+  for (std::size_t i = 0; first + i <= last && !pages_.error(); ++i) {
+    const PageLink& link = page.links[descends ? last - i : first + i];
+    if (!is_due(link, now_ms)) continue;
+    // After a missing page, the loop goes on, so that one fetch brings its neighbors too.
+    const Page* child = pages_.read(link.page, height_below(page));
+    if (child == nullptr || pages_.is_stuck()) continue;
+    if (const auto entry = expired(*child, now_ms, keys, descends)) return entry;
+  }
+  return std::nullopt;
+}
+
+std::vector<RegisterEntry> PageTree::remove_expired(BytesView sort_key, std::uint64_t now_ms) {
+  if (pages_.is_stuck()) return {};
+  last_leaf_ = nullptr;
+  auto removed = remove_expired(pages_.change(0), sort_key, now_ms);
+  lower_root();
+  return removed;
+}
+
+std::vector<RegisterEntry> PageTree::remove_expired(Page& page, BytesView sort_key,
+                                                    std::uint64_t now_ms) {
+  std::vector<RegisterEntry> removed;
+  if (page.height == 0) {
+    const auto has_expired = [now_ms](const RegisterEntry& each) { return is_due(each, now_ms); };
+    std::ranges::copy_if(page.entries, std::back_inserter(removed), has_expired);
+    std::erase_if(page.entries, has_expired);
+  } else if (const std::size_t link = link_for(page, sort_key); below(page, link) != nullptr) {
+    removed = remove_expired(pages_.change(page.links[link].page.number), sort_key, now_ms);
+    mend_link(page, link);
+  }
+  return removed;
 }
 
 void PageTree::put(std::span<const RegisterEntry> entries) {

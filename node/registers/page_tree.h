@@ -4,10 +4,17 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "node/registers/pages.h"
 
 namespace coterie::registers {
+
+/// Returns true if a record has expired, or if a link leads to such a record.
+template <class Item>
+[[nodiscard]] bool is_due(const Item& item, std::uint64_t now_ms) {
+  return item.expires_ms != 0 && item.expires_ms <= now_ms;
+}
 
 /// The records of a register, stored as a B-tree. Each page stores the record count of each child's
 /// subtree, so lookup by index is as fast as lookup by sort key. A page is split when it grows too
@@ -25,6 +32,10 @@ class PageTree {
   [[nodiscard]] std::size_t position(BytesView sort_key);
   /// Returns any one record that has expired by `now_ms`, or nullopt if no record has expired.
   [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
+  /// Returns the first expired record of a range, or the last one if `descends` is set. It reads
+  /// only pages with expired records.
+  [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms, const SortKeyRange& keys,
+                                                     bool descends);
   /// Like find(), but also works if the tree is stuck, and notes further missing pages. One fetch
   /// then brings the pages for many records.
   std::optional<RegisterEntry> probe(BytesView sort_key);
@@ -43,6 +54,8 @@ class PageTree {
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
+  /// Removes all expired records from the leaf in which this sort key belongs, and returns them.
+  std::vector<RegisterEntry> remove_expired(BytesView sort_key, std::uint64_t now_ms);
   void clear();
   /// Undoes all modifications that the register's current, unfinished change has made to this tree.
   void undo();
@@ -63,6 +76,9 @@ class PageTree {
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   /// Notes the missing pages below `page` that hold the records with indexes in [first, end).
   void probe(const Page& page, std::size_t first, std::size_t end, std::size_t most = SIZE_MAX);
+  [[nodiscard]] std::optional<RegisterEntry> expired(const Page& page, std::uint64_t now_ms,
+                                                     const SortKeyRange& keys, bool descends);
+  std::vector<RegisterEntry> remove_expired(Page& page, BytesView sort_key, std::uint64_t now_ms);
   void put(Page& page, std::span<const RegisterEntry> entries);
   /// The sort key at one end of a range to remove. nullopt means that the range reaches the edge of
   /// the page.

@@ -29,10 +29,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (auto entry = registers::decode_read_entry(input)) {
     (void)registers::update_entry(*entry, registers::Rpc::Kind::pages, input);
   }
+  if (const auto reply = wire::decode_range_reply(input)) {
+    const Bytes again = wire::encode(*reply);
+    check(wire::encode(wire::decode_range_reply(again).value()) == again,
+          "the reply to a range comes back from its bytes");
+  }
 
   const auto run = [input](const registers::Function& function, bool is_locked) {
     Register base;
     if (is_locked) base.marks.lock = {.home = "home", .revision = 1};
+    base.entries = {{.sort_key = "", .value = "first"}, {.sort_key = "m", .value = "second"}};
     registers::Draft draft(base, {.roles = redis::record_roles, .page_bytes = 50, .key = "key"});
     registers::Calls calls("key", 1);
     calls.add({.function = &function,
@@ -44,7 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const Bytes stored = encode_register("key", draft.close({.counter = 1}));
     check(decode_register("key", stored).has_value(), "a function leaves a readable register");
   };
-  for (const char* name : {"batch", "transact", "range"})
+  for (const char* name : {"batch", "transact", "range", "remove_range"})
     run(*registers::find_function(name), false);
   for (const auto& function : registers::rpc_functions()) {
     for (const bool is_locked : {false, true}) run(function, is_locked);

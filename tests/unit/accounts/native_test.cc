@@ -166,6 +166,7 @@ std::vector<FunctionRights> rights_of_functions() {
   const wire::Batch writing{{wire::Step{.action = wire::Action::put}}};
   std::vector<FunctionRights> rows = {
       {"range", reader, true},
+      {"remove_range", key_writer},
       {"batch", reader, true, paced, wire::encode(reading)},
       {"batch", key_writer, false, paced, wire::encode(writing)},
       {"batch", key_writer, false, paced, "malformed"},
