@@ -121,20 +121,40 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   std::optional<Error> error_;
 };
 
-void remove_from_register(LocalClient& requests, const wire::RemoveRange& range,
-                          LocalClient::Then<wire::RemoveRangeReply> then) {
+/// The removal is one atomic call. Before it, further calls may have to remove expired records.
+void remove_from_register(LocalClient& requests, const Clock& clock, const wire::RemoveRange& range,
+                          Instant until, LocalClient::Then<wire::RemoveRangeReply> then) {
+  const auto now_ms = static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count());
+  if (auto in_time = check_window(range.not_after_ms, now_ms); !in_time) {
+    return then(std::unexpected(in_time.error()));
+  }
+  auto on_reply = [&requests, &clock, until, bucket = range.bucket, last_ms = range.not_after_ms,
+                   key = Bytes(range.partition_key), from = Bytes(range.sort_key_from),
+                   to = Bytes(range.sort_key_to),
+                   done = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
+    if (!reply) return done(std::unexpected(reply.error()));
+    const auto result = wire::decode_range_reply(reply->result);
+    if (!result) return done(fail(ErrorCode::unknown_outcome, result.error().message));
+    if (!result->has_more) return done(wire::RemoveRangeReply{.removed = result->count});
+    if (clock.now() >= until) {
+      return done(fail(ErrorCode::overloaded,
+                       "the node is still removing the expired records of this range, and has "
+                       "deleted no other record; try again"));
+    }
+    remove_from_register(requests, clock,
+                         {.bucket = bucket,
+                          .partition_key = key,
+                          .sort_key_from = from,
+                          .sort_key_to = to,
+                          .not_after_ms = last_ms},
+                         until, std::move(done));
+  };
   const wire::RangeRead bounds{.from = range.sort_key_from, .to = range.sort_key_to};
   requests.apply({.bucket = range.bucket,
                   .partition_key = Bytes(range.partition_key),
                   .function = wire::remove_range_function,
                   .arguments = wire::encode(bounds)},
-                 [done = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
-                   if (!reply) return done(std::unexpected(reply.error()));
-                   const auto result = wire::decode_range_reply(reply->result);
-                   if (!result)
-                     return done(fail(ErrorCode::unknown_outcome, result.error().message));
-                   done(wire::RemoveRangeReply{.removed = result->count});
-                 });
+                 std::move(on_reply));
 }
 
 }  // namespace
@@ -142,7 +162,9 @@ void remove_from_register(LocalClient& requests, const wire::RemoveRange& range,
 void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
                   const wire::RemoveRange& range, Instant until,
                   LocalClient::Then<wire::RemoveRangeReply> then) {
-  if (bucket.is_linearizable()) return remove_from_register(requests, range, std::move(then));
+  if (bucket.is_linearizable()) {
+    return remove_from_register(requests, clock, range, until, std::move(then));
+  }
   std::make_shared<RangeRemoval>(requests, clock, bucket, range, until, std::move(then))
       ->read_page();
 }
