@@ -47,7 +47,8 @@ documents = get_option('datadir') / 'doc/coterie'
 install_data('../README.md', '../CONTRIBUTING.md', '../LICENSE', install_dir: documents)
 install_data('../client/examples/example.cc', '../client/examples/coordination_example.cc',
   install_dir: documents / 'client/examples')
-install_data('../base/wire/messages.fbs', install_dir: documents / 'base/wire')
+install_data('../base/wire/messages.fbs', '../base/wire/control_messages.fbs',
+  install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
 install_subdir('../configs/three-machines', install_dir: documents / 'configs')
 install_data('../configs/one.toml', '../configs/two.toml', '../configs/three.toml',

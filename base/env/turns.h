@@ -19,6 +19,13 @@ class Turns {
   /// Returns a histogram of turn durations, or null if they are not measured. During a turn the
   /// loop does not poll for new events.
   [[nodiscard]] virtual const Histogram* lengths() const { return nullptr; }
+
+  struct Busy {
+    Duration earlier{};  ///< in all turns that have ended
+    Duration in_turn{};
+  };
+  /// Returns how long the loop has handled events. Both times stay 0 if they are not measured.
+  [[nodiscard]] virtual Busy busy() const { return {}; }
 };
 
 }  // namespace coterie

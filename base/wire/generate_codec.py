@@ -7,6 +7,7 @@ The top of the schema explains its attributes. This program knows nothing about 
 the members: overloads in fields.h and frame_builder.h convert them. mapping.h describes the output.
 """
 
+import pathlib
 import re
 import sys
 from dataclasses import dataclass
@@ -176,9 +177,8 @@ def write(path: str, head: str, code: str) -> None:
                    f"namespace coterie::wire {{\n\n{code}\n}}  // namespace coterie::wire\n")
 
 
-def main(schema: str, codec_cc: str, kinds_h: str) -> None:
-    with open(schema, encoding="utf-8") as file:
-        tables = parse(file.read())
+def main(codec_cc: str, kinds_h: str, *schemas: str) -> None:
+    tables = parse("".join(pathlib.Path(each).read_text(encoding="utf-8") for each in schemas))
     write(codec_cc, '#include "base/wire/mapping.h"\n#include "base/wire/rules.h"',
           "\n".join([*map(mapping, tables), *(message(table) for table in tables if table.kinds)]))
     visits = "".join(f"  visit(Kind::{kind}, std::type_identity<{table.name}>{{}});\n"

@@ -1,10 +1,11 @@
 flatc = find_program('flatc')
+wire_schemas = files('messages.fbs', 'control_messages.fbs')
 wire_messages = custom_target('wire messages',
-  input: 'messages.fbs', output: 'messages_generated.h',
+  input: wire_schemas, output: ['messages_generated.h', 'control_messages_generated.h'],
   command: [flatc, '--cpp', '-o', '@OUTDIR@', '@INPUT@'])
 wire_codec = custom_target('wire codec',
-  input: 'messages.fbs', output: ['messages_codec.cc', 'messages_kinds.h'],
-  command: [find_program('generate_codec.py'), '@INPUT@', '@OUTPUT@'])
+  input: wire_schemas, output: ['messages_codec.cc', 'messages_kinds.h'],
+  command: [find_program('generate_codec.py'), '@OUTPUT@', '@INPUT@'])
 # The generated headers are system headers, so that our warnings do not apply to them.
 wire_schema = declare_dependency(sources: [wire_messages, wire_codec[1]],
   include_directories: include_directories('.', is_system: true), dependencies: flatbuffers)

@@ -40,7 +40,7 @@ class Cleanup final : private Walk::Visitor {
     Instant last_flush = {};
     bool is_visited = false;            // in the walk's partition
     std::uint64_t first_expiry_ms = 0;  // no record there expires earlier
-    /// The visits of each partition since the last one that found an expired key or read all.
+    /// For each partition, the visits in a row that have found no expired key.
     std::map<PartitionId, unsigned> vain_visits = {};
   };
 

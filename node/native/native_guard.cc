@@ -41,6 +41,10 @@ RecordUse use_of(const wire::Scan& scan) {
   return {accounts::Role::read, scan.bucket, scan.partition_key};
 }
 
+RecordUse use_of(const wire::RemoveRange& range) {
+  return {accounts::Role::write, range.bucket, range.partition_key};
+}
+
 RecordUse use_of(const wire::Notes& notes) {
   return {accounts::Role::read, notes.bucket};
 }
@@ -79,6 +83,7 @@ Result<RecordUse> use_of(wire::Kind kind, BytesView body,
   if (kind == wire::Kind::get) return of(wire::decode<wire::Get>(body));
   if (kind == wire::Kind::put) return of(wire::decode<wire::Put>(body));
   if (kind == wire::Kind::scan) return of(wire::decode<wire::Scan>(body));
+  if (kind == wire::Kind::remove_range) return of(wire::decode<wire::RemoveRange>(body));
   if (kind == wire::Kind::notes) return of(wire::decode<wire::Notes>(body));
   if (kind != wire::Kind::apply) return RecordUse{};
   const auto apply = wire::decode<wire::Apply>(body);

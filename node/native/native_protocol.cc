@@ -79,6 +79,7 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) {
     const Bucket* hidden = view->epoch->bucket(system_bucket_name);
     system_bucket_ = hidden == nullptr ? BucketId{} : hidden->id;
+    has_rate_limits_ = std::ranges::any_of(view->epoch->buckets(), &Bucket::has_max_rate);
     epochs_.set(view->epoch);
   }
   view_ = std::move(view);
@@ -97,7 +98,8 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       .request_id = header.request_id,
       .deadline_ms = header.deadline_ms,
       .bytes = wire::header_bytes + body.size(),
-      .arrived = {.earliest = parts_.turns.waits_since(), .latest = parts_.turns.began()}};
+      .arrived = {.earliest = parts_.turns.waits_since(), .latest = parts_.turns.began()},
+      .is_metered = has_rate_limits_ && parts_.connections.peer(connection) == nullptr};
   const auto serve = [&]<class Request>(const Result<Request>& request) {
     if (!request) return parts_.service.refuse(call, request.error());
     if (system_bucket_ != BucketId{} && bucket_asked(*request) == system_bucket_ &&

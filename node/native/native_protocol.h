@@ -54,6 +54,7 @@ class NativeProtocol final : public service::ClientProtocol {
   service::ProtocolId id_;
   std::shared_ptr<const RingView> view_;
   BucketId system_bucket_;  // the id of the system bucket, or 0 if the epoch has none
+  bool has_rate_limits_ = false;
   ClientEpochs epochs_;
 };
 

@@ -55,8 +55,8 @@ Result<void> Admission::expire() {
   return fail(ErrorCode::expired, "the deadline passed before the request began");
 }
 
-Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, ConnectionLoad& connection,
-                                Instant now) {
+Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, bool is_light,
+                                ConnectionLoad& connection, Instant now) {
   const Duration delay = std::max(now - arrived.latest, Duration(0));
   // Measure the queueing delay before deciding whether to refuse the request. Otherwise, the
   // measured delay would depend on which requests are refused.
@@ -73,7 +73,7 @@ Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, ConnectionLo
   if (requests_ > 0 && bytes_ + bytes > limits_.bytes_a_shard) {
     return refuse("the unanswered requests of this node are too large", limits_.delay_interval);
   }
-  if (is_standing_ && delay > limits_.delay_most) {
+  if (is_standing_ && delay > limits_.delay_most && !is_light) {
     return refuse("this node is overloaded", std::max(2 * delay, limits_.delay_interval));
   }
   ++connection.requests;

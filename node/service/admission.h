@@ -35,10 +35,11 @@ struct Arrival {
 ///                   5. the process is short of memory
 ///                   6. the connection or the shard has too much in flight, or a standing queue
 ///     on_write()    7. a put would make a full bucket grow
-///                   8. eviction is behind; only this reason makes a request wait
+///                   8. eviction is behind; the request then waits
 ///     may_answer()  9. the process has no memory for the large answer to a read
 ///
 /// Ports, queues and the coordinator also refuse work at their own limits, or if memory is short.
+/// The limits for single buckets are in tenants/.
 /// This class does no I/O, and is used on the shard's event loop.
 class Admission {
  public:
@@ -70,6 +71,8 @@ class Admission {
     /// True if the request continues after a wait. It counts as in flight already. admit() then
     /// checks only the disk and the deadline, and for a read also the memory.
     bool is_resumed = false;
+    /// True if other buckets make the shard busy. The request is then not refused for its delay.
+    bool is_light = false;
   };
   /// What an admitted request holds until finish().
   struct Ticket {
@@ -119,7 +122,7 @@ class Admission {
       return std::unexpected(MemoryGauge::refusal());
     }
     if (request.is_resumed) return {};
-    return reserve(request.bytes, request.arrived, connection, now);
+    return reserve(request.bytes, request.arrived, request.is_light, connection, now);
   }
 
   /// Judges an admitted write whose records are in memory. After `wait`, call delay(), and ask
@@ -156,8 +159,8 @@ class Admission {
   [[nodiscard]] Result<void> check_stall(const autopilot::Policy& policy);
   [[nodiscard]] static Result<void> disk_refusal();
   [[nodiscard]] Result<void> expire();
-  [[nodiscard]] Result<void> reserve(std::size_t bytes, Arrival arrived, ConnectionLoad& connection,
-                                     Instant now);
+  [[nodiscard]] Result<void> reserve(std::size_t bytes, Arrival arrived, bool is_light,
+                                     ConnectionLoad& connection, Instant now);
   [[nodiscard]] bool may_send_large(std::size_t bytes);
   [[nodiscard]] bool is_recent(Instant now) const {
     return now - interval_end_ < limits_.delay_interval;

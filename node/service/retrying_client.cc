@@ -226,7 +226,8 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
           wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
-      .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves};
+      .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
+      .is_metered = !std::exchange(pending.is_paid, true) && !name_.empty()};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,
@@ -272,12 +273,20 @@ void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id,
   delivery_.set(Instant());
 }
 
+BucketId RetryingClient::bucket_of(const Pending& pending) {
+  return pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
+}
+
 void RetryingClient::deliver() {
   arrived_bytes_ = 0;
   for (auto& [id, answer] : std::exchange(arrived_, {})) {
     Result<AnyReply>& reply = *answer.typed;
+    // The callback encodes the answer, which may cost more than the request did.
+    tenants::FairShares& shares = parts_.service.shares();
+    if (shares.is_shared()) shares.work_for(bucket_of(*pending_.find(id)));
     reply ? finish(id, std::move(reply)) : on_error(id, std::move(reply.error()));
     give_back(std::move(answer.bytes));
+    shares.end_event();
   }
 }
 
@@ -286,6 +295,15 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   if (pending.followers != Followers::none && error.code == ErrorCode::not_owner) {
     follower_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
     return try_once(id);
+  }
+  if (error.reason == ErrorReason::rate_limited) {
+    pending.is_paid = false;
+    // The transfer of a file only slows down, because a refusal would end it halfway.
+    if (!pending.plain || !parts_.service.holds_files(bucket_of(pending))) {
+      return finish(id, std::unexpected(std::move(error)));
+    }
+    pending.began = parts_.turns.began();
+    error.retry_after_ms = std::min(error.retry_after_ms, whole_ms(limits::local_try_time));
   }
   const Instant now = parts_.clock.now();
   if (pending.window.widen(error, now)) error.retry_after_ms = 0;
@@ -302,9 +320,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   }
   const Duration age = now - pending.began;
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
-  const BucketId bucket =
-      pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
-  if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket)) {
+  if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket_of(pending))) {
     error.message = "the bucket was deleted, or replaced by a restore";
   } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time)) {
     if (pending.call.essential_bytes != 0 && age >= stretched(limits::local_try_time)) {

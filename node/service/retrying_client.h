@@ -70,6 +70,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
+    bool is_paid = false;                   // an attempt has passed the bucket's rate limit
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
@@ -101,6 +102,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void serve(std::uint64_t id, Pending& pending);
   void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
   [[nodiscard]] Instant& follower_pause_of(const Call& call);
+  [[nodiscard]] static BucketId bucket_of(const Pending& pending);
   void deliver();
   void on_error(std::uint64_t id, Error error);
   void finish(std::uint64_t id, Result<AnyReply> reply);

@@ -53,22 +53,41 @@ Result<Bytes> stored_key(Token token, const wire::Key& key) {
                      .sort_key = key.sort_key});
 }
 
-std::size_t page_records(std::uint32_t asked) {
-  const std::size_t most = limits::scan_page_records;
-  return asked == 0 ? most : std::min<std::size_t>(asked, most);
+/// Describes the records that this node must read for one page of a scan.
+std::vector<Wanted> page_wanted(const KeyRange& range, const wire::Scan& scan) {
+  const KeyRange unread = coordinator::unread_range(range, scan).value_or(range);
+  return wanted_by_scan({.from = unread.from,
+                         .to = unread.to,
+                         .limit_records = scan.limit_records,
+                         .descends = scan.descends,
+                         .wants_outlines = scan.shape != wire::RangeShape::records,
+                         .takes_reach = scan.backup.empty() && !scan.for_feed});
 }
 
-/// Describes the records that this node must read for one page of a scan. One extra record is
-/// included, to find out whether there is a next page.
-Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
-  Bytes from = range.from;
-  if (!scan.cursor.empty()) {
-    if (auto next = coordinator::decode_cursor(range, scan.cursor)) from = *std::move(next);
+/// Any member may come to coordinate a scan, and one of an older release would ignore its shape.
+Result<void> check_shapes_known(const RingView& view, NodeId self) {
+  const auto is_old = [&](const PeerView& peer) {
+    return peer.node != self && peer.meta.shards != 0 &&
+           (peer.meta.features & wire::ranges_feature) == 0 &&
+           view.epoch->member(peer.node) != nullptr;
+  };
+  const auto old = std::ranges::find_if(view.peers, is_old);
+  if (old == view.peers.end()) return {};
+  return fail(
+      ErrorCode::refused,
+      "descending ranges, keys, counts and range deletes need a newer version on all nodes; "
+      "the node " +
+          short_name(old->node) + " still runs " + old->meta.build);
+}
+
+/// Returns how many requests this one counts towards a rate limit. Listing a bucket takes a scan of
+/// each partition, so such scans together count as one. Their bytes count in full.
+template <class Request>
+double metered_requests(const Request& request, const Epoch& epoch) {
+  if constexpr (std::is_same_v<Request, wire::Scan>) {
+    if (request.partition_key.empty() && request.cursor.empty()) return 1.0 / epoch.partitions();
   }
-  return {.key = std::move(from),
-          .to = range.to,
-          .records = page_records(scan.limit_records) + 1,
-          .bytes = limits::scan_page_bytes};
+  return 1;
 }
 
 bool is_reading(activity::Operation operation) {
@@ -149,6 +168,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
   const auto client = admit(in, *place, get);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, get, *client, {{.key = *key}});
+  if (waits_for_share(in, *place, get, *client)) return;
   ++counters_.gets;
   Evictions* evictions = admission_.evictions_of(*place->bucket);
   if (evictions != nullptr && !get.for_feed) evictions->note_get(*place->bucket, *key);
@@ -180,6 +200,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
     const Detail detail = needs_values ? Detail::whole : Detail::outline;
     return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
+  if (waits_for_share(in, *place, put, *client)) return;
   if (const Bucket& bucket = *place->bucket; bucket.max_bytes != 0) {
     const auto verdict = admission_.on_write(ticket_of(*client), bucket, *key, put);
     if (!verdict) return fail(*client, verdict.error());
@@ -213,6 +234,10 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
                        .message = "the partition does not exist; the cluster has partitions 0 to " +
                                   std::to_string(partitions - 1)});
   }
+  if (scan.is_shaped()) {
+    if (auto known = check_shapes_known(*view_, options_.node); !known)
+      return refuse(in, known.error());
+  }
   if (!is_ours(in, *place, scan)) return;
   wire::Scan placed = scan;
   placed.partition = place->asked.partition;
@@ -221,7 +246,8 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!range) return refuse(in, range.error());
   const auto client = admit(in, *place, scan);
   if (!client) return;
-  if (!is_at_hand(in, {})) return park(in, scan, *client, {page_wanted(*range, placed)});
+  if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
+  if (waits_for_share(in, *place, scan, *client)) return;
   ++counters_.scans;
   if (!scan.backup.empty()) {
     place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
@@ -247,6 +273,7 @@ void Service::execute(const Incoming& in, const wire::Apply& apply,
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
+  if (waits_for_share(in, *place, apply, *client)) return;
   if (function == nullptr) function = &describe(apply);
   using Pacing = registers::Function::Pacing;
   Evictions* evictions =
@@ -562,7 +589,17 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
                            .arrived = in.call.arrived,
                            .deadline = deadline_of(in.call),
                            .only_reads = !is_write(request),
-                           .is_resumed = in.client.has_value()};
+                           .is_resumed = in.client.has_value(),
+                           .is_light = parts_.shares.is_light(place.bucket->id)};
+  parts_.shares.work_for(place.bucket->id);
+  const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client;
+  if (is_metered) {
+    const double requests = metered_requests(request, *view_->epoch);
+    if (auto goes = parts_.rates.admit(*place.bucket, requests, in.call.bytes); !goes) {
+      refuse(in, goes.error());
+      return std::nullopt;
+    }
+  }
   if (route == activity::Route::here) {
     if (!asked.only_reads) asked.backlog = parts_.store.backlog();
     // The window of a put is checked against its timestamp, in node/replica/mint.cc.
@@ -598,6 +635,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.may_have_run = in.may_have_run;
   client.followers = in.call.followers;
   client.is_repeatable = in.call.is_repeatable;
+  client.is_metered = is_metered;
   client.timing.begin(request, route, now);
   // Any owner serves a follower read, and a request to an eventual bucket. But a node that is no
   // owner forwards them to the first one, unless the read names further registers.
@@ -624,6 +662,25 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
   if (!parts_.parked.park(std::move(waiting), resumption(in, request, client))) {
     fail(client, ParkedFrames::no_room());
   }
+}
+
+/// Holds a request back while its bucket takes more than its share of this shard, then restarts it.
+/// Returns false if the request may go on now.
+template <class Request>
+bool Service::waits_for_share(const Incoming& in, const Place& place, const Request& request,
+                              ClientHandle client) {
+  const BucketId bucket = place.bucket->id;
+  if (in.has_share || !parts_.shares.must_wait(bucket)) [[likely]] {
+    parts_.shares.begin_request(bucket);
+    return false;
+  }
+  Incoming next = in;
+  next.has_share = true;
+  const auto waits = parts_.shares.wait(
+      {.bucket = bucket, .bytes = in.call.bytes, .deadline = deadline_of(in.call)},
+      [resume = resumption(next, request, client)]() mutable { resume(true); });
+  if (!waits) fail(client, waits.error());
+  return true;
 }
 
 /// Holds a write back while eviction is behind, then restarts it.
@@ -714,6 +771,8 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
   admission_.finish(client.ticket, load != nullptr ? *load : elsewhere);
   measure(client, ending);
+  parts_.shares.work_for(client.timing.subject.bucket);
+  if (client.is_metered) parts_.rates.charge(client.timing.subject.bucket, 0, answer.bytes.size());
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));
   } else {

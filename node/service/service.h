@@ -25,6 +25,8 @@
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
+#include "node/service/tenants/fair_shares.h"
+#include "node/service/tenants/rate_limits.h"
 #include "storage/records/record_roles.h"
 
 namespace coterie::service {
@@ -48,6 +50,8 @@ class Service {
     ParkedFrames& parked;
     Placements& placements;
     coordinator::Coordinator& coordinator;
+    tenants::FairShares& shares;
+    tenants::RateLimits& rates;
     Log& log;
     /// Calls Shard::settle(), which must run after each event to report lost links and set the
     /// shard's timer. The service uses it after handling a request that had to wait or came from
@@ -94,6 +98,8 @@ class Service {
     /// If true, a forwarded put fails with unknown_outcome as soon as its owner is silent, because
     /// the caller can repeat it at another owner.
     bool is_repeatable = false;
+    /// True if the request comes straight from a user, so that it counts towards rate limits.
+    bool is_metered = false;
   };
 
   Service(const Parts& parts, const Options& options);
@@ -180,6 +186,7 @@ class Service {
   /// Call this about once a second (see Admission).
   void note_running() { admission_.note_running(policy()); }
 
+  [[nodiscard]] tenants::FairShares& shares() const { return parts_.shares; }
   [[nodiscard]] const Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
@@ -209,6 +216,7 @@ class Service {
     bool may_have_run = false;  // true for a change that such an owner may have executed
     Followers followers = Followers::none;  // as in Call
     bool is_repeatable = false;             // as in Call
+    bool is_metered = false;                // its answer counts towards a rate limit
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -232,7 +240,8 @@ class Service {
     /// The keys of the pages that it has waited for, sorted.
     std::vector<Bytes> fetched_pages = {};
     unsigned page_fetches = 0;
-    Duration rehearsed{};  ///< the time that it has spent to find its pages
+    Duration rehearsed{};    ///< the time that it has spent to find its pages
+    bool has_share = false;  ///< true if it has waited for its bucket's share of the shard
   };
   /// The bucket, token and partition of a request.
   struct Place {
@@ -281,6 +290,9 @@ class Service {
                                                ClientHandle client);
   template <class Request>
   void delay(const Incoming& in, const Request& request, ClientHandle client);
+  template <class Request>
+  [[nodiscard]] bool waits_for_share(const Incoming& in, const Place& place, const Request& request,
+                                     ClientHandle client);
   [[nodiscard]] Admission::Ticket& ticket_of(ClientHandle client) {
     return clients_.find(client.value)->ticket;
   }

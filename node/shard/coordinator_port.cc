@@ -8,6 +8,7 @@
 #include "base/wire/peer_errors.h"
 #include "base/wire/site_limits.h"
 #include "node/common/copy_health.h"
+#include "node/shard/copies/key_bucket.h"
 #include "ring/flush/steps.h"
 #include "ring/sites.h"
 
@@ -61,7 +62,7 @@ void CoordinatorPort::set_view(std::shared_ptr<const RingView> view) {
 /// Has anti-entropy compare a copy that has missed a change. Returns false while that copy cannot
 /// take a register, for example because its owner is away.
 bool CoordinatorPort::on_missed(const MissedChanges::Copy& copy) {
-  // Only readers are compared. A new owner marks the other copies when its change ends.
+  // Anti-entropy skips a copy that is still being filled. Its owner asks for a comparison later.
   const auto readers = view_->epoch->readers(copy.partition);
   if (std::ranges::count(readers, parts_.relays.self()) == 0) return true;
   if (std::ranges::count(readers, copy.owner) == 0) return true;
@@ -138,7 +139,7 @@ bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, Byt
       return hand_over<wire::RegisterPrepareReply>(from, header, body);
     case wire::Kind::error: {
       const Error error = wire::decode_peer_error(body);
-      // Most other refusals end the round, or come from a copy that can take no repair either.
+      // An overloaded owner has dropped the proposal, so this refusal counts as no answer.
       if (error.code != ErrorCode::overloaded) missed_.on_answer(header.request_id);
       if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
       parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
@@ -199,6 +200,11 @@ std::uint32_t CoordinatorPort::send_by_site(std::span<const coordinator::Target>
 template <class Message>
 std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> targets,
                                         const Message& message, Instant deadline) {
+  if constexpr (std::is_same_v<Message, wire::ReplicaWrite>) {
+    // A write that had to read first does most of its work in the event of that read's answer.
+    tenants::FairShares& shares = parts_.service.shares();
+    if (shares.is_shared()) shares.work_for(bucket_of_key(message.key));
+  }
   if (targets.empty()) return 0;
   Bytes frame = wire::encode(message, envelope(deadline));
   const PartitionId partition = message.scope.partition;

@@ -39,7 +39,7 @@ class MissedChanges {
   void on_answer(std::uint64_t tag) {
     if (!proposals_.empty()) proposals_.erase(tag);
   }
-  /// Drops everything that is known about the copies of `owner`.
+  /// Reports none of the changes that `owner` has missed so far.
   void forget(NodeId owner);
 
  private:

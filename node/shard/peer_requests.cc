@@ -11,6 +11,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/peer_errors.h"
 #include "node/coordinator/common/memory_gauge.h"
+#include "node/shard/copies/key_bucket.h"
 
 namespace coterie {
 namespace {
@@ -63,10 +64,7 @@ WantedRecords wanted_by(const wire::ReplicaInspect& message, std::uint32_t /*par
 }
 WantedRecords wanted_by(const wire::ReplicaScan& message, std::uint32_t /*partitions*/) {
   if (message.stands_in) return {};
-  const std::size_t asked = message.limit_records;
-  const std::size_t most = limits::scan_page_records;
-  return {range_wanted(message.from, message.to, (asked == 0 ? most : std::min(asked, most)) + 1,
-                       limits::scan_page_bytes)};
+  return wanted_by_scan(message);
 }
 WantedRecords wanted_by(const wire::RangeDigests& message, std::uint32_t /*partitions*/) {
   return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
@@ -100,6 +98,17 @@ std::optional<wire::ReplicaScope> scope_of(BytesView body) {
   return message->scope;
 }
 
+template <class Message>
+BucketId bucket_named_in(BytesView body) {
+  const auto message = wire::decode<Message>(body);
+  if (!message) return {};
+  if constexpr (std::is_same_v<Message, wire::ReplicaScan>) {
+    return message->bucket;
+  } else {
+    return bucket_of_key(message->key);
+  }
+}
+
 }  // namespace
 
 /// A dispatch table entry for one kind of request that only peers, not clients, may send.
@@ -116,6 +125,8 @@ struct PeerRequests::Row {
   /// this node has learned of that configuration. Null if requests of this kind never wait for
   /// that.
   std::optional<wire::ReplicaScope> (*scope)(BytesView body) = nullptr;
+  /// Returns the bucket for whose share the request may have to wait. Null if it never waits.
+  BucketId (*bucket)(BytesView body) = nullptr;
 };
 
 struct PeerRequests::Table {
@@ -147,14 +158,14 @@ struct PeerRequests::Table {
     using enum ParkedFrames::Whose;
     static constexpr std::array rows = {
         Row{replica_write, decoded<wire::ReplicaWrite>, wanted_of<wire::ReplicaWrite>, quorums,
-            scope_of<wire::ReplicaWrite>},
+            scope_of<wire::ReplicaWrite>, bucket_named_in<wire::ReplicaWrite>},
         Row{replica_read, decoded<wire::ReplicaRead>, wanted_of<wire::ReplicaRead>, quorums,
-            scope_of<wire::ReplicaRead>},
+            scope_of<wire::ReplicaRead>, bucket_named_in<wire::ReplicaRead>},
         Row{glance, decoded<wire::Glance>, wanted_of<wire::Glance>, quorums},
         Row{replica_scan, decoded<wire::ReplicaScan>, wanted_of<wire::ReplicaScan>, quorums,
-            scope_of<wire::ReplicaScan>},
+            scope_of<wire::ReplicaScan>, bucket_named_in<wire::ReplicaScan>},
         Row{register_prepare, decoded<wire::RegisterPrepare>, wanted_of<wire::RegisterPrepare>,
-            quorums, scope_of<wire::RegisterPrepare>},
+            quorums, scope_of<wire::RegisterPrepare>, bucket_named_in<wire::RegisterPrepare>},
         Row{replica_inspect, decoded<wire::ReplicaInspect>, wanted_of<wire::ReplicaInspect>,
             quorums},
         Row{purge_list, decoded<wire::PurgeList>},
@@ -189,6 +200,35 @@ bool PeerRequests::takes(wire::Kind kind) {
 
 void PeerRequests::on_frame(ConnectionId connection, const wire::FrameHeader& header,
                             BytesView body) {
+  if (parts_.shares.is_pacing() && waits_for_share(connection, header, body)) return;
+  serve_at_once(connection, header, body);
+}
+
+/// Holds back or refuses a request whose bucket takes more than its share of this shard. Returns
+/// false if the caller can serve the request now.
+bool PeerRequests::waits_for_share(ConnectionId connection, const wire::FrameHeader& header,
+                                   BytesView body) {
+  const Row& row = *Table::find(header.kind);
+  const BucketId bucket = row.bucket == nullptr ? BucketId{} : row.bucket(body);
+  if (parts_.connections.peer(connection) == nullptr || !parts_.shares.must_wait(bucket))
+    return false;
+  parts_.shares.work_for(bucket);
+  auto resume = [this, connection, header = header, came = parts_.turns.began(),
+                 body = Bytes(body)]() mutable {
+    if (parts_.connections.peer(connection) != nullptr && is_in_time(header, came)) {
+      serve_at_once(connection, header, body);
+    }
+    parts_.settle();
+  };
+  const auto waits = parts_.shares.wait(
+      {.bucket = bucket, .whose = tenants::FairShares::Whose::peer, .bytes = body.size()},
+      std::move(resume));
+  if (!waits) refuse(connection, header.request_id, waits.error());
+  return true;
+}
+
+void PeerRequests::serve_at_once(ConnectionId connection, const wire::FrameHeader& header,
+                                 BytesView body) {
   const ClampedClock::Hold hold(parts_.clock);
   if (parts_.connections.peer(connection) == nullptr) {
     return refuse(connection, header.request_id,
@@ -321,6 +361,7 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,
                                                  const Envelope& envelope) {
+  parts_.shares.begin_request(bucket_of_key(message.key));
   // Only a fallback needs to know the sender.
   const NodeId from = message.intended.is_zero() ? NodeId{} : *parts_.connections.peer(asking_);
   const auto wrote = parts_.replicas.write(message, from, parts_.clock.wall_now());
@@ -332,6 +373,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& messa
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& message,
                                                  const Envelope& envelope) {
+  parts_.shares.begin_request(bucket_of_key(message.key));
   auto read = parts_.replicas.read(message);
   if (!read) return std::unexpected(read.error());
   const wire::ReplicaReadReply reply{.digest = read->digest,
@@ -345,15 +387,20 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaRead& messag
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::Glance& message,
                                                  const Envelope& envelope) {
+  if (!message.questions.empty()) parts_.shares.work_for(bucket_of_key(message.questions[0].key));
   auto reply = parts_.quorum_reads.answer(message, envelope, true);
   return Answer{.rests = {.position = reply.rests_on}, .frame = std::move(reply.frame)};
 }
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& message,
                                                  const Envelope& envelope) {
+  parts_.shares.begin_request(message.bucket);
   const auto page = parts_.replicas.scan(message);
   if (!page) return std::unexpected(page.error());
-  const auto reply = scan_reply<wire::ReplicaScanReply>(*page, message.known_hash);
+  auto reply = scan_reply<wire::ReplicaScanReply>(*page, message.known_hash);
+  reply.reach = page->reach;
+  reply.lacks_dead = page->lacks_dead;
+  reply.descends = message.descends;
   return Answer{.rests = page->rests, .frame = wire::encode(reply, envelope)};
 }
 
@@ -373,6 +420,7 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaInspect& mes
 
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::RegisterPrepare& message,
                                                  const Envelope& envelope) {
+  parts_.shares.begin_request(bucket_of_key(message.key));
   const auto prepared = parts_.replicas.promise(message);
   if (!prepared) return std::unexpected(prepared.error());
   const wire::RegisterPrepareReply reply{.is_granted = prepared->promise.is_granted,

@@ -13,6 +13,7 @@
 #include "node/peers/connections.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
+#include "node/service/tenants/fair_shares.h"
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/quorum_reads/own_votes.h"
@@ -38,6 +39,7 @@ class PeerRequests {
     transfer::StreamSource& streams;
     DurableGate& gate;
     ParkedFrames& parked;
+    tenants::FairShares& shares;
     Connections& connections;
     Mesh& mesh;
     /// Calls Shard::settle(), which tells the coordinator about lost links and sets its wake-up
@@ -52,6 +54,8 @@ class PeerRequests {
 
   [[nodiscard]] static bool takes(wire::Kind kind);
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
+  /// Like on_frame(), but the request does not wait for its bucket's share of the shard.
+  void serve_at_once(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_closed(ConnectionId connection) { waiting_.on_closed(connection); }
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
   /// Call this when a new epoch arrives, to serve the requests that were waiting for it.
@@ -69,6 +73,8 @@ class PeerRequests {
 
   [[nodiscard]] bool park(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                           BytesView body);
+  [[nodiscard]] bool waits_for_share(ConnectionId connection, const wire::FrameHeader& header,
+                                     BytesView body);
   void execute(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                BytesView body);
   [[nodiscard]] bool wait_for_epoch(const Row& row, ConnectionId connection,

@@ -50,12 +50,13 @@ bool serve_relay(const RelayParts& parts, ConnectionId connection, const wire::F
       pass_on(parts, connection, to, *write, std::chrono::milliseconds(header.deadline_ms));
       continue;
     }
-    parts.requests.on_frame(connection,
-                            {.kind = wire::Kind::replica_write,
-                             .request_id = to.request_id,
-                             .deadline_ms = header.deadline_ms,
-                             .body_bytes = static_cast<std::uint32_t>(aligned.size())},
-                            aligned);
+    // A hint for another recipient makes this node send its record, so that must be up to date.
+    parts.requests.serve_at_once(connection,
+                                 {.kind = wire::Kind::replica_write,
+                                  .request_id = to.request_id,
+                                  .deadline_ms = header.deadline_ms,
+                                  .body_bytes = static_cast<std::uint32_t>(aligned.size())},
+                                 aligned);
   }
   return true;
 }

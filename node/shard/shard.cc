@@ -1,8 +1,11 @@
 #include "node/shard/shard.h"
 
 #include <algorithm>
+#include <map>
+#include <ranges>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/wire/feature_bits.h"
 #include "node/service/retrying_client.h"
 #include "node/shard/copies/key_bucket.h"
@@ -21,6 +24,11 @@ void warn_of_doubt(std::size_t in_doubt, ShardIndex shard, Log& log) {
                          std::to_string(in_doubt) +
                          " partition copies answer no reads of these buckets until they "
                          "have been compared with the other owners");
+}
+
+/// The id of the run is random, so this number differs from those of all other shards and runs.
+std::uint64_t removal_seed(const Shard::Options& options) {
+  return hash64(to_hex(options.node) + std::to_string(options.shard.value), options.run.value);
 }
 
 }  // namespace
@@ -54,12 +62,16 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       shard_calls_(shard_calls_parts()),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
+      tenants_{.shares = {environment.clock, env_.timers, env_.turns},
+               .rates = {clock_, env_.timers, shard_calls_, {options_.node, options_.shard}}},
       service_(service_parts(), service_options()),
-      native_({.self = options_.node,
-               .turns = env_.turns,
-               .connections = connections_,
-               .service = service_,
-               .file_rules = options_.file_rules}),
+      native_{
+          .protocol = NativeProtocol({.self = options_.node,
+                                      .turns = env_.turns,
+                                      .connections = connections_,
+                                      .service = service_,
+                                      .file_rules = options_.file_rules}),
+          .removals = {clock_, connections_, make_local_client("ranges", removal_seed(options_))}},
       port_(port_parts()),
       coordinator_(options_.node, env_.roles, replicas_, port_, coordinator_options()),
       quorum_reads_(quorum_reads_parts()),
@@ -122,6 +134,8 @@ service::Service::Parts Shard::service_parts() {
           .parked = parked_,
           .placements = placements_,
           .coordinator = coordinator_,
+          .shares = tenants_.shares,
+          .rates = tenants_.rates,
           .log = env_.log,
           .settle = [this] { settle(); },
           .read_as_follower =
@@ -236,6 +250,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .streams = upkeep_.streams().source(),
           .gate = gate_,
           .parked = parked_,
+          .shares = tenants_.shares,
           .connections = connections_,
           .mesh = env_.mesh,
           .settle = [this] { settle(); },
@@ -287,11 +302,13 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   calls_.relays().set_view(view_);
   placements_.set_view(view_);
   service_.set_view(view_);
-  native_.set_view(view_);
+  tenants_.rates.set_view(view_);
+  native_.protocol.set_view(view_);
   port_.set_view(view_);
   quorum_reads_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
+    tenants_.shares.set_epoch(*view_->epoch);
     feeds_.set_epoch(view_->epoch);
     snapshots_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
@@ -363,13 +380,15 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
                            BytesView body) {
   transport_.on_frame(connection, header, body);
   if (NativeProtocol::takes(header.kind)) {
-    native_.on_frame(connection, header, body);
+    native_.protocol.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::relay || header.kind == wire::Kind::relay_later) {
     const RelayParts parts{options_.node, connections_, calls_, peer_requests_,
                            std::bind_front(&Shard::keep_hint_as_relay, this)};
     if (!serve_relay(parts, connection, header, body)) port_.count_undecodable();
+  } else if (header.kind == wire::Kind::remove_range) {
+    native_.removals.on_frame(connection, header, body, *view_->epoch);
   } else if (header.kind == wire::Kind::notes) {
     feeds_.requests().on_frame(connection, header, body);
   } else if (snapshots::Requests::takes(header.kind)) {
@@ -442,6 +461,7 @@ void Shard::settle() {
   const Instant next =
       std::min(coordinator_.next_wakeup().value_or(Instant::max()), links_.next_look());
   if (next != Instant::max()) wakeup_.set(next);
+  tenants_.shares.end_event();
 }
 
 std::vector<Unreached> Shard::check_links() {
@@ -535,7 +555,8 @@ coordinator::Now Shard::now() const {
 
 bool Shard::is_idle() const {
   return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
-         parked_.size() == 0 && std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
+         parked_.size() == 0 && !tenants_.shares.has_waiting() && native_.removals.is_idle() &&
+         std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
 }
 
 void Shard::drain(std::move_only_function<void()> done) {
@@ -560,6 +581,14 @@ std::vector<PartitionBytes> Shard::partition_bytes() const {
     return !view_->epoch->holds(options_.node, each.partition);
   });
   return out;
+}
+
+std::vector<tenants::HeldBack> Shard::held_back() const {
+  std::map<BucketId, tenants::HeldBack> all;
+  tenants_.shares.report(all);
+  tenants_.rates.report(all);
+  const auto values = std::views::values(all);
+  return {values.begin(), values.end()};
 }
 
 ShardStatus Shard::status() const {
@@ -617,6 +646,7 @@ ShardStatus Shard::status() const {
   out.are_owners_new = upkeep_.repair().anti_entropy().unchecked().are_owners_new(clock_.now());
   out.unreached = links_.unreached();
   out.full_buckets = upkeep_.sizes().full_buckets();
+  out.held_back = held_back();
   return out;
 }
 

@@ -21,6 +21,7 @@
 #include "node/coordinator/common/memory_gauge.h"
 #include "node/coordinator/coordinator.h"
 #include "node/native/native_protocol.h"
+#include "node/native/range_removals.h"
 #include "node/peers/connections.h"
 #include "node/peers/packing_transport.h"
 #include "node/peers/peer_calls.h"
@@ -188,7 +189,18 @@ class Shard final : public TransportHandler {
     std::vector<std::unique_ptr<PortServer>> servers = {};
   };
 
+  struct Tenants {
+    tenants::FairShares shares;
+    tenants::RateLimits rates;
+  };
+  /// The parts that serve the client port.
+  struct Native {
+    NativeProtocol protocol;
+    RangeRemovals removals;
+  };
+
   [[nodiscard]] bool is_idle() const;
+  [[nodiscard]] std::vector<tenants::HeldBack> held_back() const;
   /// Handles the frames inside a bundle or a compressed frame.
   void on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
@@ -236,8 +248,9 @@ class Shard final : public TransportHandler {
   PeerCalls calls_;
   ShardCalls shard_calls_;
   service::Placements placements_;
+  Tenants tenants_;
   service::Service service_;
-  NativeProtocol native_;
+  Native native_;
   CoordinatorPort port_;
   coordinator::Coordinator coordinator_;
   quorum_reads::QuorumReads quorum_reads_;

@@ -52,6 +52,7 @@ PROMISED = """
     /usr/share/doc/coterie/LICENSE
     /usr/share/doc/coterie/CONTRIBUTING.md
     /usr/share/doc/coterie/README.md
+    /usr/share/doc/coterie/base/wire/control_messages.fbs
     /usr/share/doc/coterie/base/wire/messages.fbs
     /usr/share/doc/coterie/client/examples/coordination_example.cc
     /usr/share/doc/coterie/client/examples/example.cc

@@ -386,6 +386,7 @@ void Workload::draw_scan(Request& request) {
   request.range.is_whole = random_.chance(0.5);
   request.range.limit_records = static_cast<std::uint32_t>(random_.below(5));
   if (request.range.is_whole || settings_.sort_keys == 1) return;
+  request.range.descends = request.range.limit_records % 2 == 1;
   const auto bound = settings_.sort_keys + 1;
   if (random_.chance(0.3)) request.range.from = "s" + std::to_string(random_.below(bound));
   if (random_.chance(0.3)) request.range.to = "s" + std::to_string(random_.below(bound));
@@ -410,6 +411,7 @@ wire::Scan Workload::scan_of(const Request& request) const {
   scan.partition_key = key.partition_key;
   scan.sort_key_from = request.range.from;
   scan.sort_key_to = request.range.to;
+  scan.descends = request.range.descends;
   return scan;
 }
 
@@ -449,21 +451,27 @@ void Workload::take_scan(const Try& attempt, BytesView body) {
   const auto range = coordinator::scan_range(scan, epoch->token(scan.bucket, scan.partition_key),
                                              epoch->partitions());
   if (!range) return strange(range.error().message);
-  const auto begin = scan.cursor.empty() ? Result<Bytes>(range->from)
-                                         : coordinator::decode_cursor(*range, scan.cursor);
-  const auto end = reply->cursor.empty() ? Result<Bytes>(range->to)
-                                         : coordinator::decode_cursor(*range, reply->cursor);
+  // The page covers the keys from `begin` up to `end`, in either direction.
+  auto begin = coordinator::decode_cursor(*range, scan.cursor, scan.descends);
+  auto end = reply->cursor.empty()
+                 ? Result<Bytes>(scan.descends ? range->from : range->to)
+                 : coordinator::decode_cursor(*range, reply->cursor, scan.descends);
   if (!begin || !end) return strange("a cursor that is none");
+  auto entries = reply->entries;
+  if (scan.descends) {
+    std::swap(begin, end);
+    std::ranges::reverse(entries);
+  }
   std::map<KeyIndex, const wire::ScanEntry*> shown;
   Bytes before;
-  for (const auto& entry : reply->entries) {
+  for (const auto& entry : entries) {
     if (settings_.shares_buckets && !entry.partition_key.starts_with("key-")) continue;
     const auto key = find_key(scan.bucket, entry.partition_key, entry.sort_key);
     if (!key || !is_in_range(*key, attempt.request)) {
       return strange(Bytes(entry.partition_key) + "/" + Bytes(entry.sort_key));
     }
     if (const Bytes stored = cluster_.place_of(history_.keys[*key]).stored_key;
-        stored <= before || stored < *begin) {
+        stored <= before || stored < *begin || (!end->empty() && stored >= *end)) {
       return strange(name(history_.keys[*key]) + " out of order");
     } else {
       before = stored;

@@ -58,6 +58,7 @@ class Workload {
     std::string to;
     std::uint32_t limit_records = 0;
     Bytes cursor;
+    bool descends = false;
   };
   /// An operation, and the client and node that take part. The defaults stand for the bucket's
   /// settings.

@@ -125,8 +125,9 @@ ARROWS = {
     "node/s3/rights": (*BASE, "node/s3/formats"),
     "node/s3/server": S3,
     "node/s3/store": (*NODE, "node/s3/formats", "node/s3/index", "node/service", "node/shard"),
-    "node/service": (*SHARD, "node/registers/*", "node/service/activity",
+    "node/service": (*SHARD, "node/registers/*", "node/service/*",
                      "node/transfer/hinted_handoff"),
+    "node/service/tenants": (*NODE, "node/peers"),
     "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/common",
                               "node/coordinator/common"),
     "node/shard": (*SHARD, "storage/engine", "storage/table", "node/feed", "node/native",
@@ -223,7 +224,7 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
                 "redis_formats/*")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
-              "node/eviction/portions", "node/eviction/recency",
+              "node/eviction/portions", "node/eviction/recency", "node/service/tenants/rate_grants",
               "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
               "node/http/message", "node/http/text")

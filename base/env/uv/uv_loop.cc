@@ -146,8 +146,13 @@ class LoopTurns final : public Turns {
   /// about to wait for events.
   void polls() {
     polls_since_ = clock_.now();
-    if (first_event_) lengths_.add(polls_since_ - *first_event_);
+    if (!first_event_) return;
+    lengths_.add(polls_since_ - *first_event_);
+    busy_ += polls_since_ - *first_event_;
     first_event_.reset();
+  }
+  [[nodiscard]] Busy busy() const override {
+    return {.earlier = busy_, .in_turn = first_event_ ? clock_.now() - *first_event_ : Duration()};
   }
   [[nodiscard]] const Histogram* lengths() const override { return &lengths_; }
 
@@ -160,6 +165,7 @@ class LoopTurns final : public Turns {
   Instant last_began_;
   std::optional<Instant> first_event_;
   Histogram lengths_;
+  Duration busy_{};
 };
 
 class LoopMailbox final : public Mailbox {

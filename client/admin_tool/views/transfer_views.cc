@@ -56,7 +56,7 @@ std::string handoff_text(const Json& merged, bool use_color) {
     out += "\nthe sending of hints is paused. To continue: cluster-admin handoff resume\n";
   if (needs_repair > 0) {
     out += "\n" + with_commas(needs_repair) + (needs_repair == 1 ? " copy is" : " copies are") +
-           " marked for repair: they lack writes for which there are no hints any more\n";
+           " marked for repair: they may lack writes for which there are no hints any more\n";
   }
   return out;
 }

@@ -62,6 +62,8 @@ struct LocalScan {
   Generation generation;
   Generation purged;
   bool is_durable = false;
+  Bytes reach = {};  ///< this field and the next one are those of wire::ReplicaScanReply
+  bool lacks_dead = false;
 };
 
 /// What the read before a write to a merging bucket has found on other nodes.
@@ -110,9 +112,8 @@ class LocalReplica {
   /// it defaults to the bucket's setting.
   [[nodiscard]] virtual Result<LocalRead> read(const wire::ReplicaScope& scope, BytesView key,
                                                std::optional<Durability> durability, Tag tag) = 0;
-  /// Scans this node's copy just as a peer would for the same message. Returns at most
-  /// `limit_records` records and limits::scan_page_bytes bytes, but always at least one record if
-  /// any match.
+  /// Scans this node's copy just as a peer would for the same message. A truncated page has at
+  /// least one record or a `reach`.
   [[nodiscard]] virtual Result<LocalScan> scan(const wire::ReplicaScan& message, Tag tag) = 0;
   /// This node's own vote in the Paxos prepare phase of a change to a register. promise() casts
   /// this vote, and accept() casts the vote of the second phase

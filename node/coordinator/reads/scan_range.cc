@@ -1,6 +1,7 @@
 #include "node/coordinator/reads/scan_range.h"
 
 #include <bit>
+#include <utility>
 
 #include "base/codec.h"
 #include "base/hash.h"
@@ -13,8 +14,9 @@ namespace {
 
 constexpr std::uint8_t cursor_format = 1;
 
-std::uint64_t hash_of(const KeyRange& range) {
-  return hash64(range.to, hash64(range.from));
+std::uint64_t hash_of(const KeyRange& range, bool descends) {
+  const std::uint64_t hash = hash64(range.to, hash64(range.from));
+  return descends ? ~hash : hash;
 }
 
 }  // namespace
@@ -24,6 +26,9 @@ Result<KeyRange> scan_range(const wire::Scan& scan, Token token, std::uint32_t p
     if (!scan.sort_key_from.empty() || !scan.sort_key_to.empty()) {
       return fail(ErrorCode::invalid_argument,
                   "a scan with sort keys needs a partition key; name it");
+    }
+    if (scan.descends) {
+      return fail(ErrorCode::invalid_argument, "a descending scan needs a partition key; name it");
     }
     return range_of(scan.partition, partitions);
   }
@@ -48,17 +53,17 @@ Result<KeyRange> scan_range(const wire::Scan& scan, Token token, std::uint32_t p
   return range;
 }
 
-Bytes encode_cursor(const KeyRange& range, BytesView last) {
+Bytes encode_cursor(const KeyRange& range, BytesView last, bool descends) {
   Bytes cursor;
   ByteWriter writer(cursor);
   writer.u8(cursor_format);
-  writer.u64(hash_of(range));
+  writer.u64(hash_of(range, descends));
   writer.raw(last);
   return cursor;
 }
 
-Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor) {
-  if (cursor.empty()) return range.from;
+Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor, bool descends) {
+  if (cursor.empty()) return descends ? range.to : range.from;
   ByteReader reader(cursor);
   const std::uint8_t format = reader.u8();
   if (format != cursor_format) {
@@ -69,7 +74,7 @@ Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor) {
   const std::uint64_t hash = reader.u64();
   const BytesView last = reader.raw(reader.left());
   const bool is_within = last >= range.from && (range.to.empty() || last < range.to);
-  if (!reader.ok() || hash != hash_of(range) || !is_within ||
+  if (!reader.ok() || hash != hash_of(range, descends) || !is_within ||
       last.size() > limits::stored_key_bytes) {
     return fail(ErrorCode::invalid_argument,
                 "the cursor belongs to another scan; start the scan again");
@@ -77,8 +82,16 @@ Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor) {
   // The next page starts just after the key `last`. The smallest greater key is `last` followed by
   // a zero byte.
   Bytes next(last);
-  next.push_back('\0');
+  if (!descends) next.push_back('\0');
   return next;
+}
+
+Result<KeyRange> unread_range(const KeyRange& range, const wire::Scan& scan) {
+  Result<Bytes> edge = decode_cursor(range, scan.cursor, scan.descends);
+  if (!edge) return std::unexpected(edge.error());
+  KeyRange out = range;
+  (scan.descends ? out.to : out.from) = *std::move(edge);
+  return out;
 }
 
 Bytes cursor_at(const KeyRange& range, Token token) {

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/wire/messages.h"
 #include "storage/records/key.h"
 
@@ -19,11 +22,20 @@ namespace coterie::coordinator {
                                           std::uint32_t partitions);
 
 /// Returns a cursor for the page that begins after the key `last`. Clients must not interpret it.
-/// It has a format version, and is valid only for this range.
-[[nodiscard]] Bytes encode_cursor(const KeyRange& range, BytesView last);
-/// Returns the key at which the scan resumes. Errors: invalid_argument (the cursor does not belong
-/// to this range), unsupported_version.
-[[nodiscard]] Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor);
+/// It has a format version, and is valid only for this range and direction.
+[[nodiscard]] Bytes encode_cursor(const KeyRange& range, BytesView last, bool descends = false);
+/// Returns the key at which the scan resumes. A descending scan resumes below that key. Errors:
+/// invalid_argument (the cursor does not belong to this range), unsupported_version.
+[[nodiscard]] Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor,
+                                          bool descends = false);
+/// Returns the part of `range` that the scan has not read yet. Errors: those of decode_cursor().
+[[nodiscard]] Result<KeyRange> unread_range(const KeyRange& range, const wire::Scan& scan);
+
+/// Returns how many records an owner looks at for a page of `records` living ones. A store that is
+/// cold takes smaller steps, because it fetches them from the disk before it needs them.
+[[nodiscard]] constexpr std::size_t scan_steps(std::size_t records, bool is_cold) {
+  return is_cold ? std::max<std::size_t>(records + 1, 256) : records + limits::range_scan_records;
+}
 
 /// Returns a cursor that starts the scan of a partition at `token`.
 [[nodiscard]] Bytes cursor_at(const KeyRange& range, Token token);

@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/planted.h"
 #include "node/coordinator/common/asked_quorum.h"
 #include "node/coordinator/common/move_on.h"
 #include "node/coordinator/common/visible.h"
@@ -22,16 +23,6 @@ namespace coterie::coordinator {
 
 namespace {
 
-/// Returns true if an owner's page is well formed: its keys ascend and lie within [from, to), and
-/// it has at least one entry if it was cut short.
-bool is_a_page(const std::vector<LocalScan::Entry>& entries, bool is_truncated, BytesView from,
-               BytesView to) {
-  if (entries.empty()) return !is_truncated;
-  const bool ascends =
-      std::ranges::is_sorted(entries, std::ranges::less_equal{}, &LocalScan::Entry::key);
-  return ascends && entries.front().key >= from && (to.empty() || entries.back().key < to);
-}
-
 /// Keeps a scan cursor from revealing a key of another bucket. If `key` is not in the bucket `own`,
 /// cuts off everything after its token and bucket id. The result sorts after all keys with the same
 /// token and bucket id.
@@ -41,6 +32,18 @@ void hide_foreign_key(Bytes& key, BucketId own) {
   if (reader.u32_sorted() == own.value || !reader.ok()) return;
   key.resize(key.size() - reader.left());
   key += '\xff';
+}
+
+BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entries) {
+  return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
+}
+
+/// Takes the values out of entries that need none.
+void reshape(std::span<wire::ScanEntry> entries, wire::RangeShape shape) {
+  if (shape == wire::RangeShape::records) return;
+  for (wire::ScanEntry& entry : entries) {
+    for (wire::SiblingView& sibling : entry.siblings) sibling.value = {};
+  }
 }
 
 Error being_flushed() {
@@ -84,6 +87,39 @@ transition::Places Scans::Operation::hoped_for() const {
   });
 }
 
+/// The keys must be in order and within the range, and a truncated page must cover at least one.
+bool Scans::Operation::is_well_formed(const Page& page) const {
+  const auto is_inside = [this](BytesView key) {
+    return key >= unread.from && (unread.to.empty() || key < unread.to);
+  };
+  if (page.is_truncated && (page.reach.empty() || !is_inside(page.reach))) return false;
+  if (page.entries.empty()) return true;
+  const auto is_out_of_order = [this](const auto& one, const auto& next) {
+    return !is_before(one.key, next.key);
+  };
+  const BytesView last = page.entries.back().key;
+  return std::ranges::adjacent_find(page.entries, is_out_of_order) == page.entries.end() &&
+         is_inside(page.entries.front().key) && is_inside(last) &&
+         !(page.is_truncated && is_before(page.reach, last));
+}
+
+std::optional<BytesView> Scans::Operation::next_key(std::optional<BytesView> reach) const {
+  std::optional<BytesView> key;
+  for (const Page& page : pages) {
+    if (page.read != Read::answered || page.next == page.entries.size()) continue;
+    const BytesView next = page.entries[page.next].key;
+    if (!key || is_before(next, *key)) key = next;
+  }
+  return key && reach && is_before(*reach, *key) ? std::nullopt : key;
+}
+
+bool Scans::Operation::may_lack(BytesView key) const {
+  return std::ranges::any_of(pages, [key](const Page& page) {
+    return page.read == Read::answered && page.lacks_dead &&
+           (page.next == page.entries.size() || page.entries[page.next].key != key);
+  });
+}
+
 void Scans::Operation::note_silence(Instant now) {
   const auto is_awaited = [this](std::size_t place) {
     return pages[place].read == Read::asked || pages[place].read == Read::durable;
@@ -111,8 +147,13 @@ void Scans::start(const Start& start, const Now& now) {
                                  : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
   if (start.bucket.is_flushing() && start.scan.backup.empty()) return refuse(being_flushed());
-  const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
-  if (!from) return refuse(from.error());
+  Result<KeyRange> unread = unread_range(start.range, start.scan);
+  if (!unread) return refuse(unread.error());
+  const bool is_for_client = start.scan.backup.empty() && !start.scan.for_feed;
+  if (start.scan.is_shaped() && !is_for_client) {
+    return refuse({.code = ErrorCode::invalid_argument,
+                   .message = "a scan for a backup or a feed reads whole records upwards"});
+  }
   if (start.deadline <= now.time) {
     return refuse(
         {.code = ErrorCode::expired, .message = "the deadline passed before the scan began"});
@@ -127,11 +168,15 @@ void Scans::start(const Start& start, const Now& now) {
   const auto most = static_cast<std::uint32_t>(limits::scan_page_records);
   Operation& operation = *operations_.find(*id);
   operation.range = start.range;
-  operation.from = *from;
+  operation.unread = *std::move(unread);
+  operation.descends = start.scan.descends;
+  operation.shape = start.scan.shape;
+  operation.dead_at_ms =
+      is_for_client ? static_cast<std::uint64_t>(now.wall.time_since_epoch().count()) : 0;
   // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
   // could forge cursors and discover that bucket's keys by binary search.
   if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
-    hide_foreign_key(operation.from, start.bucket.id);
+    hide_foreign_key(operation.unread.from, start.bucket.id);
   }
   operation.backup = start.scan.backup;
   operation.client = start.client;
@@ -254,13 +299,17 @@ bool Scans::ask_next(std::uint64_t id, Operation& operation) {
 
 wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t owner) {
   return {.scope = {.partition = operation.partition, .configuration = operation.configuration},
-          .from = operation.from,
-          .to = operation.range.to,
+          .from = operation.unread.from,
+          .to = operation.unread.to,
           .limit_records = operation.limit_records,
           .stands_in = operation.owners.is_fallback(owner),
           .bucket = operation.backup.empty() ? operation.bucket : BucketId{},
           .known_hash = operation.pages[owner].known_hash,
-          .flush_step = operation.flush.step};
+          .flush_step = operation.flush.step,
+          .descends = operation.descends,
+          .dead_at_ms = operation.dead_at_ms,
+          .wants_outlines = operation.shape != wire::RangeShape::records,
+          .takes_reach = operation.backup.empty() && !operation.is_for_feed};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
@@ -296,6 +345,8 @@ void Scans::scan_local(std::uint64_t id, Operation& operation) {
   if (!local) return drop(operation, self, local.error());
   page.entries = std::move(local->entries);
   page.is_truncated = local->is_truncated;
+  page.reach = reach_of(local->reach, page.entries);
+  page.lacks_dead = local->lacks_dead;
   page.generation = local->generation;
   page.purged = local->purged;
   page.read = local->is_durable ? Read::answered : Read::durable;
@@ -324,9 +375,14 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   for (const wire::ReplicaScanEntry& entry : reply.entries) {
     page.entries.push_back({.key = Bytes(entry.key), .record = Bytes(entry.record)});
   }
+  page.reach = reach_of(reply.reach, page.entries);
+  page.lacks_dead = reply.lacks_dead;
   page.read = Read::answered;
   take(*operation, page);
-  if (!is_a_page(page.entries, page.is_truncated, operation->from, operation->range.to)) {
+  if (reply.descends != operation->descends) {
+    drop(*operation, tag.owner,
+         {.code = ErrorCode::refused, .message = "an owner's release has no descending ranges"});
+  } else if (!operation->is_well_formed(page) || (page.lacks_dead && operation->dead_at_ms == 0)) {
     ++parts_.counters.bad_answers;
     drop(*operation, tag.owner,
          {.code = ErrorCode::corrupt,
@@ -406,6 +462,27 @@ void Scans::on_hedge(const TagParts& timer, const Now& now) {
   advance(id, *operation, now);
 }
 
+/// Continues the scan at the key `first`, and lets no owner leave records out. It becomes a new
+/// operation, so that late answers to the first requests do not count.
+void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first,
+                                const Now& now) {
+  const std::optional<std::uint64_t> next = operations_.take(parts_.options.operations);
+  if (!next) return fail(id, operation, ErrorCode::overloaded, "too many reads are in progress");
+  Operation& again = *operations_.find(*next);
+  static_cast<Asked&>(again) = operation;
+  static_cast<ReadPlan&>(again) = operation;
+  again.dead_at_ms = 0;
+  again.descends ? again.unread.to = Bytes(first) + '\0' : again.unread.from = first;
+  // Ask the owners first that have just answered.
+  const transition::Places answered = operation.answered();
+  std::stable_partition(again.order.begin(), again.order.begin() + again.owners.readable,
+                        [answered](std::uint8_t place) { return (answered >> place & 1) != 0; });
+  ++parts_.counters.resends;
+  release(id, operation);
+  add_timers(*next, again, now);
+  advance(*next, again, now);
+}
+
 void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
   Merged merged;
   if (!merge(operation, merged, now)) {
@@ -413,17 +490,25 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
     ++parts_.counters.bad_answers;
     return advance(id, operation, now);
   }
+  if (merged.doubtful) return ask_for_all_records(id, operation, *merged.doubtful, now);
   Bytes cursor;
   if (merged.has_more) {
     Bytes last(merged.last);
     if (operation.hides_other_buckets) hide_foreign_key(last, operation.bucket);
-    cursor = encode_cursor(operation.range, last);
+    cursor = encode_cursor(operation.range, last, operation.descends);
   }
+  // An entry without values stands for a register that the client must read by itself.
+  const auto is_record = [](const wire::ScanEntry& entry) { return !entry.siblings.empty(); };
+  const std::size_t count =
+      operation.shape == wire::RangeShape::count ? std::erase_if(merged.entries, is_record) : 0;
   const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(operation.client,
                       wire::ScanReply{.entries = std::move(merged.entries),
                                       .cursor = cursor,
-                                      .stand_ins = operation.stand_ins(operation.answered())});
+                                      .stand_ins = operation.stand_ins(operation.answered()),
+                                      .count = static_cast<std::uint32_t>(count),
+                                      .is_shaped = operation.descends ||
+                                                   operation.shape != wire::RangeShape::records});
   release(id, operation);
 }
 
@@ -645,18 +730,10 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
   for (Page& page : operation.pages) {
     page.next = 0;
     if (page.read != Read::answered || !page.is_truncated) continue;
-    const BytesView last = page.entries.back().key;
-    reach = reach ? std::min(*reach, last) : last;
+    if (!reach || operation.is_before(page.reach, *reach)) reach = page.reach;
   }
   merged.entries.reserve(operation.limit_records);
-  for (;;) {
-    std::optional<BytesView> key;
-    for (const Page& page : operation.pages) {
-      if (page.read != Read::answered || page.next == page.entries.size()) continue;
-      const BytesView next = page.entries[page.next].key;
-      key = key ? std::min(*key, next) : next;
-    }
-    if (!key || (reach && *key > *reach)) break;
+  while (const std::optional<BytesView> key = operation.next_key(reach)) {
     if (merged.entries.size() == operation.limit_records) {
       merged.has_more = true;
       return true;
@@ -669,9 +746,18 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
       continue;
     }
     const std::size_t known = merged.entries.size();
+    // A register that an owner has left out counts as undecided, so it needs no second request.
+    if (!operation.is_linearizable && operation.may_lack(*key) &&
+        !is_planted("dead records ignored")) {
+      if (known == 0) merged.doubtful = key;
+      merged.last = before;
+      merged.has_more = true;
+      return true;
+    }
     const bool is_sound = operation.is_linearizable ? add_register(operation, *parts, merged, now)
                                                     : add_record(operation, *parts, merged, now);
     if (!is_sound) return false;
+    reshape(std::span(merged.entries).subspan(known), operation.shape);
     for (const auto& entry : std::span(merged.entries).subspan(known)) {
       merged.bytes += bytes_of(entry);
     }

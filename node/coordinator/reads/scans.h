@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,8 +17,11 @@
 namespace coterie::coordinator {
 
 /// The scans that this shard coordinates; see Coordinator. Each result page is merged from the
-/// pages of R owners. If some of those pages were truncated, the merged page ends at the lowest of
-/// their last keys. Scans do no read repair.
+/// pages of R owners. If some of those pages were truncated, the merged page ends where the
+/// shortest one ends. Scans do no read repair.
+///
+/// Owners leave out their deleted and expired records. If such a page lacks a key that another one
+/// has, the scan cannot tell a tombstone from a missed write. It then asks again for all records.
 ///
 /// In a linearizable bucket, a page contains all records of a register if the register is small and
 /// the owners agree on it. Any other register appears as one entry without a value, and must be
@@ -60,6 +64,8 @@ class Scans {
     // (PeerLoad).
     bool is_counted = false;
     bool is_truncated = false;
+    bool lacks_dead = false;  // as in wire::ReplicaScanReply
+    Bytes reach;              // the last key that a truncated page covers
     // True if this owner was asked a second time. That happens if its first answer predates a
     // purge, and so may contain records that another owner has already erased.
     bool is_second = false;
@@ -69,13 +75,16 @@ class Scans {
     // has the same hash, the owner need not send its records.
     std::uint64_t known_hash = 0;
     std::size_t next = 0;                   // the next entry to merge
-    std::vector<LocalScan::Entry> entries;  // the records of this owner's page, sorted by key
+    std::vector<LocalScan::Entry> entries;  // the owner's records, in the order of the scan
   };
 
   /// The parameters of the client's request. They are copied as a whole when the scan restarts.
   struct Asked : AskedRead {
     KeyRange range;
-    Bytes from;
+    KeyRange unread;
+    bool descends = false;
+    wire::RangeShape shape = wire::RangeShape::records;
+    std::uint64_t dead_at_ms = 0;  // as in wire::ReplicaScan
     std::uint32_t limit_records = 0;
     FlushState flush;
     bool is_linearizable = false;
@@ -100,6 +109,15 @@ class Scans {
     [[nodiscard]] transition::Places answered() const;
     /// Returns the nodes that have answered or may still answer.
     [[nodiscard]] transition::Places hoped_for() const;
+    /// Returns true if the scan meets the key `one` before `other`.
+    [[nodiscard]] bool is_before(BytesView one, BytesView other) const {
+      return descends ? other < one : one < other;
+    }
+    [[nodiscard]] bool is_well_formed(const Page& page) const;
+    /// Returns the first key that the owners' pages have not passed yet, if all of them cover it.
+    [[nodiscard]] std::optional<BytesView> next_key(std::optional<BytesView> reach) const;
+    /// Returns true if an owner may have left out its record of `key`, which is the next key.
+    [[nodiscard]] bool may_lack(BytesView key) const;
   };
 
   /// The page that the client gets. The contexts of `entries`, and the values of a merging bucket,
@@ -110,6 +128,8 @@ class Scans {
     std::size_t bytes = 0;
     BytesView last;  // the last key that the page covers
     bool has_more = false;
+    /// The first key, if an owner may have left its record out. The page is then empty.
+    std::optional<BytesView> doubtful;
   };
 
   [[nodiscard]] Operation* find(const TagParts& tag, NodeId from);
@@ -132,6 +152,7 @@ class Scans {
                                 const Now& now);
   [[nodiscard]] bool add_register(Operation& operation, const KeyParts& parts, Merged& merged,
                                   const Now& now);
+  void ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first, const Now& now);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
   void answer_backup(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);

@@ -73,9 +73,10 @@ struct Doubt {
 [[nodiscard]] Bytes unlock_arguments(const RegisterDecision& decision);
 [[nodiscard]] Bytes settle_arguments(const Doubt& doubt);
 
-// These functions return nullopt or false if the bytes are malformed.
-/// Returns true if these arguments of `unlock` change the register, besides removing its lock.
+/// Returns true if an `unlock` with these arguments writes records. Malformed arguments write none.
 [[nodiscard]] bool unlock_has_writes(BytesView arguments);
+
+// These functions return nullopt or false if the bytes are malformed.
 [[nodiscard]] std::optional<RegisterLock> read_lock(BytesView arguments);
 [[nodiscard]] std::optional<Doubt> read_doubt(BytesView arguments);
 [[nodiscard]] std::optional<ReadEntry> decode_read_entry(BytesView answer);

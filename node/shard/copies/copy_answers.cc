@@ -74,7 +74,9 @@ Result<coordinator::LocalScan> to_coordinator(Result<CopyPage> answer, coordinat
       .is_truncated = answer->is_truncated,
       .generation = rests.generation,
       .purged = rests.purged,
-      .is_durable = gate.durable_or_vote(rests.position, rests.durability, tag)};
+      .is_durable = gate.durable_or_vote(rests.position, rests.durability, tag),
+      .reach = std::move(answer->reach),
+      .lacks_dead = answer->lacks_dead};
 }
 
 replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_t minted_before) {

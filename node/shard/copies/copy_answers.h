@@ -39,6 +39,8 @@ struct CopyRead {
 struct CopyPage {
   std::vector<coordinator::LocalScan::Entry> entries;
   bool is_truncated = false;
+  Bytes reach = {};  ///< this field and the next one are those of wire::ReplicaScanReply
+  bool lacks_dead = false;
   RestsOn rests;
 };
 

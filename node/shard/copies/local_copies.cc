@@ -11,6 +11,7 @@
 #include "node/replica/read.h"
 #include "node/replica/register_votes.h"
 #include "node/shard/copies/key_bucket.h"
+#include "node/shard/copies/living_page.h"
 #include "storage/records/aliases.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -250,17 +251,26 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
                                     : durability_of(held_.epoch(), message.bucket);
   const auto copy = held_.find(message.scope, replica::Use::read, durability);
   if (!copy) return std::unexpected(copy.error());
-  return page(**copy, message.from, message.to, message.limit_records);
+  return page(**copy, message, bucket);
 }
 
-Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from, BytesView to,
-                                   std::uint32_t limit_records) {
-  auto out = read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
-                        .on_damage = std::bind_front(&HeldCopies::damaged, &held_, std::ref(copy)),
-                        .epoch = held_.epoch(),
-                        .from = from,
-                        .to = to,
-                        .limit_records = limit_records});
+/// `bucket` is null if the scan names none, or if this node has not heard of it yet.
+Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, const wire::ReplicaScan& message,
+                                   const Bucket* bucket) {
+  const auto on_damage = std::bind_front(&HeldCopies::damaged, &held_, std::ref(copy));
+  const bool is_for_client = bucket != nullptr && message.takes_reach;
+  if (message.descends && (!is_for_client || bucket->is_linearizable())) {
+    return fail(ErrorCode::unavailable, "an owner cannot read this bucket in descending order yet");
+  }
+  auto out =
+      is_for_client
+          ? read_living_page({store_, held_.writer().dead_stretches(), *bucket, message, on_damage})
+          : read_page({.scan = std::bind_front(&Store::scan, &store_, Space::records),
+                       .on_damage = on_damage,
+                       .epoch = held_.epoch(),
+                       .from = message.from,
+                       .to = message.to,
+                       .limit_records = message.limit_records});
   if (!out) return out;
   // The scan may return a record that has just been written, so the reply must wait until
   // everything now in the log is durable.

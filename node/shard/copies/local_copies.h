@@ -98,8 +98,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   [[nodiscard]] std::optional<Weight> old_weight_of(BytesView key, const Store::Stored& stored,
                                                     const std::optional<Weight>& weighed) const;
   Result<void> take_seen(replica::PartitionCopy& copy, const coordinator::LocalPut& put);
-  Result<CopyPage> page(replica::PartitionCopy& copy, BytesView from, BytesView to,
-                        std::uint32_t limit_records);
+  Result<CopyPage> page(replica::PartitionCopy& copy, const wire::ReplicaScan& message,
+                        const Bucket* bucket);
 
   HeldCopies& held_;
   Store& store_;

@@ -26,7 +26,10 @@ bool holds_no_data(BytesView key, BytesView record) {
 
 Result<LogPosition> RecordWriter::write(std::span<Write> writes,
                                         std::optional<WallTime> purge_due) {
-  for (const Write& each : writes) purge_schedule_.note_write(each, purge_due);
+  for (const Write& each : writes) {
+    purge_schedule_.note_write(each, purge_due);
+    if (each.space == Space::records && each.value) dead_stretches_.on_write(each.key);
+  }
   auto position = store_.append(writes);
   if (position) return position;
   // The old records have stayed, and may be due.

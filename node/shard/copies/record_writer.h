@@ -10,6 +10,7 @@
 #include "base/instant.h"
 #include "node/feed/key_journal.h"
 #include "node/feed/note_logs.h"
+#include "node/shard/copies/dead_stretches.h"
 #include "node/shard/copies/purge_schedule.h"
 #include "storage/store.h"
 
@@ -37,6 +38,7 @@ class RecordWriter {
   void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
   void set_journal(feed::KeyJournal& journal) { journal_ = &journal; }
   [[nodiscard]] PurgeSchedule& purge_schedule() { return purge_schedule_; }
+  [[nodiscard]] DeadStretches& dead_stretches() { return dead_stretches_; }
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
@@ -54,6 +56,7 @@ class RecordWriter {
 
   Store& store_;
   PurgeSchedule purge_schedule_;
+  DeadStretches dead_stretches_;
   feed::NoteLogs* notes_ = nullptr;
   feed::KeyJournal* journal_ = nullptr;
   // The record, and then its notes. A member, so that replace() reuses the buffers.

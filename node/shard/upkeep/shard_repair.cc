@@ -118,7 +118,7 @@ bool PeerOwners::ask(NodeId to, const wire::ReplicaRecords& message,
 
 bool PeerOwners::ask(NodeId to, const wire::ReplicaWrite& write,
                      Done<wire::ReplicaWriteReply> done) {
-  // The other owner takes a register like a proposal, so it refuses a flush step that is too low.
+  // After a flush, the other owner refuses a register that comes without the current flush step.
   wire::ReplicaWrite message = write;
   const Bucket* bucket = bucket_of(held_.epoch(), message.key);
   if (bucket != nullptr) message.flush_step = bucket->flush_step;

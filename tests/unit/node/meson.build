@@ -32,7 +32,8 @@ unit_node = executable('unit_node',
   'shard/copies/copy_change_test.cc', 'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/merging_copies_test.cc',
-  'shard/copies/vote_pauses_test.cc',
+  'shard/copies/vote_pauses_test.cc', 'shard/copies/living_page_test.cc', 'shard/shard_ranges_test.cc',
+  'service/fair_shares_test.cc', 'service/rate_limits_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, packing, sim_env, storage_fakes])
 test('unit node', unit_node, suite: 'unit')
@@ -45,6 +46,7 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach
+plants += [['unit node', 'dead records ignored', unit_node, '--source-file=*/shard_ranges_test.cc']]
 plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]
 foreach bug, file : {'autopilot follows bursts': 'request_rates', 'goodbyes are forgotten': 'absences'}
   plants += [['unit node', bug, unit_node, '--source-file=*/' + file + '_test.cc']]

@@ -214,6 +214,34 @@ void add_registers(std::vector<SampleFrame>& out) {
        encode(GlanceReply{.run = RunId{6}, .position = 7, .votes = {vote, {}}}, envelope)});
 }
 
+void add_ranges(std::vector<SampleFrame>& out) {
+  const Scan newest{
+      .bucket = BucketId{5}, .partition_key = "user", .descends = true, .shape = RangeShape::count};
+  out.push_back({"scan_shaped", encode(newest, envelope)});
+  out.push_back({"scan_reply_count", encode(ScanReply{.count = 9, .is_shaped = true}, envelope)});
+  const ReplicaScan living{.scope = {.partition = PartitionId{7}},
+                           .descends = true,
+                           .dead_at_ms = 8,
+                           .wants_outlines = true,
+                           .takes_reach = true};
+  out.push_back({"replica_scan_living", encode(living, envelope)});
+  const ReplicaScanReply passed{
+      .truncated = true, .reach = "far", .lacks_dead = true, .descends = true};
+  out.push_back({"replica_scan_reply_passed", encode(passed, envelope)});
+  const RemoveRange removal{.bucket = BucketId{5},
+                            .partition_key = "user",
+                            .sort_key_from = "a",
+                            .sort_key_to = "n",
+                            .r = Quorum{1},
+                            .w = Quorum{3},
+                            .durability = Durability::interval,
+                            .sloppy = Sloppy::no,
+                            .not_after_ms = 6};
+  out.push_back({"remove_range", encode(removal, envelope)});
+  const RemoveRangeReply progress{.removed = 4, .has_more = true, .next_sort_key = "e"};
+  out.push_back({"remove_range_reply", encode(progress, envelope)});
+}
+
 void add_log_ins(std::vector<SampleFrame>& out) {
   out.push_back({"log_in", encode(LogIn{.user = "shop", .password = "a sample"}, envelope)});
   out.push_back({"log_in_reply", encode(LogInReply{}, envelope)});
@@ -544,6 +572,7 @@ std::vector<SampleFrame> sample_frames() {
   add_registers(out);
   add_replica(out);
   add_log_ins(out);
+  add_ranges(out);
   add_feeds(out);
   add_snapshots(out);
   add_broadcasts(out);

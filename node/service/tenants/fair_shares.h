@@ -1,0 +1,139 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+
+#include "base/env/turns.h"
+#include "base/error.h"
+#include "node/common/alarm.h"
+#include "node/service/tenants/held_back.h"
+#include "ring/epoch.h"
+
+namespace coterie::tenants {
+
+/// Shares the time of a busy shard among the buckets that use it, its *tenants*.
+///
+/// Each event of the loop is charged to the bucket that it has worked for. A tenant that takes much
+/// of the time is *heavy*. Its requests begin only at the pace of its share, and in short slices,
+/// so the requests of light tenants find the loop free. A shard with one tenant reads no clock for
+/// this. Used by one thread.
+class FairShares {
+ public:
+  enum class Whose : std::uint8_t { client, peer };
+  struct Request {
+    BucketId bucket;
+    Whose whose = Whose::client;
+    std::size_t bytes = 0;
+    Instant deadline = Instant::max();
+  };
+
+  /// `clock` must run during an event.
+  FairShares(const Clock& clock, Timers& timers, const Turns& turns);
+
+  void set_epoch(const Epoch& epoch);
+
+  /// Says that the current event works for this bucket.
+  void work_for(BucketId bucket) {
+    noted_ = bucket;
+    if (bucket != last_noted_) meet(bucket);
+  }
+  /// Like work_for(), for an event that begins a request.
+  void begin_request(BucketId bucket) {
+    work_for(bucket);
+    ++begun_;
+  }
+  /// Call this after each event, to charge its time.
+  void end_event() {
+    if (is_shared_) charge();
+  }
+
+  /// Returns false while the shard has one tenant, so that nothing is measured.
+  [[nodiscard]] bool is_shared() const { return is_shared_; }
+  /// Returns true if any tenant is heavy. Otherwise no request waits.
+  [[nodiscard]] bool is_pacing() const { return is_pacing_; }
+  /// Returns true if other tenants are heavy, and this one is not.
+  [[nodiscard]] bool is_light(BucketId bucket) { return is_pacing_ && heavy(bucket) == nullptr; }
+  /// Returns false if the request may begin now. Otherwise, give it to wait().
+  [[nodiscard]] bool must_wait(BucketId bucket) { return is_pacing_ && is_ahead(bucket); }
+  /// Calls `begin` in a later event. Errors: overloaded, if too many requests of the bucket wait,
+  /// or if this one would miss its deadline.
+  [[nodiscard]] Result<void> wait(const Request& request, std::move_only_function<void()> begin);
+
+  [[nodiscard]] bool has_waiting() const;
+  /// Adds this shard's counts to `all`.
+  void report(std::map<BucketId, HeldBack>& all) const;
+
+ private:
+  struct Waiting {
+    Instant since;
+    std::size_t bytes = 0;
+    std::move_only_function<void()> begin;
+  };
+  struct Account {
+    Instant paid_until;  // at this time, the tenant's share has paid for the work
+    Duration turn{};     // the loop's busy time before the turn to which `in_turn` belongs
+    Duration in_turn{};
+  };
+  struct Tenant {
+    Instant seen;
+    bool is_heavy = false;
+    bool has_waited = false;  // in this period
+    Duration used{};          // in this period
+    // These sums are halved in each period. Their ratio is the cost of a request.
+    Duration recent_time{};
+    double recent_requests = 0;
+    // Most of a request's work comes after its start, so measured work alone would admit too many.
+    Account measured;
+    Account expected;
+    std::array<std::deque<Waiting>, 2> waiting;  // indexed by Whose
+    std::size_t waiting_bytes = 0;
+    unsigned peers_in_a_row = 0;
+
+    [[nodiscard]] std::size_t queued() const { return waiting[0].size() + waiting[1].size(); }
+    [[nodiscard]] Duration cost() const;
+  };
+  struct Counts {
+    std::uint64_t delayed = 0;
+    std::uint64_t refused = 0;
+    Instant held_until = Instant::min();
+  };
+
+  [[nodiscard]] BucketId tenant_of(BucketId bucket) const;
+  [[nodiscard]] Tenant* heavy(BucketId bucket);
+  void meet(BucketId bucket);
+  void charge();
+  void review(Instant now, Duration busy);
+  [[nodiscard]] Duration paced(Duration work) const;
+  void add_work(const Tenant& tenant, Account& account, Duration work, Instant began,
+                Duration turn) const;
+  void expect_request(Tenant& tenant, Instant now) const;
+  [[nodiscard]] Instant next_start(const Tenant& tenant) const;
+  [[nodiscard]] bool has_slice(const Tenant& tenant) const;
+  [[nodiscard]] bool is_ahead(BucketId bucket);
+  void release();
+  void begin_next(BucketId bucket, Tenant& tenant, Instant now);
+
+  const Clock& clock_;
+  const Turns& turns_;
+  BucketId noted_;       // by the current event; zero if it has named no bucket
+  BucketId last_noted_;  // by any event
+  std::uint64_t begun_ = 0;
+  bool is_shared_ = false;
+  bool is_pacing_ = false;
+  std::map<BucketId, Tenant> tenants_;
+  double level_ = 1;    // the part of the time that a heavy tenant gets
+  Duration charged_{};  // the loop's busy time at the last charge
+  Instant period_began_;
+  Duration busy_before_period_{};
+  BucketId system_;
+  BucketId file_index_;
+  BucketId file_blocks_;
+  std::map<BucketId, Counts> counts_;
+  Alarm alarm_;
+};
+
+}  // namespace coterie::tenants

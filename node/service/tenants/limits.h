@@ -1,0 +1,43 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+namespace coterie::limits {
+
+/// A bucket shares a shard for this long after its last request.
+inline constexpr auto tenant_memory = std::chrono::seconds(5);
+/// The shares are computed anew this often.
+inline constexpr auto share_period = std::chrono::milliseconds(50);
+/// No bucket waits while a shard works less than this part of the time.
+inline constexpr double share_busy_least = 0.25;
+/// Several buckets together get this part of a shard's time. The pauses keep all queues short.
+inline constexpr double share_capacity = 0.8;
+/// A heavy bucket gets this much of each turn of the loop, or one request.
+inline constexpr auto share_slice = std::chrono::microseconds(300);
+/// A heavy bucket may be this far ahead of its share. Timers are not more exact.
+inline constexpr auto share_burst = std::chrono::milliseconds(2);
+/// A bucket pays for at most this much work in the past.
+inline constexpr auto share_debt_most = std::chrono::milliseconds(200);
+/// After this time, the request of another node no longer waits for its bucket's share. A longer
+/// wait would make this copy miss writes.
+inline constexpr auto share_peer_wait = std::chrono::milliseconds(200);
+/// The requests of other nodes go first, but at most this many for each request of a client.
+inline constexpr unsigned share_peers_in_a_row = 8;
+/// The limits for the waiting requests of one bucket. They leave room for the other buckets.
+inline constexpr std::size_t share_waiting_requests = 8192;
+inline constexpr std::size_t share_waiting_bytes = 16U << 20;
+
+/// A shard asks for its part of the rate limits this often. Large clusters ask less often, so that
+/// the shard that answers gets about `rate_reports_per_period` requests in this time.
+inline constexpr auto rate_period = std::chrono::milliseconds(250);
+inline constexpr std::size_t rate_reports_per_period = 50;
+/// A shard saves unused parts of a rate limit for this long.
+inline constexpr auto rate_burst = std::chrono::seconds(1);
+
+/// A bucket counts as held back for this long.
+inline constexpr auto held_back_memory = std::chrono::seconds(10);
+/// A shorter wait for the share does not count as being held back.
+inline constexpr auto held_back_wait = std::chrono::milliseconds(10);
+
+}  // namespace coterie::limits

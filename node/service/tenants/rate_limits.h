@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "base/error.h"
+#include "node/common/alarm.h"
+#include "node/common/ring_view.h"
+#include "node/peers/shard_calls.h"
+#include "node/service/tenants/held_back.h"
+#include "node/service/tenants/rate_grants.h"
+
+namespace coterie::tenants {
+
+/// Enforces one shard's part of the buckets' rate limits, with a token bucket for each. While a
+/// limited bucket has requests here, the shard asks the first living node for its part, its
+/// *grant*. Used by one thread.
+class RateLimits {
+ public:
+  RateLimits(const Clock& clock, Timers& timers, ShardCalls& calls, ShardCalls::Target self);
+
+  void set_view(std::shared_ptr<const RingView> view);
+
+  /// Takes tokens for a request, or refuses it. Errors: overloaded, with the reason rate_limited.
+  [[nodiscard]] Result<void> admit(const Bucket& bucket, double requests, std::size_t bytes);
+  /// Takes tokens for an answer. It is too late to refuse, so the next requests pay for it.
+  void charge(BucketId bucket, double requests, std::size_t bytes);
+
+  /// Adds this shard's counts to `all`.
+  void report(std::map<BucketId, HeldBack>& all) const;
+
+ private:
+  struct Limited {
+    Rate limit = {};
+    Rate grant = {};
+    Rate tokens = {};
+    Instant filled;
+    Rate used = {};          // since the last report
+    Rate is_short = {};      // 1 if a request has lacked such tokens since the last report
+    bool is_active = false;  // true if the next report names the bucket
+    std::uint64_t refused = 0;
+    Instant held_until = Instant::min();
+
+    void fill(Instant now);
+  };
+
+  [[nodiscard]] Rate idle_grant(const Rate& limit) const;
+  [[nodiscard]] Duration period() const;
+  void ask();
+  [[nodiscard]] Bytes answer(const ShardCalls::Message& message);
+
+  const Clock& clock_;
+  ShardCalls& calls_;
+  ShardCalls::Target self_;
+  std::shared_ptr<const RingView> view_;
+  std::map<BucketId, Limited> limited_;
+  Instant asked_;
+  RateGrants grants_;
+  Alarm alarm_;
+};
+
+}  // namespace coterie::tenants

@@ -1,0 +1,243 @@
+#include "node/shard/copies/living_page.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "node/coordinator/reads/scan_range.h"
+#include "node/replica/read.h"
+#include "storage/counts/shard_counts.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+#include "storage/records/register.h"
+
+namespace coterie {
+namespace {
+
+/// A run of fewer dead records is not worth a stretch.
+constexpr std::size_t stretch_records_least = 16;
+/// A stretch takes a record only this long after its expiry, because the clocks of coordinators
+/// differ. Otherwise a coordinator whose clock is behind could not use the stretch.
+constexpr std::uint64_t stretch_margin_ms = 1000;
+/// A larger register is not decoded to see whether it is empty.
+constexpr std::size_t empty_register_bytes_most = 4096;
+
+/// What a record means to a client.
+struct Life {
+  enum class State : std::uint8_t {
+    living,
+    /// Probably invisible, but it may become visible together with another owner's record.
+    hidden,
+    dead,
+  };
+  State state = State::living;
+  std::uint64_t dead_since_ms = 0;
+  bool may_be_outline = false;
+};
+
+Life life_of(const Record& record, Resolver resolver, std::uint64_t now_ms) {
+  const bool merges = resolver == Resolver::merge;
+  Life out{.state = Life::State::dead};
+  bool has_expired = false;
+  for (const Sibling& sibling : record.siblings) {
+    out.may_be_outline |= sibling.value.empty();
+    // The shares of a counter have `is_delete`, too. Unlike its cancels, they have a timestamp.
+    if (sibling.is_delete && (!merges || sibling.timestamp == Timestamp{})) continue;
+    const bool is_expired = sibling.expires_ms != 0 && sibling.expires_ms <= now_ms;
+    has_expired |= is_expired;
+    out.dead_since_ms = std::max(out.dead_since_ms, sibling.expires_ms);
+    if (!is_expired) out.state = Life::State::living;
+  }
+  if (merges && has_expired) out.state = Life::State::hidden;
+  return out;
+}
+
+Result<Life> life_of(const Bucket& bucket, BytesView key, BytesView value, std::uint64_t now_ms) {
+  if (!is_register(value)) {
+    const auto record = decode_record(key, value);
+    if (!record) return std::unexpected(record.error());
+    return life_of(*record, bucket.resolver, now_ms);
+  }
+  if (value.size() > empty_register_bytes_most) {
+    const auto digest = replica::read_digest(key, value);
+    return digest ? Result<Life>() : std::unexpected(digest.error());
+  }
+  const auto contents = decode_register(key, value);
+  if (!contents) return std::unexpected(contents.error());
+  const bool is_empty = records_in(*contents) == 0 && !contents->marks.lock;
+  return Life{.state = is_empty ? Life::State::dead : Life::State::living};
+}
+
+/// Returns true if the store's counts show that the bucket has no value in the partition.
+bool is_barren(const LivingScan& scan) {
+  const ShardCounts* counts = scan.store.counts();
+  const PartitionId partition = scan.message.scope.partition;
+  return counts != nullptr && counts->is_counted(partition) &&
+         std::ranges::count(counts->rows(partition), scan.bucket.id, &ShardCounts::Row::bucket) ==
+             0;
+}
+
+/// The walk through the range. An *edge* is the bound between the read and the unread keys.
+class LivingWalk {
+ public:
+  explicit LivingWalk(const LivingScan& scan)
+      : scan_(scan),
+        asked_(scan.message),
+        wanted_(page_records(asked_.limit_records)),
+        steps_(coordinator::scan_steps(wanted_, !scan.store.is_at_hand(Space::records, {}))),
+        edge_(asked_.descends ? asked_.to : asked_.from),
+        run_{.begin = edge_} {
+    // A stretch says nothing about the bucket, so its keys must have one token and one bucket.
+    const BytesView head = asked_.from.substr(0, key_overhead_bytes - sizeof(std::uint16_t));
+    uses_stretches_ = asked_.dead_at_ms != 0 && asked_.from.size() > key_overhead_bytes &&
+                      asked_.to.starts_with(head);
+  }
+
+  Result<CopyPage> read() {
+    (void)jump();
+    do {
+      has_jumped_ = false;
+      const Bytes edge = edge_;
+      const BytesView from = asked_.descends ? asked_.from : edge;
+      const BytesView to = asked_.descends ? edge : asked_.to;
+      if (!to.empty() && from >= to) break;
+      const Store::Visitor visit = std::bind_front(&LivingWalk::visit, this);
+      const auto read =
+          asked_.descends ? scan_.store.skim_back(Detail::outline, Space::records, from, to, visit)
+                          : scan_.store.skim(Detail::outline, Space::records, from, to, visit);
+      if (!read) return std::unexpected(read.error());
+    } while (has_jumped_);
+    if (damage_) return scan_.on_damage(edge_, *damage_);
+    end_run();
+    return fill_values();
+  }
+
+ private:
+  /// The dead records that the walk has passed since the last other one.
+  struct Run {
+    Bytes begin;
+    Bytes end = {};
+    std::size_t records = 0;
+    std::uint64_t dead_since_ms = 0;
+  };
+
+  bool visit(BytesView key, BytesView value) {
+    const auto parts = decode_key(key);
+    const bool is_own = parts && parts->bucket == scan_.bucket.id;
+    if (is_own && scan_.bucket.is_linearizable() && !parts->sort_key.empty()) {
+      // Skip the B-tree pages of a register: there may be millions, and no scan needs them.
+      edge_ = range_of(parts->token, parts->bucket, parts->partition_key).to;
+      has_jumped_ = true;
+      return false;
+    }
+    if (is_own && is_full(key.size() + value.size())) {
+      page_.is_truncated = true;
+      return false;
+    }
+    edge_ = key;
+    const auto life = is_own ? life_of(scan_.bucket, key, value, asked_.dead_at_ms) : Life();
+    if (!life) {
+      damage_ = life.error();
+      return false;
+    }
+    if (!asked_.descends) edge_ += '\0';
+    if (is_own) take(key, value, *life);
+    passed_bytes_ += value.size();
+    if (--steps_ > 0 && passed_bytes_ < limits::range_scan_bytes) return !jump();
+    page_.is_truncated = true;
+    page_.reach = key;
+    return false;
+  }
+
+  [[nodiscard]] bool is_full(std::size_t next_bytes) const {
+    return wanted_ == 0 || page_.entries.size() == limits::scan_page_records ||
+           (!page_.entries.empty() && bytes_ + next_bytes > limits::scan_page_bytes);
+  }
+
+  void take(BytesView key, BytesView value, const Life& life) {
+    const bool is_passed = life.state == Life::State::dead && asked_.dead_at_ms != 0;
+    page_.lacks_dead |= is_passed;
+    if (is_passed && life.dead_since_ms + stretch_margin_ms <= asked_.dead_at_ms) {
+      return extend_run(1, life.dead_since_ms);
+    }
+    end_run();
+    if (is_passed) return;
+    if (life.state == Life::State::living) --wanted_;
+    const bool is_cut = asked_.wants_outlines && !scan_.bucket.is_merging() && !is_register(value);
+    page_.entries.push_back({Bytes(key), is_cut ? outline_of(key, value) : Bytes(value)});
+    lacks_values_.push_back(life.may_be_outline && !is_cut);
+    bytes_ += key.size() + page_.entries.back().record.size();
+  }
+
+  /// Moves the edge over a known stretch. Returns false if there is none.
+  bool jump() {
+    const auto* stretch =
+        uses_stretches_ ? scan_.stretches.find(edge_, asked_.descends, asked_.dead_at_ms) : nullptr;
+    if (stretch == nullptr) return false;
+    edge_ = asked_.descends ? stretch->from : stretch->to;
+    extend_run(stretch_records_least, stretch->dead_since_ms);
+    return has_jumped_ = page_.lacks_dead = true;
+  }
+
+  void extend_run(std::size_t records, std::uint64_t dead_since_ms) {
+    run_.end = edge_;
+    run_.records += records;
+    run_.dead_since_ms = std::max(run_.dead_since_ms, dead_since_ms);
+  }
+
+  void end_run() {
+    if (!uses_stretches_) return;
+    if (run_.records >= stretch_records_least) {
+      const auto [from, to] = std::minmax(run_.begin, run_.end);
+      scan_.stretches.note({from, to, run_.dead_since_ms}, asked_.dead_at_ms);
+    }
+    run_ = {.begin = edge_};
+  }
+
+  /// Reads the large values that the walk has left out, as far as they fit into the page.
+  Result<CopyPage> fill_values() {
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < page_.entries.size(); ++i) {
+      auto& [key, record] = page_.entries[i];
+      if (lacks_values_[i]) {
+        const auto stored = scan_.store.read(Space::records, key);
+        if (!stored) return std::unexpected(stored.error());
+        if (auto sound = replica::read_digest(key, stored->value); !sound) {
+          return scan_.on_damage(key, sound.error());
+        }
+        check(stored->value.has_value(), "a record that a scan has just found is there");
+        record = stored->take();
+      }
+      bytes += key.size() + record.size();
+      if (i == 0 || bytes <= limits::scan_page_bytes) continue;
+      page_.entries.resize(i);
+      page_.is_truncated = true;
+      page_.reach.clear();
+    }
+    return std::move(page_);
+  }
+
+  const LivingScan& scan_;
+  const wire::ReplicaScan& asked_;
+  std::size_t wanted_;  // the living records that the page may still take
+  std::size_t steps_;   // the records that the walk may still look at
+  Bytes edge_;
+  Run run_;
+  bool uses_stretches_ = false;
+  bool has_jumped_ = false;
+  CopyPage page_;
+  std::vector<bool> lacks_values_;  // for each entry of the page
+  std::size_t bytes_ = 0;
+  std::size_t passed_bytes_ = 0;
+  std::optional<Error> damage_;  // of the record whose key is `edge_`
+};
+
+}  // namespace
+
+Result<CopyPage> read_living_page(const LivingScan& scan) {
+  if (scan.message.dead_at_ms != 0 && is_barren(scan)) return CopyPage{.lacks_dead = true};
+  return LivingWalk(scan).read();
+}
+
+}  // namespace coterie

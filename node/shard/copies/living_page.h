@@ -1,0 +1,27 @@
+#pragma once
+
+#include <functional>
+
+#include "base/wire/messages.h"
+#include "node/shard/copies/copy_answers.h"
+#include "node/shard/copies/dead_stretches.h"
+#include "ring/bucket.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+struct LivingScan {
+  Store& store;
+  DeadStretches& stretches;
+  const Bucket& bucket;
+  const wire::ReplicaScan& message;
+  /// Returns the error of a read that meets a damaged record.
+  std::function<std::unexpected<Error>(BytesView key, const Error&)> on_damage;
+};
+
+/// Reads one page of a client's scan (docs/internals/replication.md, Scans). Unlike read_page(), it
+/// passes the records of other buckets, and with ReplicaScan::dead_at_ms also those without a
+/// value. It passes a limited number, so a page may have only a `reach`. The caller sets `rests`.
+[[nodiscard]] Result<CopyPage> read_living_page(const LivingScan& scan);
+
+}  // namespace coterie

@@ -1,0 +1,167 @@
+#include <doctest/doctest.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/unit/node/shard/shard_world.h"
+
+using namespace coterie;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct RangeWorld : ShardWorld {
+  using ShardWorld::ShardWorld;
+
+  /// Lets the disk and the shard work until nothing is left to do.
+  void run() {
+    for (int i = 0; i < 20; ++i) {
+      store.sync();
+      timers.advance({});
+    }
+  }
+  /// Returns the only frame that was sent over the connection. It is valid until the next call.
+  template <class Message>
+  Message only(ConnectionId connection) {
+    const std::vector<Bytes> frames = take(connection);
+    REQUIRE(frames.size() == 1);
+    header = *wire::decode_header(frames[0]);
+    body = frames[0].substr(wire::header_bytes);
+    REQUIRE(!error(frames[0]));
+    return wire::decode<Message>(body).value();
+  }
+  void write(BytesView sort_key, BytesView value = "old") {
+    wire::Put request = put("k", value, ++puts);
+    request.key.sort_key = sort_key;
+    request.w = {1};
+    hear(client, request);
+    store.sync();
+    take(client);
+  }
+  static wire::Scan scan() { return {.bucket = BucketId{1}, .partition_key = "k"}; }
+  /// Returns the page as text, such as "a=1 b=2 ".
+  std::string page() {
+    std::string text;
+    for (const auto& entry : only<wire::ScanReply>(client).entries) {
+      for (const auto& each : entry.siblings)
+        text += Bytes(entry.sort_key) + "=" + Bytes(each.value) + " ";
+    }
+    return text;
+  }
+  std::string read(const wire::Scan& asked = scan()) {
+    hear(client, asked);
+    run();
+    return page();
+  }
+  void use(Resolver resolver) {
+    EpochContents contents = epoch->contents();
+    contents.buckets[0].resolver = resolver;
+    epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+    shard.set_view(view());
+  }
+  /// Returns the link over which the shard has just sent a request for a page.
+  ConnectionId asked_owner() {
+    std::erase_if(transport.sent,
+                  [](const auto& each) { return kind(each.second) != wire::Kind::replica_scan; });
+    REQUIRE(transport.sent.size() == 1);
+    return transport.sent[0].first;
+  }
+
+  wire::FrameHeader header;
+  Bytes body;
+  std::uint64_t puts = 0;
+};
+
+}  // namespace
+
+TEST_CASE("a range descends, returns only keys, or only counts") {
+  RangeWorld world(1);
+  for (const char* each : {"a", "b", "c"}) world.write(each, each);
+  wire::Scan scan = RangeWorld::scan();
+  scan.descends = true;
+  scan.limit_records = 2;
+  CHECK(world.read(scan) == "c=c b=b ");
+  const Bytes cursor(wire::decode<wire::ScanReply>(world.body)->cursor);
+  scan.cursor = cursor;
+  CHECK(world.read(scan) == "a=a ");
+  scan.descends = false;
+  world.hear(world.client, scan);
+  CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::invalid_argument);
+
+  scan = RangeWorld::scan();
+  scan.shape = wire::RangeShape::keys;
+  CHECK(world.read(scan) == "a= b= c= ");
+  scan.shape = wire::RangeShape::count;
+  CHECK(world.read(scan).empty());
+  CHECK(wire::decode<wire::ScanReply>(world.body)->count == 3);
+}
+
+TEST_CASE("a shaped range is refused while a member would ignore its shape") {
+  RangeWorld world(3);
+  wire::Scan scan = RangeWorld::scan();
+  scan.descends = true;
+  world.hear(world.client, scan);
+  CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::refused);
+}
+
+TEST_CASE("a value stays deleted although the owner with its tombstone leaves dead records out") {
+  RangeWorld world(3);
+  world.write("a");
+  world.hear(world.client, RangeWorld::scan());
+  const ConnectionId owner = world.asked_owner();
+  CHECK(world.only<wire::ReplicaScan>(owner).dead_at_ms != 0);
+  world.hear(owner, wire::ReplicaScanReply{.lacks_dead = true}, world.header.request_id);
+  REQUIRE(world.take(world.client).empty());
+
+  const auto again = world.only<wire::ReplicaScan>(world.asked_owner());
+  CHECK(again.dead_at_ms == 0);
+  const Bytes key(again.from);
+  const Bytes stored = *world.store.get(Space::records, key).value();
+  const Bytes tombstone = encode_record(key, {.context = decode_record(key, stored)->context});
+  world.hear(owner, wire::ReplicaScanReply{.entries = {{key, tombstone}}}, world.header.request_id);
+  CHECK(world.page().empty());
+}
+
+TEST_CASE("a range delete removes what it has read, and a write in between survives") {
+  for (const Resolver resolver : {Resolver::siblings, Resolver::lww}) {
+    RangeWorld world(1);
+    world.use(resolver);
+    for (const char* each : {"a", "b", "c", "d"}) world.write(each);
+    // The node reads the keys at once, and deletes them in a later event.
+    world.hear(world.client,
+               wire::RemoveRange{.bucket = BucketId{1}, .partition_key = "k", .sort_key_to = "d"});
+    world.write("b", "new");
+    world.run();
+    const auto reply = world.only<wire::RemoveRangeReply>(world.client);
+    CHECK(reply.removed == (resolver == Resolver::lww ? 2 : 3));
+    CHECK(!reply.has_more);
+    CHECK(world.read() == "b=new d=old ");
+  }
+}
+
+TEST_CASE("a range delete says how far it came, and goes on from there") {
+  RangeWorld world(1);
+  for (int i = 0; i < 200; ++i) world.write(std::to_string(1000 + i));
+  wire::RemoveRange removal{.bucket = BucketId{1}, .partition_key = "k"};
+  world.hear(world.client, removal);
+  world.clock.time += 1100ms;
+  world.run();
+  const auto first = world.only<wire::RemoveRangeReply>(world.client);
+  REQUIRE(first.has_more);
+  const Bytes next(first.next_sort_key);
+  removal.sort_key_from = next;
+  world.hear(world.client, removal);
+  world.run();
+  CHECK(first.removed + world.only<wire::RemoveRangeReply>(world.client).removed == 200);
+  CHECK(world.read().empty());
+}
+
+TEST_CASE("a range delete that comes too late deletes nothing") {
+  RangeWorld world(1);
+  world.write("a");
+  world.hear(world.client,
+             wire::RemoveRange{.bucket = BucketId{1}, .partition_key = "k", .not_after_ms = 1});
+  CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::expired);
+  CHECK(world.read() == "a=old ");
+}
