@@ -36,6 +36,29 @@ TEST_CASE("damage to any byte of a run, at any step of a merge, uncovers no olde
   CHECK(trials_with_losses > 100);
 }
 
+TEST_CASE("a descending scan notices an entry that is missing between two good ones") {
+  ForgetfulDisk disk;
+  PlainFiles files(disk);
+  TableWorld world(disk, files);
+  world.open();
+  world.commit({{{Space::records, "key1"}, "v"},
+                {{Space::records, "key2"}, "v"},
+                {{Space::records, "key3"}, "v"}});
+  auto contents = disk.contents();
+  Bytes& file = contents.at("table/run-00000002.mdb");
+  // A copy of the first entry replaces the second one, so all checksums are good.
+  const std::size_t entry_size = file.find("key2") - file.find("key1");
+  file.replace(entry_size, entry_size, file.substr(0, entry_size));
+  disk.set_contents(contents);
+  world.open();
+  for (const BytesView to : {"", "key3", "key2x"}) {
+    CAPTURE(to);
+    const auto scanned = world.table->scan_in(ScanOrder::descending, Space::records, {}, to,
+                                              [](auto, auto) { return true; });
+    CHECK((!scanned && scanned.error().code == ErrorCode::corrupt));
+  }
+}
+
 TEST_CASE("damage to data that only this node has stops all commits") {
   ForgetfulDisk disk;
   PlainFiles files(disk);
