@@ -118,7 +118,7 @@ void Listeners::look_at_early_sockets() {
 
 void Listeners::close_to_shards() {
   client_.reset();
-  ports_.clear();
+  for (const auto& port : ports_) port->stop_listening();
   early_sockets_.clear();
   peer_.reset();
 }

@@ -69,10 +69,25 @@ class UvListener::Impl {
 
   ~Impl() {
     while (!half_open_.empty()) drop(half_open_.begin()->second);
-    if (pause_) loop_.timers().cancel(*pause_);
+    close_poll();
+  }
+
+  void stop_listening() {
+    if (poll_ == nullptr) return;
+    close_poll();
+    for (int i = 0; i <= options_.backlog; ++i) {
+      FileDescriptor socket(options_.accept(door_.get()));
+      if (!socket.is_open()) break;
+      let_in(std::move(socket));
+    }
+    door_ = FileDescriptor();
+  }
+
+  void close_poll() {
+    if (pause_) loop_.timers().cancel(*std::exchange(pause_, std::nullopt));
     // This closes only libuv's poll handle, not the listening socket that it polls.
     if (poll_ != nullptr)
-      uv_close(uv::handle(poll_),
+      uv_close(uv::handle(std::exchange(poll_, nullptr)),
                [](uv_handle_t* closed) { delete reinterpret_cast<uv_poll_t*>(closed); });
   }
 
@@ -367,6 +382,10 @@ Result<std::unique_ptr<UvListener>> UvListener::listen(UvLoop& loop, const Addre
     return std::unexpected(listening.error());
   }
   return std::unique_ptr<UvListener>(new UvListener(std::move(impl)));
+}
+
+void UvListener::stop_listening() {
+  impl_->stop_listening();
 }
 
 const Address& UvListener::address() const {

@@ -108,6 +108,10 @@ class UvListener final {
   /// Stops listening and closes the connections that have not said hello.
   ~UvListener();
 
+  /// Accepts the connections that wait in the kernel's backlog, and stops listening. Their clients
+  /// may have sent requests already. TLS handshakes go on.
+  void stop_listening();
+
   /// Returns the listening address. If port 0 was requested, the result has the actual port.
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] const ListenerCounters& counters() const;

@@ -32,6 +32,10 @@ sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, Shar
           .calls = parts.shard_calls};
 }
 
+void report_urgent_keys(PurgeSchedule& schedule, transfer::Purge& purge) {
+  schedule.set_on_urgent([&purge](PartitionId partition) { purge.hurry(partition); });
+}
+
 }  // namespace
 
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
@@ -101,7 +105,9 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                random.fork()),
       tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
       sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
-      sizes_(survey_parts(parts, self, shard, shards)) {}
+      sizes_(survey_parts(parts, self, shard, shards)) {
+  report_urgent_keys(parts.replicas.held().writer().purge_schedule(), purge_);
+}
 
 void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
