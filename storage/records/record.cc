@@ -27,6 +27,8 @@ constexpr std::uint8_t flags_known = flag_delete | flag_expires | flag_request;
 constexpr std::size_t dot_least = 2;
 constexpr std::size_t content_least = 10;
 constexpr std::size_t field_least = 2;
+/// The most that a sibling's content takes without its value: flags, times, request and size.
+constexpr std::size_t bare_content_most = 1 + 8 + 10 + 16 + 1;
 
 // Each use of the hash has its own seed, so that a hash made for one use is not valid for another.
 constexpr std::uint64_t checksum_seed = 0x636f746572696531;
@@ -111,23 +113,6 @@ void write_content(RoomyWriter& writer, const Sibling& sibling) {
   writer.sized(sibling.value);
 }
 
-bool read_dots(ByteReader& reader, std::size_t contents, Record& record) {
-  const std::uint64_t count = reader.varint();
-  if (count > reader.left() / dot_least || count > contents / content_least) return false;
-  const auto actors = record.context.entries();
-  record.siblings.resize(count);
-  Dot last;
-  for (Sibling& sibling : record.siblings) {
-    const std::uint64_t place = reader.varint();
-    const std::uint64_t sequence = reader.varint();
-    if (place >= actors.size() || sequence == 0 || sequence > actors[place].second) return false;
-    sibling.dot = Dot{.actor = actors[place].first, .sequence = sequence};
-    if (&sibling != record.siblings.data() && sibling.dot <= last) return false;
-    last = sibling.dot;
-  }
-  return reader.ok();
-}
-
 bool read_fields(ByteReader& reader, Record& record) {
   const std::uint64_t count = reader.varint();
   if (count > reader.left() / field_least) return false;
@@ -157,14 +142,53 @@ bool read_content(ByteReader& reader, Sibling& sibling) {
   return reader.ok() && flags_of(sibling) == flags;
 }
 
+/// Reads the dot that follows `dot`, and replaces `dot` by it.
+bool read_next_dot(ByteReader& reader, std::span<const VersionVector::Entry> actors, Dot& dot) {
+  const std::uint64_t place = reader.varint();
+  const std::uint64_t sequence = reader.varint();
+  if (place >= actors.size() || sequence == 0 || sequence > actors[place].second) return false;
+  const Dot next{.actor = actors[place].first, .sequence = sequence};
+  return std::exchange(dot, next) < next;
+}
+
+/// Reads each sibling's dot and content together, so that a large record is written only once.
+bool read_siblings(ByteReader& dots, ByteReader& contents, Record& record) {
+  const std::uint64_t count = dots.varint();
+  if (count > dots.left() / dot_least || count > contents.left() / content_least) return false;
+  const auto actors = record.context.entries();
+  record.siblings.reserve(count);
+  Dot dot;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    if (!read_next_dot(dots, actors, dot)) return false;
+    record.siblings.resize(i + 1);
+    record.siblings.back().dot = dot;
+    if (!read_content(contents, record.siblings.back())) return false;
+  }
+  return dots.ok();
+}
+
 bool read_record(BytesView body, Record& record) {
   ByteReader reader(body);
   ByteReader version(reader.sized());
-  bool ok = reader.ok() && record.context.read(version) &&
-            read_dots(version, reader.left(), record) && read_fields(version, record) &&
-            version.finished();
-  for (Sibling& sibling : record.siblings) ok = ok && read_content(reader, sibling);
-  return ok && reader.finished();
+  return reader.ok() && record.context.read(version) && read_siblings(version, reader, record) &&
+         read_fields(version, record) && version.finished() && reader.finished();
+}
+
+/// Checks a record like read_record(), and writes the contents of its siblings without their
+/// values.
+[[gnu::flatten]] bool write_bare_contents(RoomyWriter& writer, ByteReader version,
+                                          ByteReader contents) {
+  Record head;
+  if (!head.context.read(version)) return false;
+  Dot dot;
+  for (std::uint64_t left = version.varint(); left > 0; --left) {
+    Sibling sibling;
+    if (!read_next_dot(version, head.context.entries(), dot)) return false;
+    if (!read_content(contents, sibling)) return false;
+    sibling.value = {};
+    write_content(writer, sibling);
+  }
+  return read_fields(version, head) && version.finished() && contents.finished();
 }
 
 /// Decodes the bytes between a record's kind and its checksum. `malformed` is the error's message.
@@ -246,10 +270,27 @@ Result<Record> decode_checked_record(BytesView bytes) {
 }
 
 Bytes outline_of(BytesView key, BytesView bytes) {
-  Result<Record> record = decode_checked_record(bytes);
-  if (!record) return {};
-  for (Sibling& sibling : record->siblings) sibling.value = {};
-  return encode_record(key, *record);
+  if (bytes.size() < head_bytes + checksum_bytes) return {};
+  const BytesView body = bytes.substr(0, bytes.size() - checksum_bytes);
+  ByteReader reader(body);
+  if (reader.u8() != record_format || reader.u8() != std::to_underlying(RecordKind::versions)) {
+    return {};
+  }
+  const BytesView version = reader.sized();
+  const BytesView head = body.substr(0, body.size() - reader.left());
+  const std::size_t contents_most = version.size() / dot_least * bare_content_most;
+  Bytes out = spare_buffer();
+  const auto write = [&](char* begin, std::size_t) -> std::size_t {
+    RoomyWriter writer(begin);
+    writer.raw(head);
+    if (!write_bare_contents(writer, ByteReader(version), reader)) return 0;
+    const auto size = static_cast<std::size_t>(writer.at() - begin);
+    writer.u64(record_checksum(key, {begin, size}));
+    return size + checksum_bytes;
+  };
+  out.resize_and_overwrite(head.size() + std::min(reader.left(), contents_most) + checksum_bytes,
+                           write);
+  return out;
 }
 
 std::uint64_t digest(const Record& record) {

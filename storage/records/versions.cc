@@ -12,9 +12,21 @@
 namespace coterie {
 namespace {
 
-bool holds(const Record& record, const Dot& dot) {
-  return std::ranges::binary_search(record.siblings, dot, {}, &Sibling::dot);
-}
+/// Says which dots a record holds. It must be asked in ascending order, and so takes linear time.
+class HeldDots {
+ public:
+  explicit HeldDots(const Record& record)
+      : at_(record.siblings.begin()), end_(record.siblings.end()) {}
+
+  bool has(const Dot& dot) {
+    while (at_ != end_ && at_->dot < dot) ++at_;
+    return at_ != end_ && at_->dot == dot;
+  }
+
+ private:
+  const Sibling* at_;
+  const Sibling* end_;
+};
 
 bool overwrites(const VersionVector& context, const Sibling& sibling) {
   return context.covers(sibling.dot) ||
@@ -76,9 +88,11 @@ Record::Siblings surviving(const Record& a, const Record& b) {
 /// `mine`. Its context must cover the context of `mine`. A sibling of `mine` may be missing only if
 /// `other` has overwritten it, or if another sibling won in an lww bucket.
 bool keeps(const Record& merged, const Record& mine, const Record& other, Resolver resolver) {
+  HeldDots of_other(other);
+  HeldDots of_merged(merged);
   const auto is_right = [&](const Sibling& sibling) {
-    const bool is_overwritten = overwrites(other.context, sibling) && !holds(other, sibling.dot);
-    if (holds(merged, sibling.dot)) return !is_overwritten;
+    const bool is_overwritten = !of_other.has(sibling.dot) && overwrites(other.context, sibling);
+    if (of_merged.has(sibling.dot)) return !is_overwritten;
     return is_overwritten || (resolver == Resolver::lww && merged.siblings.size() == 1 &&
                               rank(merged.siblings.front()) > rank(sibling));
   };
@@ -192,10 +206,11 @@ Record sync(const Record& a, const Record& b, Resolver resolver) {
 }
 
 bool descends(const Record& a, const Record& b) {
+  HeldDots of_b(b);
   return a.context.covers(b.context) &&
          std::ranges::all_of(a.siblings,
                              [&](const Sibling& sibling) {
-                               return !overwrites(b.context, sibling) || holds(b, sibling.dot);
+                               return of_b.has(sibling.dot) || !overwrites(b.context, sibling);
                              }) &&
          std::ranges::includes(a.optional_fields, b.optional_fields);
 }
@@ -203,8 +218,8 @@ bool descends(const Record& a, const Record& b) {
 Record trimmed(const Record& record) {
   Record out{.siblings = record.siblings, .optional_fields = record.optional_fields};
   for (const auto& [actor, sequence] : record.context.entries()) {
-    const bool is_live = std::ranges::any_of(
-        record.siblings, [of = actor](const auto& sibling) { return sibling.dot.actor == of; });
+    const bool is_live = std::ranges::binary_search(
+        record.siblings, actor, {}, [](const Sibling& sibling) { return sibling.dot.actor; });
     if (is_live) out.context.add(Dot{.actor = actor, .sequence = sequence});
   }
   return out;
