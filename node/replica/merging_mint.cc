@@ -68,7 +68,8 @@ Result<Minted> mint_change(PartitionCopy& copy, BytesView key, const Record& bef
                        {.first = first,
                         .timestamp = timestamp,
                         .request = is_repeatable ? request.id : RequestId{},
-                        .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1});
+                        .is_repetition = request.repeats_after_ms != 0 && request.id.low > 1,
+                        .ends_own_chains = true});
   const bool is_plain_put = !request.is_change && !request.is_delete;
   auto outcomes = merging::run(draft, *change,
                                {.now_ms = now_ms_of(request),

@@ -170,7 +170,7 @@ class Operations {
     if ((amount > 0 && sum > INT64_MAX) || (amount < 0 && sum < INT64_MIN)) {
       return {.failure = Failure::overflow};
     }
-    // A chain goes on after a cancel, so a counter that is often deleted does not grow.
+    // The draft no longer shows the chains that this actor has ended (Author::ends_own_chains).
     Tally own{.chain = draft_.next_dot()};
     for (const Chain& chain : chains) {
       const bool is_open = !chain.is_sealed || is_planted("sealed chain goes on");

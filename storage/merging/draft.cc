@@ -17,7 +17,7 @@ Draft::Draft(const Record& record, const Author& author)
     : before_(record), author_(author), next_(author.first) {
   entries_.reserve(record.siblings.size() + 2);
   for (const Sibling& sibling : record.siblings) take(sibling);
-  if (!is_planted("cancelled share stays")) drop_cancelled_shares();
+  drop_spent_tallies();
   if (author.is_repetition && !is_planted("attempts not adopted")) adopt_earlier_attempts();
   was_deleted_ = !record.context.is_empty() && !has_values(Scope::key) && !has_values(Scope::set) &&
                  !has_values(Scope::map);
@@ -37,20 +37,41 @@ void Draft::take(const Sibling& sibling) {
   size.bytes += sibling.value.size();
 }
 
-/// A delete drops the shares that it sees. But it can also cancel the share of a concurrent fold.
-void Draft::drop_cancelled_shares() {
-  std::map<Dot, std::uint64_t> cancelled;
+/// Drops the shares that are cancelled. A delete drops those that it sees, but it can also cancel
+/// the share of a concurrent fold. Then drops the cancels of the author's chains without a share.
+void Draft::drop_spent_tallies() {
+  const auto is_cancel = [](const Entry& entry) {
+    return entry.element.kind == ElementKind::cancel;
+  };
+  if (std::ranges::none_of(entries_, is_cancel)) return;
+  struct Share {
+    Tally tally;
+    const Entry* entry = nullptr;
+  };
+  const auto chain_of = [](const Share& share) { return share.tally.chain; };
+  SmallVector<Share, 4> shares;
   for (const Entry& entry : entries_) {
-    if (entry.element.kind != ElementKind::cancel) continue;
-    const Tally tally = tally_of(entry.element);
-    cancelled[tally.chain] = std::max(cancelled[tally.chain], tally.step);
+    if (entry.element.kind == ElementKind::share)
+      shares.push_back({tally_of(entry.element), &entry});
   }
-  if (cancelled.empty()) return;
+  std::ranges::sort(shares, {}, chain_of);
+  SmallVector<const Entry*, 4> own;
   for (const Entry& entry : entries_) {
-    if (entry.element.kind != ElementKind::share) continue;
-    const Tally tally = tally_of(entry.element);
-    const auto cancel = cancelled.find(tally.chain);
-    if (cancel != cancelled.end() && cancel->second >= tally.step) drop(entry.element);
+    if (!is_cancel(entry)) continue;
+    const Tally cancel = tally_of(entry.element);
+    if (may_end(cancel.chain)) own.push_back(&entry);
+    for (const Share& share : std::ranges::equal_range(shares, cancel.chain, {}, chain_of)) {
+      if (share.entry->is_dropped || is_planted("cancelled share stays")) continue;
+      if (share.tally.step <= cancel.step) drop(share.entry->element);
+    }
+  }
+  shares.erase_if([](const Share& share) { return share.entry->is_dropped; });
+  for (const Entry* cancel : own) {
+    const bool is_live =
+        std::ranges::binary_search(shares, tally_of(cancel->element).chain, {}, chain_of);
+    if (is_live ? is_planted("live chain ended") : !is_planted("ended chain goes on")) {
+      drop(cancel->element);
+    }
   }
 }
 
@@ -167,7 +188,7 @@ void Draft::cancel(const Cell& cell) {
   if (!is_planted("old cancels kept")) drop(cell, ElementKind::cancel);
   if (is_planted("no cancels")) return;
   for (const Chain& chain : chains_in(cell)) {
-    if (!chain.is_live() && is_planted("old cancels kept")) continue;
+    if (may_end(chain.id) || (!chain.is_live() && is_planted("old cancels kept"))) continue;
     add(slot, ElementKind::cancel, encode_tally(chain.last()));
   }
   if (is_planted("delete ignores seals")) return;

@@ -22,6 +22,9 @@ struct Author {
   RequestId request = {};
   /// If true, the draft replaces the earlier attempts of `request` (Put::repeats_after_ms).
   bool is_repetition = false;
+  /// If true, the draft keeps no cancel for a chain of this actor that has ceased to count, and the
+  /// actor never goes on with such a chain. The record must reflect all earlier dots of the actor.
+  bool ends_own_chains = false;
 };
 
 /// A record while its elements are dropped and added. It points into the record that it began with.
@@ -90,7 +93,10 @@ class Draft {
 
   [[nodiscard]] static std::size_t place_of(Scope scope);
   void take(const Sibling& sibling);
-  void drop_cancelled_shares();
+  [[nodiscard]] bool may_end(const Dot& chain) const {
+    return author_.ends_own_chains && chain.actor == author_.first.actor;
+  }
+  void drop_spent_tallies();
   void adopt_earlier_attempts();
 
   const Record& before_;

@@ -33,13 +33,22 @@ Actions then(Actions first, const Actions& further) {
   return first;
 }
 
+constexpr std::uint8_t all_older = 0b1111;
+
+/// Another owner removes what `adder` has added, because an actor needs no cancel for its own
+/// chain.
+Actions cancelled(std::uint8_t adder, std::uint8_t name = 0) {
+  const std::uint8_t remover = adder == 1 ? 2 : 0;
+  return {{Act::add, adder, name},
+          {Act::send, adder, remover},
+          {name == 0 ? Act::remove_key : Act::remove, remover, name},
+          {Act::send, remover, adder}};
+}
+
 /// All owners have a counter with a cancelled chain of owner 1, and a live chain of `adder`. So a
 /// purge will seal it.
 Actions untidy(std::uint8_t adder, std::uint8_t name = 0) {
-  return {{Act::add, 1, name},
-          {name == 0 ? Act::remove_key : Act::remove, 1, name},
-          {Act::add, adder, name},
-          {Act::spread}};
+  return then(cancelled(1, name), {{Act::add, adder, name}, {Act::spread}});
 }
 
 /// Runs the first steps of a purge round at all owners.
@@ -93,6 +102,7 @@ void take_walks(Scope scope) {
     weights[static_cast<std::size_t>(Act::spread)] *= 2;
     weights[static_cast<std::size_t>(Act::rest)] = 1;
     scope.has_fallback = seed % 3 == 0;
+    scope.older = seed % 2 == 0 ? 0 : static_cast<std::uint8_t>(seed / 2 & all_older);
     Shown shown;
     World world(scope, shown);
     Actions taken;
@@ -118,6 +128,14 @@ TEST_CASE("additions count once, and deleted ones stay deleted") {
   explore_all("texts as the base of a counter",
               {.operations = {Act::add, Act::set, Act::remove_key},
                .budget = {.operations = 4, .sends = 2}});
+}
+
+TEST_CASE("an actor ends its own chains without a cancel") {
+  const Actions late_cancel = {{Act::add, 0}, {Act::spread}, {Act::remove_key, 1}, {Act::add, 0}};
+  for (const std::uint8_t older : {std::uint8_t{0}, std::uint8_t{0b110}}) {
+    explore_all("a late cancel, 3 operations",
+                {.before = late_cancel, .budget = {.operations = 3, .sends = 2}, .older = older});
+  }
 }
 
 TEST_CASE("an add to a set wins over a concurrent remove") {
@@ -157,15 +175,22 @@ TEST_CASE("a seal and a fold change no value") {
 }
 
 TEST_CASE("a chain goes on after a delete that a fold has missed") {
-  explore_all("the last step of a fold, and 3 operations",
-              {.before = then(sealed(), steps(3)), .budget = {.operations = 3, .sends = 1}});
+  for (const std::uint8_t older : {all_older, std::uint8_t{0}}) {
+    explore_all("the last step of a fold, and 3 operations",
+                {.before = then(sealed(), steps(3)),
+                 .budget = {.operations = 3, .sends = 1},
+                 .older = older});
+  }
 }
 
 TEST_CASE("a deleted counter is erased in steps") {
-  explore_all("a purge beside 2 operations",
-              {.before = {{Act::add, 0}, {Act::send, 0, 1}, {Act::remove_key, 1}, {Act::spread}},
-               .operations = {Act::add},
-               .budget = {.operations = 2, .rounds = 3, .timeouts = 1}});
+  for (const std::uint8_t older : {all_older, std::uint8_t{0}}) {
+    explore_all("a purge beside 2 operations",
+                {.before = {{Act::add, 0}, {Act::send, 0, 1}, {Act::remove_key, 1}, {Act::spread}},
+                 .operations = {Act::add},
+                 .budget = {.operations = 2, .rounds = 3, .timeouts = 1},
+                 .older = older});
+  }
 }
 
 TEST_CASE("an addition that its owner has sent and lost never counts twice") {
@@ -178,21 +203,18 @@ TEST_CASE("an addition that its owner has sent and lost never counts twice") {
 
 TEST_CASE("a fold waits for the hints of a fallback") {
   explore_all("a seal and a fold beside 1 operation",
-              {.before = {{Act::add, 1},
-                          {Act::remove_key, 1},
-                          {Act::spread},
-                          {Act::add, fallback},
-                          {Act::send, fallback, 0},
-                          {Act::send, 0, 1},
-                          {Act::send, 0, 2}},
+              {.before = then(cancelled(1), {{Act::spread},
+                                             {Act::add, fallback},
+                                             {Act::send, fallback, 0},
+                                             {Act::send, 0, 1},
+                                             {Act::send, 0, 2}}),
                .operations = {Act::add},
                .budget = {.operations = 1, .sends = 1, .rounds = 2},
                .has_fallback = true});
 }
 
 TEST_CASE("rounds that overtake each other lose no counter of a map") {
-  const Actions other_field = {
-      {Act::whole_round}, {Act::add, 1, 'y'}, {Act::remove, 1, 'y'}, {Act::spread}};
+  const Actions other_field = then(then({{Act::whole_round}}, cancelled(2, 'y')), {{Act::spread}});
   explore_all("4 rounds, 2 at once", {.type = ValueType::map,
                                       .before = then(untidy(0, 'x'), other_field),
                                       .budget = {.rounds = 4},
@@ -210,7 +232,8 @@ TEST_CASE("a seal that comes after a later fold and a trim blocks no purge") {
                                                        .before = before,
                                                        .operations = {Act::remove},
                                                        .names = "xy",
-                                                       .budget = {.operations = 1, .rests = 1}});
+                                                       .budget = {.operations = 1, .rests = 1},
+                                                       .older = all_older});
 }
 
 TEST_CASE("an expiry ends only what was written before it") {
@@ -223,7 +246,7 @@ TEST_CASE("an expiry ends only what was written before it") {
                .operations = operations,
                .budget = {.operations = 1, .rounds = 4, .waits = 2}});
   explore_all("a fold of a counter that outlives its expiry",
-              {.before = then(untidy(0), {{Act::expire, 1}}),
+              {.before = then(untidy(0), {{Act::expire, 2}}),
                .operations = {Act::add},
                .budget = {.operations = 1, .sends = 1, .rounds = 2, .waits = 1},
                .has_shortcuts = true});

@@ -174,6 +174,8 @@ test('unit explore merging', explore_merging, timeout: 900)
 foreach bug, cases : {
   'no cancels': 'additions count once*',
   'equal tallies add up': 'a chain goes on*',
+  'ended chain goes on': 'an actor ends*',
+  'live chain ended': 'an actor ends*',
   'add keeps dot': 'an add to a set*',
   'context joined': 'an add to a set*',
   'sealed chain goes on': 'a seal and a fold*',

@@ -12,6 +12,7 @@
 #include "node/replica/merge.h"
 #include "node/replica/purge.h"
 
+#include "storage/merging/changes.h"
 #include "storage/merging/elements.h"
 #include "storage/merging/tidying.h"
 #include "storage/records/versions.h"
@@ -345,6 +346,24 @@ Truth World::after(const Action& action, const Stored& before, Records::Id resul
   return history_.expired(truth, now_ms());
 }
 
+Result<replica::Minted> World::mint(std::uint8_t node, replica::PartitionCopy& copy,
+                                    const replica::MintRequest& request) const {
+  HybridClock clock;
+  if ((scope_->older >> node & 1) == 0) {
+    return replica::mint(copy, clock, key(), record_of(node), request);
+  }
+  check(request.repeats_after_ms == 0 && !scope_->always_expires, "older nodes only count");
+  const Record before = decoded(nodes_[node].stored.record);
+  merging::Draft draft(before, {.first = copy.next_dot(),
+                                .timestamp = clock.make_above(now(), greatest_timestamp(before))});
+  const auto outcomes =
+      merging::run(draft, merging::decode_change(request.value).value(),
+                   {.now_ms = now_ms(), .seen = decode_context(key(), request.context)->seen});
+  if (!outcomes) return std::unexpected(outcomes.error());
+  while (copy.last_sequence() < draft.last_dot().sequence) (void)copy.next_dot();
+  return replica::Minted{.record = encode_record(key(), draft.record())};
+}
+
 void World::operate(const Action& action) {
   spend(left_.operations);
   ++operations_;
@@ -358,17 +377,15 @@ void World::operate(const Action& action) {
   if (action.act != Act::repeat) attempts_ = {.request = operations_};
   if (action.act == Act::set || action.act == Act::repeat) ++attempts_.count;
   replica::PartitionCopy copy = copy_of(action.node);
-  HybridClock clock;
-  const auto minted =
-      replica::mint(copy, clock, key(), record_of(action.node),
-                    {.id = {.high = attempts_.request, .low = attempts_.count},
-                     .context = context,
-                     .value = change,
-                     .resolver = Resolver::merge,
-                     .now = now(),
-                     .repeats_after_ms = action.act == Act::repeat ? now_ms() - 1 : 0,
-                     .is_change = true,
-                     .default_time_to_live_ms = scope_->always_expires ? wait_ms : 0});
+  const auto minted = mint(action.node, copy,
+                           {.id = {.high = attempts_.request, .low = attempts_.count},
+                            .context = context,
+                            .value = change,
+                            .resolver = Resolver::merge,
+                            .now = now(),
+                            .repeats_after_ms = action.act == Act::repeat ? now_ms() - 1 : 0,
+                            .is_change = true,
+                            .default_time_to_live_ms = scope_->always_expires ? wait_ms : 0});
   if (!minted) {
     wrong_ = "an operation is refused: " + minted.error().message;
     return;

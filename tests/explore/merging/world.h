@@ -82,6 +82,9 @@ struct Scope {
   /// Only this many nodes, from the first on, restart and send late messages.
   std::uint8_t faulty = owners + 1;
   bool has_fallback = false;
+  /// Each bit stands for a node of an older release, which cancels its own chains and goes on with
+  /// them.
+  std::uint8_t older = 0;
   /// The bucket has a default time to live. Use it without `expire`, `persist` and waits.
   bool always_expires = false;
   /// Offers `spread` and `whole_round`, with which random walks get further.
@@ -147,6 +150,8 @@ class World {
   [[nodiscard]] Record decoded(Records::Id record) const;
 
   void operate(const Action& action);
+  [[nodiscard]] Result<replica::Minted> mint(std::uint8_t node, replica::PartitionCopy& copy,
+                                             const replica::MintRequest& request) const;
   [[nodiscard]] merging::Change change_of(const Action& action, BytesView name,
                                           BytesView text) const;
   [[nodiscard]] Truth after(const Action& action, const Stored& before, Records::Id result);
