@@ -151,8 +151,9 @@ WallTime purge_time(BytesView record, Resolver resolver) {
 }
 
 WallTime purge_time(const Record& record, Resolver resolver) {
+  if (resolver != Resolver::merge) return versions_purge_time(record, resolver);
   // Finding the work in a merging record costs too much to do it for each write.
-  return resolver == Resolver::merge ? WallTime() : versions_purge_time(record, resolver);
+  return merging::is_urgent(record) ? purge_at_once : WallTime();
 }
 
 WallTime purge_time(const Record& record, Resolver resolver, WallTime now) {

@@ -65,6 +65,9 @@ struct Purged {
 /// promised ballot without any contents.
 [[nodiscard]] bool is_untidy(const Register& value, WallTime now);
 
+/// The purge time of a record that should not wait for the next pass (merging::is_urgent()).
+inline constexpr WallTime purge_at_once = WallTime::min();
+
 /// Returns a time before which the encoded record is neither purgeable nor untidy, or
 /// WallTime::max() if it never is. Does not verify the checksum.
 [[nodiscard]] WallTime purge_time(BytesView record, Resolver resolver);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -17,6 +18,15 @@ namespace {
 /// One round seals at most this many counters of a map. Their number is the low part of a dot.
 constexpr std::size_t seals_a_round = 4095;
 
+bool is_seal(const Sibling& sibling) {
+  return element_of(sibling).kind == ElementKind::seal;
+}
+
+/// Returns true for a cancel or a seal, also in an outline.
+bool is_trace(const Sibling& sibling) {
+  return sibling.is_delete && sibling.timestamp == Timestamp{};
+}
+
 /// Returns the dot of the first element that the work makes.
 Dot first_dot(const Record& record, const Due& work, Generation generation) {
   if (work.what == wire::Purging::expire) return {.actor = ActorId{work.digest}, .sequence = 1};
@@ -25,9 +35,7 @@ Dot first_dot(const Record& record, const Due& work, Generation generation) {
   if (work.what == wire::Purging::seal) return {.actor = sealing_actor, .sequence = of_round};
   // Owners may fold the same seals in different rounds. Their shares must get the same dots, or a
   // later fold of another counter would cover each owner's share with the other's context.
-  const auto seal = std::ranges::find_if(record.siblings, [](const Sibling& sibling) {
-    return element_of(sibling).kind == ElementKind::seal;
-  });
+  const auto seal = std::ranges::find_if(record.siblings, is_seal);
   check(seal != record.siblings.end(), "a record that is due for a fold has a seal");
   return {.actor = folding_actor,
           .sequence = is_planted("fold dots by round") ? of_round : seal->dot.sequence};
@@ -49,10 +57,12 @@ void for_each_due(Draft& draft, wire::Purging what,
   std::size_t visited = 0;
   for (const Scope scope : {Scope::key, Scope::map}) {
     draft.for_each_cell(scope, [&](const Cell& cell) {
+      if (visited == seals_a_round) return;
+      if (what == wire::Purging::fold && newest(cell, ElementKind::seal) == nullptr) return;
       const Chains chains = chains_in(cell);
-      const bool is_due = what == wire::Purging::fold ? newest(cell, ElementKind::seal) != nullptr
-                                                      : needs_seal(chains);
-      if (is_due && visited++ < seals_a_round) visit(cell, chains);
+      if (what == wire::Purging::seal && !needs_seal(chains)) return;
+      ++visited;
+      visit(cell, chains);
     });
   }
 }
@@ -102,20 +112,27 @@ void fold(Draft& draft, const Cell& cell, const Chains& chains) {
 std::optional<Due> due(const Record& record, std::uint64_t expired_ms) {
   Draft draft(record);
   if (draft.expire(expired_ms)) return Due{.what = wire::Purging::expire, .digest = digest(record)};
-  for (const auto what : {wire::Purging::fold, wire::Purging::seal}) {
-    const std::uint64_t work = digest_of_work(draft, what);
-    if (work != 0) return Due{.what = what, .digest = work};
-  }
-  return std::nullopt;
+  // Finding the work sorts the elements, so it is done at most once.
+  if (std::ranges::none_of(record.siblings, &Sibling::is_delete)) return std::nullopt;
+  const bool has_seal = std::ranges::any_of(record.siblings, is_seal);
+  const auto what = has_seal ? wire::Purging::fold : wire::Purging::seal;
+  const std::uint64_t work = digest_of_work(draft, what);
+  if (work == 0) return std::nullopt;
+  return Due{.what = what, .digest = work};
+}
+
+bool is_urgent(const Record& record) {
+  return record.siblings.size() >= traces_of_urgent_key &&
+         std::cmp_greater_equal(std::ranges::count_if(record.siblings, is_trace),
+                                traces_of_urgent_key);
 }
 
 bool may_be_due(const Record& outline, std::uint64_t expired_ms) {
   std::set<ActorId> counting;
   for (const Sibling& sibling : outline.siblings) {
     if (sibling.expires_ms != 0 && sibling.expires_ms <= expired_ms) return true;
-    if (!sibling.is_delete) continue;
-    if (sibling.timestamp == Timestamp{}) return true;  // a cancel or a seal
-    counting.insert(sibling.dot.actor);
+    if (is_trace(sibling)) return true;
+    if (sibling.is_delete) counting.insert(sibling.dot.actor);
   }
   return counting.size() > limits::chains_a_counter;
 }

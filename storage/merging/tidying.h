@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -13,6 +14,9 @@ namespace coterie::merging {
 /// Seals and folds always use these two actors, so a busy counter's context does not grow.
 inline constexpr ActorId sealing_actor{0x7365616c73656173};
 inline constexpr ActorId folding_actor{0x666f6c64666f6c64};
+
+/// A key with this many cancels and seals is tidied at once, because each change pays for them.
+inline constexpr std::size_t traces_of_urgent_key = 256;
 
 struct Due {
   wire::Purging what = wire::Purging::expire;
@@ -29,6 +33,9 @@ struct Due {
 ///   have applied the purge's generation, and have then still had the same digest.
 /// - `seal` closes the chains of each counter that has too many, or has one that no longer counts.
 [[nodiscard]] std::optional<Due> due(const Record& record, std::uint64_t expired_ms);
+
+/// Returns true if the work on this record should not wait for the next pass of the purge.
+[[nodiscard]] bool is_urgent(const Record& record);
 
 /// Returns false if the outline of a large record shows that its values need not be read for due().
 [[nodiscard]] bool may_be_due(const Record& outline, std::uint64_t expired_ms);

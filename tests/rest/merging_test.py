@@ -14,8 +14,11 @@ FIELDS = 150  # enough for a record that lies in a value file
 
 
 class Purging(HttpCluster):
+    INTERVAL_SECONDS = 1
+
     def configure(self, peer, zone, cluster):
-        super().configure(peer, zone, cluster + "[purge]\ninterval_seconds = 1\n")
+        purge = f"[purge]\ninterval_seconds = {self.INTERVAL_SECONDS}\n"
+        super().configure(peer, zone, cluster + purge)
 
     def restart(self, at):
         self.peers[at].terminate()
@@ -49,6 +52,10 @@ class Purging(HttpCluster):
         return answer.json["values"][0] if answer.status == 200 else None
 
 
+class RarelyPurging(Purging):
+    INTERVAL_SECONDS = 3600
+
+
 class Merging(unittest.TestCase):
     def test_purges_fold_the_chains_that_restarts_leave(self):
         with Purging() as cluster:
@@ -76,6 +83,23 @@ class Merging(unittest.TestCase):
             for key in ("visits", "large"):
                 wait_until(lambda: cluster.largest_record(key) == 0, f"the purge of {key}")
             self.assertEqual(cluster.change(2, "visits", ADD), "1")
+
+    def test_removed_counters_do_not_wait_for_the_next_purge(self):
+        names = [f"session-{i}" for i in range(1000)]
+        additions = [{"op": "add_to_field", "field": name, "amount": 1} for name in names]
+        removals = [{"op": "remove_field", "field": name} for name in names]
+        with RarelyPurging() as cluster:
+            cluster.start()
+            cluster.create("counts", "--resolver", "merge")
+            cluster.change(0, "map", {"op": "add_to_field", "field": "total", "amount": 1})
+            for remover, restarts in ((0, False), (1, False), (0, True)):
+                cluster.change(0, "map", *additions, w="all")
+                if restarts:
+                    cluster.restart(0)
+                cluster.change(remover, "map", *removals, w="all")
+                wait_until(lambda: cluster.largest_record("map") < 300, "a small record")
+                self.assertEqual([field["value"] for field in cluster.value("map")["fields"]],
+                                 ["1"])
 
     def test_fallbacks_count_while_all_owners_are_away(self):
         with Purging(peers=5) as cluster:

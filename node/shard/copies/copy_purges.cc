@@ -24,7 +24,8 @@ WallTime list_versions(BytesView key, const Record& record, Resolver resolver, W
   const auto due = replica::purge_for(record, resolver, now);
   if (!due) return replica::purge_time(record, resolver, now);
   listing.entries.push_back({.key = Bytes(key), .digest = due->digest, .what = due->what});
-  return {};
+  // An urgent key asks for another round, in case the owners do not agree in this one.
+  return resolver == Resolver::merge ? replica::purge_time(record, resolver) : WallTime();
 }
 
 }  // namespace

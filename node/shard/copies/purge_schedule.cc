@@ -52,6 +52,10 @@ void PurgeSchedule::note_write(const Write& write, std::optional<WallTime> due) 
 void PurgeSchedule::note(BytesView key, WallTime due) {
   if (partitions_.empty()) return;
   const std::uint64_t in_ring = ByteReader(key).u64_sorted() >> token_shift_;
+  if (due == replica::purge_at_once) {
+    if (on_urgent_) on_urgent_(PartitionId{static_cast<std::uint32_t>(in_ring >> slice_bits_)});
+    due = WallTime();
+  }
   Partition& own = partitions_[in_ring >> slice_bits_];
   const bool is_ever_due = due != WallTime::max();
   if (!own.is_known || (own.slices.empty() && !is_ever_due)) return;

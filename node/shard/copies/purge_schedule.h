@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -28,6 +30,10 @@ class PurgeSchedule {
   explicit PurgeSchedule(const Store& store) : store_(store) {}
 
   void set_epoch(std::shared_ptr<const Epoch> epoch);
+  /// `on_urgent` is called whenever replica::purge_at_once is noted. It must not use the store.
+  void set_on_urgent(std::function<void(PartitionId)> on_urgent) {
+    on_urgent_ = std::move(on_urgent);
+  }
 
   /// Call this for every write, before the store gets it. `due` is the replica::purge_time() of the
   /// new record. Without it, the record is decoded.
@@ -77,6 +83,7 @@ class PurgeSchedule {
   const Store& store_;
   std::shared_ptr<const Epoch> epoch_;
   std::vector<Partition> partitions_;
+  std::function<void(PartitionId)> on_urgent_;
   int slice_bits_ = 0;
   int token_shift_ = 0;  // turns a token into the number of its slice in the ring
 };

@@ -12,6 +12,11 @@ constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
 /// time. So a shard spends at most about a tenth of its time on such pages.
 constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 
+/// The pause before an urgent round. It doubles after each round that folds nothing, because the
+/// owners of a busy key may disagree for long.
+constexpr Duration urgent_pause_least = std::chrono::milliseconds(20);
+constexpr Duration urgent_pause_most = std::chrono::seconds(10);
+
 /// In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
 /// fallback. So the purge must ask every member, and cannot run while one is down.
 std::vector<NodeId> bystanders_of(const Epoch& epoch, PartitionId partition) {
@@ -33,13 +38,14 @@ Purge::Purge(Timers& timers, PurgePort& port, const Options& options)
 
 Purge::~Purge() {
   timers_.cancel(timer_);
+  timers_.cancel(pass_timer_);
+  timers_.cancel(hurry_.timer);
 }
 
-/// Schedules the next purge pass over all partitions. This cancels any pending step of the current
-/// pass, because both use the same timer.
+/// Schedules the next purge pass over all partitions.
 void Purge::arm(Duration after) {
-  timers_.cancel(timer_);
-  timer_ = timers_.start(after, [this] { begin_pass(); });
+  timers_.cancel(pass_timer_);
+  pass_timer_ = timers_.start(after, [this] { begin_pass(); });
 }
 
 void Purge::later(std::move_only_function<void()> call) {
@@ -64,6 +70,39 @@ void Purge::start_now() {
   arm(Duration{0});
 }
 
+void Purge::hurry(PartitionId partition) {
+  if (!options_.is_enabled || status_.is_paused || epoch_ == nullptr) return;
+  hurry_.partitions.insert(partition);
+  if (hurry_.state != Hurry::State::idle) return;
+  hurry_.pause = urgent_pause_least;
+  arm_hurry();
+}
+
+void Purge::arm_hurry() {
+  hurry_.state = Hurry::State::pausing;
+  hurry_.timer = timers_.start(hurry_.pause, [this] {
+    hurry_.state = Hurry::State::ready;
+    if (!is_busy_) next_partition();
+  });
+  hurry_.pause = std::min(2 * hurry_.pause, urgent_pause_most);
+}
+
+/// Returns true if a round has begun.
+bool Purge::begin_urgent_partition() {
+  if (hurry_.state == Hurry::State::running) arm_hurry();
+  if (hurry_.state != Hurry::State::ready) return false;
+  hurry_.state = Hurry::State::running;
+  if (status_.is_paused) hurry_.partitions.clear();
+  while (!hurry_.partitions.empty()) {
+    auto next = hurry_.partitions.upper_bound(hurry_.last);
+    if (next == hurry_.partitions.end()) next = hurry_.partitions.begin();
+    hurry_.last = hurry_.partitions.extract(next).value();
+    if (begin_partition(hurry_.last)) return true;
+  }
+  hurry_.state = Hurry::State::idle;
+  return false;
+}
+
 void Purge::resume() {
   if (!std::exchange(status_.is_paused, false) || status_.is_running) return;
   arm_next_pass();
@@ -83,7 +122,7 @@ void Purge::arm_next_pass() {
 }
 
 void Purge::count_page(const PurgeListing& listing) {
-  const bool is_full = !listing.reach.empty();
+  const bool is_full = !listing.reach.empty() && hurry_.state != Hurry::State::running;
   if (is_full && listing.entries.size() < limits::scan_page_records / 100) ++empty_pages_;
 }
 
@@ -100,16 +139,19 @@ void Purge::begin_pass() {
     std::ranges::reverse(left_);
   }
   status_.is_running = true;
-  next_partition();
+  if (!is_busy_) next_partition();
 }
 
 void Purge::next_partition() {
+  is_busy_ = true;
+  if (begin_urgent_partition()) return;
   while (!left_.empty() && !status_.is_paused) {
     const auto partition = left_.back();
     left_.pop_back();
     if (begin_partition(partition)) return;
   }
-  status_.is_running = false;
+  is_busy_ = false;
+  if (!std::exchange(status_.is_running, false)) return;
   left_.clear();
   ++status_.passes;
   end_count();
@@ -148,6 +190,7 @@ bool Purge::begin_partition(PartitionId partition) {
   for (const NodeId bystander : bystanders_) {
     if (!away && !port_.is_alive(bystander)) away = bystander;
   }
+  if (away && hurry_.state == Hurry::State::running) return false;
   ++serial_;
   partition_ = partition;
   if (away && !is_planted("purge away")) {
@@ -237,8 +280,10 @@ void Purge::ask(const PurgeRound::Question& question) {
 /// on to the next partition.
 void Purge::end_round() {
   const auto step = round_->step();
+  const bool is_urgent = hurry_.state == Hurry::State::running;
+  if (is_urgent && step == PurgeRound::Step::fold) hurry_.pause = urgent_pause_least;
   if (step != PurgeRound::Step::done && step != PurgeRound::Step::abandoned) return ask();
-  differing_ += round_->unequal();
+  if (!is_urgent) differing_ += round_->unequal();
   if (step == PurgeRound::Step::done) {
     ++status_.rounds;
   } else {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -97,6 +98,9 @@ class Purge {
   /// Starts purging the shard's partitions now, even if periodic purges are disabled. Does nothing
   /// if a purge is already running or purging is paused.
   void start_now();
+  /// Purges this partition soon, outside the passes, if this node leads its purge and all owners
+  /// are up. Does nothing if periodic purges are disabled or paused. Never calls the port itself.
+  void hurry(PartitionId partition);
   /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
   void resume();
@@ -109,6 +113,8 @@ class Purge {
   void arm(Duration after);
   void arm_next_pass();
   void begin_pass();
+  void arm_hurry();
+  [[nodiscard]] bool begin_urgent_partition();
   void next_partition();
   [[nodiscard]] bool begin_partition(PartitionId partition);
   void count_waiting(PartitionId partition, NodeId away, const Bytes& from);
@@ -136,7 +142,20 @@ class Purge {
   // Incremented each time the purge of a partition starts, so that late answers from earlier purges
   // can be ignored.
   std::uint64_t serial_ = 0;
-  TimerId timer_;
+  TimerId timer_;  // for the next step
+  TimerId pass_timer_;
+  bool is_busy_ = false;  // with a partition, in a pass or outside
+  /// The rounds that hurry() asks for. They run one at a time, with a pause before each.
+  struct Hurry {
+    enum class State : std::uint8_t { idle, pausing, ready, running };
+
+    State state = State::idle;
+    std::set<PartitionId> partitions;
+    PartitionId last;  // the partitions take turns
+    Duration pause{};
+    TimerId timer;
+  };
+  Hurry hurry_;
   PurgeStatus status_;
   bool is_disk_full_ = false;
   bool is_armed_early_ = false;  // the next pass was scheduled while the disk was full

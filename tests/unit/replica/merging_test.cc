@@ -501,13 +501,70 @@ TEST_CASE("a counter that keeps expiring does not grow without purges, and they 
     REQUIRE(owner.change({add(1), add(1)}, {.time_to_live_ms = 1000}) == 2);
     owner.now += 1s;
   }
-  CHECK(owner.record().siblings.size() == 3);
+  CHECK(owner.record().siblings.size() == 2);
   owner.now += limits::expired_before_purge;
   for (const auto what :
        {wire::Purging::expire, wire::Purging::seal, wire::Purging::fold, wire::Purging::erase}) {
     CHECK(owner.purge() == what);
     CHECK(owner.value() == "none");
   }
+}
+
+TEST_CASE("a map does not keep its removed counters") {
+  std::deque<std::string> names;
+  std::vector<Operation> additions;
+  std::vector<Operation> removals;
+  while (names.size() + 1 < limits::merging_entries) {
+    additions.push_back(add_to(names.emplace_back(std::to_string(names.size())), 1));
+    removals.push_back({Verb::remove_field, names.back()});
+  }
+  Owner a(1);
+  Owner b(2);
+  const auto is_urgent = [](const Owner& owner) {
+    return replica::purge_time(*owner.bytes, Resolver::merge) == replica::purge_at_once;
+  };
+  REQUIRE(a.change({add_to("total", 1)}));
+  REQUIRE(a.change(additions));
+  CHECK_FALSE(is_urgent(a));
+  SUBCASE("the actor that has added them leaves no trace") {
+    REQUIRE(a.change(removals));
+  }
+  SUBCASE("the actor drops the cancels of another owner with its next change") {
+    b.take(a);
+    REQUIRE(b.change(removals));
+    CHECK(is_urgent(b));
+    a.take(b);
+    REQUIRE(a.change({add_to("total", 0)}));
+  }
+  SUBCASE("after a restart, the key is urgent until purges have dropped the cancels") {
+    a.restart();
+    REQUIRE(a.change(removals));
+    Owner full(3);
+    full.take(a);
+    CHECK(full.change({add_to("x", 1), add_to("y", 1)}));  // the cancels count for no limit
+    for (int round = 0; round < 6; ++round) {
+      CHECK(is_urgent(a));
+      REQUIRE(a.purge());
+    }
+  }
+  CHECK(a.value() == "map total#1");
+  CHECK(a.record().siblings.size() == 1);
+  CHECK_FALSE(is_urgent(a));
+}
+
+TEST_CASE("a late cancel of an ended chain takes nothing from later additions") {
+  Owner a(1);
+  Owner b(2);
+  Owner c(3);
+  REQUIRE(a.change({add(5)}));
+  b.take(a);
+  REQUIRE(a.change({add(2)}));
+  c.take(a);
+  for (Owner* owner : {&a, &b, &c}) REQUIRE(owner->change({remove_key}));
+  a.take(b);
+  CHECK(a.change({add(1)}) == 1);
+  a.take(c);
+  CHECK(a.value() == "counter 1");
 }
 
 TEST_CASE("a change erases no value that has expired only by an unverified clock") {
@@ -542,6 +599,9 @@ TEST_CASE("a purge needs the values of a large key only if its outline shows wor
   Owner owner;
   const auto needs_values = [&owner] {
     const Bytes outline = outline_of(key, *owner.bytes);
+    Record bare = owner.record();
+    for (Sibling& sibling : bare.siblings) sibling.value = {};
+    CHECK(outline == encode_record(key, bare));
     return replica::needs_values(decode_record(key, outline).value(), Resolver::merge, owner.now);
   };
   for (int i = 0; i < 20; ++i) {
@@ -550,6 +610,7 @@ TEST_CASE("a purge needs the values of a large key only if its outline shows wor
   }
   REQUIRE(owner.change({add_to("n", 1)}));
   CHECK_FALSE(needs_values());
+  owner.restart();
   REQUIRE(owner.change({{Verb::remove_field, "n"}}));
   CHECK(needs_values());
   while (owner.purge()) continue;

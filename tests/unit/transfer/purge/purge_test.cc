@@ -45,6 +45,69 @@ TEST_CASE("the pause after a pass grows with the pages that had nothing to purge
   CHECK(time_until(true) > 10 * pass);
 }
 
+TEST_CASE("an urgent partition is purged between the passes, with growing pauses if in vain") {
+  using namespace std::chrono_literals;
+  struct Owners final : PurgePort {
+    void list(NodeId owner, PartitionId partition, BytesView, Done<PurgeListing> done) override {
+      if (owner == node_id(1)) on_list(partition);
+      done(PurgeListing{.entries = entries});
+    }
+    void raise(NodeId, PartitionId, const Raise& to, Done<Generation> done) override {
+      done(to.generation);
+    }
+    void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, bool,
+               Done<PurgeCompared> done) override {
+      done(PurgeCompared{.foldable = {0}});
+    }
+    bool is_alive(NodeId) const override { return are_alive; }
+    WallTime wall_now() const override { return {}; }
+
+    std::function<void(PartitionId)> on_list;
+    std::vector<PurgeEntry> entries;
+    bool are_alive = true;
+  } owners;
+  HandClock clock;
+  HandTimers timers(clock);
+  Purge purge(timers, owners, {.self = node_id(1), .interval = 5s});
+  purge.set_epoch(sample_epoch(3));
+  const PartitionId urgent{3};
+  int lists = 0;
+  bool stays_urgent = false;
+  owners.on_list = [&](PartitionId partition) {
+    ++lists;
+    if (stays_urgent && partition == urgent) purge.hurry(urgent);
+  };
+  const auto lists_in = [&](Duration time) {
+    purge.hurry(urgent);
+    for (; time > 0ms; time -= 1ms) timers.advance(1ms);
+    return std::exchange(lists, 0);
+  };
+  SUBCASE("once") {
+    CHECK(lists_in(1s) == 1);
+    CHECK(purge.status().passes == 0);
+  }
+  SUBCASE("not while an owner is away") {
+    owners.are_alive = false;
+    CHECK(lists_in(1s) == 0);
+  }
+  SUBCASE("not while purges are paused") {
+    purge.pause();
+    CHECK(lists_in(1s) == 0);
+    purge.resume();
+  }
+  SUBCASE("in vain") {
+    stays_urgent = true;
+    CHECK(lists_in(1s) == 5);
+  }
+  SUBCASE("with folds") {
+    stays_urgent = true;
+    owners.entries = {{.key = "k", .digest = 1, .what = wire::Purging::fold}};
+    CHECK(lists_in(1s) > 20);
+  }
+  (void)lists_in(6s);
+  CHECK(purge.status().passes == 1);
+}
+
 TEST_CASE("a round ends when there are fallbacks that it would not ask") {
   HandClock clock;
   HandTimers timers(clock);

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/wire/merging.h"
+#include "storage/merging/tidying.h"
 #include "tests/unit/node/shard/copies/copies_world.h"
 
 namespace coterie::copies_test {
@@ -26,6 +27,12 @@ struct MergingWorld : World {
     return copies.mint(
         scope(counter),
         {.key = counter, .put = put, .resolver = Resolver::merge, .now = now, .seen = seen}, {});
+  }
+
+  /// Deletes the counter under a new actor, so that the delete leaves a cancel.
+  void cancel() {
+    held.redraw(*held.find(scope(counter).partition));
+    REQUIRE(change(remove_key));
   }
 
   /// Runs the steps of a round up to `apply`, and returns that step's message.
@@ -59,7 +66,7 @@ TEST_CASE("a full store takes the delete of a counter, but keeps its reserve fro
 TEST_CASE("a copy first compares the counters to fold, and folds them only when it is told to") {
   MergingWorld world;
   REQUIRE(world.change(add_one));
-  REQUIRE(world.change(remove_key));
+  world.cancel();
   REQUIRE(world.purges.apply(world.prepare_purge(), now)->trimmed == 1);
   wire::PurgeApply fold = world.prepare_purge();
   REQUIRE(fold.entries[0].what == wire::Purging::fold);
@@ -71,10 +78,26 @@ TEST_CASE("a copy first compares the counters to fold, and folds them only when 
   CHECK(world.prepare_purge().entries[0].what == wire::Purging::erase);
 }
 
+TEST_CASE("a key with many cancels asks for a purge when it is written and when it is listed") {
+  MergingWorld world;
+  std::vector<PartitionId> urgent;
+  world.held.writer().purge_schedule().set_on_urgent(
+      [&urgent](PartitionId partition) { urgent.push_back(partition); });
+  for (std::size_t i = 0; i < merging::traces_of_urgent_key; ++i) {
+    const std::string name = std::to_string(i);
+    REQUIRE(world.change({.verb = merging::Verb::add_to_field, .name = name, .number = 1}));
+  }
+  CHECK(urgent.empty());
+  world.cancel();
+  CHECK(urgent == std::vector{world.scope(world.counter).partition});
+  CHECK(world.prepare_purge().entries[0].what == wire::Purging::seal);
+  CHECK(urgent.size() == 2);
+}
+
 TEST_CASE("a change does not build on a record that was read before a purge") {
   MergingWorld world;
   const Bytes old(world.change(add_one)->record);
-  REQUIRE(world.change(remove_key));
+  world.cancel();
   for (int round = 0; round < 3; ++round) {
     wire::PurgeApply apply = world.prepare_purge();
     apply.may_fold = true;
