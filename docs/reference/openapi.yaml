@@ -161,6 +161,7 @@ paths:
       description: |
         If a request fails as `retryable` or with an unknown outcome, the later requests for the same record do not run.
         They fail as `retryable`, so that the client can repeat them in their order.
+        A malformed request also fails alone. The whole batch fails only if the body is no list of requests, or is too large.
       parameters:
         - $ref: "#/components/parameters/bucket"
         - $ref: "#/components/parameters/r"

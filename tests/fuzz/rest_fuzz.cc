@@ -46,7 +46,9 @@ void read_as_body(BytesView input) {
   const auto batch = parse_batch(input);
   check_outcome(batch);
   for (std::size_t i = 0; batch && i < batch->size(); ++i) {
-    check(check_key((*batch)[i].key, (*batch)[i].sort_key).has_value(), "a batch has good keys");
+    const Result<RecordRequest>& request = (*batch)[i];
+    check_outcome(request);
+    check(!request || check_key(request->key, request->sort_key), "a batch runs only good keys");
   }
   const auto transaction = parse_transaction(input);
   check_outcome(transaction);

@@ -239,6 +239,32 @@ class Api(WithCluster):
             self.assertEqual(results[9]["error"]["code"], "too_large")
         self.assertEqual(self.http.batch("default", []), [])
 
+    def test_a_malformed_request_of_a_batch_fails_alone(self):
+        put = {"op": "put", "key": self.key, "value": "v"}
+        faults = (("have 401 bytes; at most 400", put | {"key": "x" * 401}),
+                  ("the key is empty", put | {"key": ""}),
+                  ("valid Base64", put | {"sort_key": {"base64": "?"}}),
+                  ("one of: get, put", put | {"op": "set"}),
+                  ("requests[9].ttl is unknown", put | {"ttl": 1}),
+                  ("requests[11].value must be", put | {"value": 1}),
+                  ("value must be", put | {"value": json.loads('{"a": [' * 20 + "]}" * 20)}),
+                  ("context is damaged", put | {"context": "?"}),
+                  ("; it has 0", {"op": "change", "key": self.key, "operations": []}),
+                  ("must be a JSON object", None))
+        for bucket in KINDS:
+            requests = [each for at, (_, fault) in enumerate(faults)
+                        for each in (put | {"value": str(at)}, fault)]
+            *results, read = self.http.batch(bucket, [*requests, {"op": "get", "key": self.key}])
+            self.assertEqual([list(each) for each in results[::2]], [["written"]] * len(faults))
+            for (words, _), result in zip(faults, results[1::2]):
+                self.assertIn(words, result["error"]["message"])
+                self.assertFalse(result["error"]["retryable"])
+            self.assertEqual(values_of(read["record"]), [str(len(faults) - 1)])
+        self.assertEqual(list(self.http.batch("default", [7])[0]), ["error"])
+        self.gives("too_large", self.http.send("POST", "/v1/buckets/default/batch",
+                                               {"requests": [put] * 1001}),
+                   "0 to 1000 objects; it has 1001")
+
     def test_ranges_of_a_key_and_of_a_bucket(self):
         for bucket, kind in (("many", "eventual"), ("registers", "linearizable")):
             self.cluster.create(bucket, "--kind", kind)
@@ -382,10 +408,8 @@ class Api(WithCluster):
                 ("use PUT", "POST", path, "v"),
                 ("not valid JSON", "POST", batch, '{"requests": ['),
                 ("must be a JSON object", "POST", batch, "[]"),
-                ("requests[1].ttl is unknown", "POST", batch,
-                 {"requests": [put, put | {"ttl": 1}]}),
-                ("requests[0].value must be", "POST", batch, {"requests": [put | {"value": 1}]}),
-                ("one of: get, put", "POST", batch, {"requests": [put | {"op": "set"}]}),
+                ("requests must be a list", "POST", batch, {"requests": put}),
+                ("ttl is unknown", "POST", batch, {"requests": [put], "ttl": 1}),
                 ("whole number", "POST", key_path("carts", self.key),
                  {"operations": [{"op": "add", "amount": 2 ** 63}]}),
                 ("all read", "POST", "/v1/buckets/ordered/transaction",

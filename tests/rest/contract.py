@@ -48,13 +48,19 @@ class Operation:
     def unused(self):
         return (self.query | self.headers | set(self.spec["responses"]) - {"default"}) - self.used
 
-    def check_request(self, query, headers, body):
-        """Checks a request that the node has accepted."""
+    def check_request(self, query, headers, body, answer):
+        """Checks a request that the node has accepted. `answer` is the JSON of its answer."""
         assert set(query) <= self.query, f"{self.path} takes {set(query) - self.query}"
         self.used |= set(query) | set(headers)
         content = self.spec.get("requestBody", {}).get("content", {})
         if "application/json" in content:
-            validate(json.loads(body), content["application/json"]["schema"])
+            document = json.loads(body)
+            if self.path.endswith("/batch"):
+                assert len(document["requests"]) == len(answer["results"])
+                document["requests"] = [
+                    request for request, result in zip(document["requests"], answer["results"])
+                    if result.get("error", {}).get("code") != "invalid_argument"]
+            validate(document, content["application/json"]["schema"])
 
     def response(self, status):
         responses = self.spec["responses"]

@@ -44,7 +44,7 @@ class Answer:
         self.response, self.status, self.headers = response, response.status, response.headers
         self.schema = contract.check_head(operation, self.status, self.headers)
         self.context = self.headers["Coterie-Context"]
-        self.outcome = self.status
+        self.outcome, self.json = self.status, None
         if self.headers["Content-Type"] == "application/x-ndjson":
             return
         self.body = response.read()
@@ -93,7 +93,7 @@ class Client:
         operation = contract.operation_of(method, path.partition("?")[0])
         answer = Answer(self.last, operation)
         if answer.status < 400:
-            operation.check_request(query, headers, body)
+            operation.check_request(query, headers, body, answer.json)
         return answer
 
     def get(self, bucket, key, /, **query):

@@ -35,7 +35,11 @@ class TreeBuilder {
   bool start_array(std::size_t /*size*/) { return open(Json::Kind::array); }
   bool end_object() { return end_array(); }
   bool end_array() {
-    open_.pop_back();
+    if (dropped_levels_ > 0) {
+      --dropped_levels_;
+    } else {
+      open_.pop_back();
+    }
     return true;
   }
   bool key(std::string& name) {
@@ -47,38 +51,51 @@ class TreeBuilder {
     return false;
   }
 
-  Result<Json> take(bool is_good) {
+  Result<Json> take(bool is_good, TooDeep too_deep) {
+    if (is_too_deep_ && (!is_good || too_deep == TooDeep::refuse)) {
+      return fail(ErrorCode::too_large,
+                  "a JSON body may be nested " + std::to_string(limits::rest_json_depth) + " deep");
+    }
     if (is_good) return std::move(top_.items.front());
     return std::unexpected(error_);
   }
 
  private:
   bool add(Json::Kind kind, std::string text = {}) {
-    open_.back()->items.push_back({kind, std::exchange(name_, {}), std::move(text)});
+    if (dropped_levels_ == 0)
+      open_.back()->items.push_back({kind, std::move(name_), std::move(text)});
+    name_.clear();
     return ++values_ <= limits::rest_json_values;
   }
   bool open(Json::Kind kind) {
     const bool has_room = add(kind);
-    open_.push_back(&open_.back()->items.back());
-    return has_room && open_.size() <= limits::rest_json_depth + 1;
+    if (open_.size() > limits::rest_json_depth) {
+      is_too_deep_ = true;
+      ++dropped_levels_;
+    } else {
+      open_.push_back(&open_.back()->items.back());
+    }
+    return has_room;
   }
 
   Json top_;
   std::vector<Json*> open_ = {&top_};
   std::string name_;
   std::size_t values_ = 0;
-  Error error_{.code = ErrorCode::too_large,
-               .message = "a JSON body may have " + std::to_string(limits::rest_json_values) +
-                          " values, nested " + std::to_string(limits::rest_json_depth) + " deep"};
+  std::size_t dropped_levels_ = 0;  // the open arrays and objects that are not in `open_`
+  bool is_too_deep_ = false;
+  Error error_{
+      .code = ErrorCode::too_large,
+      .message = "a JSON body may have " + std::to_string(limits::rest_json_values) + " values"};
 };
 
 }  // namespace
 
-Result<Json> parse_json(BytesView text) {
+Result<Json> parse_json(BytesView text, TooDeep too_deep) {
   // The parser would take a zero byte for the end of the text.
   if (text.contains('\0')) return invalid("the body is not valid JSON; it has a zero byte");
   TreeBuilder builder;
-  return builder.take(nlohmann::json::sax_parse(text.begin(), text.end(), &builder));
+  return builder.take(nlohmann::json::sax_parse(text.begin(), text.end(), &builder), too_deep);
 }
 
 Fields::Fields(const Json& object, std::string place) : object_(object), place_(std::move(place)) {
@@ -133,11 +150,12 @@ bool Fields::truth(std::string_view name) {
 std::span<const Json> Fields::list(std::string_view name, std::size_t least, std::size_t most) {
   const Json& value = need(name);
   const std::size_t size = value.items.size();
-  if (value.kind == Json::Kind::array && size >= least && size <= most) return value.items;
-  complain(
-      name,
-      "must be a list of " + std::to_string(least) + " to " + std::to_string(most) + " objects",
-      size > most ? ErrorCode::too_large : ErrorCode::invalid_argument);
+  const bool is_list = value.kind == Json::Kind::array;
+  if (is_list && size >= least && size <= most) return value.items;
+  complain(name,
+           "must be a list of " + std::to_string(least) + " to " + std::to_string(most) +
+               " objects" + (is_list ? "; it has " + std::to_string(size) : ""),
+           is_list && size > most ? ErrorCode::too_large : ErrorCode::invalid_argument);
   return {};
 }
 

@@ -22,8 +22,12 @@ struct Json {
   std::vector<Json> items = {};
 };
 
+/// Says what happens to the values that are nested too deeply. No field of a request takes such
+/// values, so the reader of the field still finds the mistake if they are dropped.
+enum class TooDeep : std::uint8_t { refuse, drop };
+
 /// Errors: invalid_argument, too_large (too many values, or too deep).
-[[nodiscard]] Result<Json> parse_json(BytesView text);
+[[nodiscard]] Result<Json> parse_json(BytesView text, TooDeep too_deep = TooDeep::refuse);
 
 /// Reads the fields of one object. It keeps the first mistake, and returns harmless values from
 /// then on. A null counts as a missing field.

@@ -47,8 +47,9 @@ auto read_each(Fields& parent, std::string_view name, std::pair<std::size_t, std
 }
 
 template <class Read>
-Result<std::invoke_result_t<Read, Fields&>> read_body(BytesView body, Read read) {
-  const auto json = parse_json(body);
+Result<std::invoke_result_t<Read, Fields&>> read_body(BytesView body, Read read,
+                                                      TooDeep too_deep = TooDeep::refuse) {
+  const auto json = parse_json(body, too_deep);
   if (!json) return std::unexpected(json.error());
   Fields fields(*json, "");
   return fields.finish(read(fields));
@@ -122,6 +123,15 @@ RecordRequest read_record_request(Fields& fields) {
   out.value = fields.bytes("value");
   if (fields.find("ttl_ms") != nullptr) {
     out.ttl_ms = static_cast<std::uint64_t>(fields.number("ttl_ms", 1, ttl_ms_most));
+  }
+  return out;
+}
+
+BatchRequests read_batch(Fields& body) {
+  BatchRequests out;
+  for (const Json& item : body.list("requests", 0, limits::rest_batch_requests)) {
+    Fields fields(item, "requests[" + std::to_string(out.size()) + ']');
+    out.push_back(fields.finish(read_record_request(fields)));
   }
   return out;
 }
@@ -221,10 +231,8 @@ Result<Bytes> parse_change(BytesView body, bool has_context) {
                    [has_context](Fields& fields) { return read_change(fields, has_context); });
 }
 
-Result<std::vector<RecordRequest>> parse_batch(BytesView body) {
-  return read_body(body, [](Fields& fields) {
-    return read_each(fields, "requests", {0, limits::rest_batch_requests}, read_record_request);
-  });
+Result<BatchRequests> parse_batch(BytesView body) {
+  return read_body(body, read_batch, TooDeep::drop);
 }
 
 bool Transaction::is_batch() const {

@@ -32,7 +32,10 @@ struct RecordRequest {
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
 /// Returns an encoded merging::Change.
 [[nodiscard]] Result<Bytes> parse_change(BytesView body, bool has_context);
-[[nodiscard]] Result<std::vector<RecordRequest>> parse_batch(BytesView body);
+/// Each request of a batch is either good, or has an error of its own.
+using BatchRequests = std::vector<Result<RecordRequest>>;
+/// Fails only if the body is no list of requests, or is too large.
+[[nodiscard]] Result<BatchRequests> parse_batch(BytesView body);
 
 struct Transaction {
   /// Like wire::Step, but it owns its bytes.

@@ -22,7 +22,7 @@ bool may_run_later(ErrorCode code) {
 
 class BatchJob final : public Job {
  public:
-  BatchJob(Exchange& exchange, std::vector<RecordRequest> requests)
+  BatchJob(Exchange& exchange, BatchRequests requests)
       : exchange_(exchange),
         records_{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
                  exchange.parameters().quorums},
@@ -33,7 +33,12 @@ class BatchJob final : public Job {
         until_(exchange.context().loop.clock.now() + limits::rest_batch_time) {
     std::map<std::pair<BytesView, BytesView>, std::size_t> last;
     for (std::size_t i = 0; i < requests_.size(); ++i) {
-      const auto [place, is_first] = last.try_emplace({requests_[i].key, requests_[i].sort_key}, i);
+      if (!requests_[i]) {
+        ready_.push_back(i);
+        continue;
+      }
+      const auto [place, is_first] =
+          last.try_emplace({requests_[i]->key, requests_[i]->sort_key}, i);
       if (is_first) ready_.push_back(i);
       if (!is_first) followers_[std::exchange(place->second, i)] = i;
     }
@@ -63,11 +68,12 @@ class BatchJob final : public Job {
   }
 
   [[nodiscard]] Result<void> check(std::size_t index) const {
+    if (!requests_[index]) return std::unexpected(requests_[index].error());
     if (must_wait_[index]) {
       return fail(ErrorCode::unavailable,
                   "an earlier request for this record has failed; send this one again after it");
     }
-    const RecordRequest& request = requests_[index];
+    const RecordRequest& request = *requests_[index];
     const auto role = request.kind == Kind::get ? accounts::Role::read : accounts::Role::write;
     if (auto fine = exchange_.guard().may(role, records_.bucket, request.key); !fine) return fine;
     if (exchange_.context().loop.clock.now() >= until_) {
@@ -94,12 +100,12 @@ class BatchJob final : public Job {
   }
 
   void begin(std::size_t index) {
-    RecordRequest& request = requests_[index];
     if (const auto fine = check(index); !fine) return end(index, std::unexpected(fine.error()));
+    RecordRequest& request = *requests_[index];
     ++in_flight_;
     auto then = [this, index](const Result<RecordState>& state) {
       --in_flight_;
-      end(index, requests_[index].kind == Kind::get && is_full() ? too_much() : state);
+      end(index, requests_[index]->kind == Kind::get && is_full() ? too_much() : state);
       go_on();
     };
     if (request.kind == Kind::get) return records_.read(request.key, request.sort_key, then);
@@ -107,14 +113,14 @@ class BatchJob final : public Job {
   }
 
   void end(std::size_t index, const Result<RecordState>& state) {
-    const RecordRequest& request = requests_[index];
+    const Result<RecordRequest>& request = requests_[index];
     JsonWriter json(results_[index]);
     json.open('{');
     if (!state) {
       write_error(json.key("error"), state.error());
-    } else if (request.kind == Kind::get) {
-      write_record(json.key("record"), request.key, request.sort_key, *state);
-    } else if (request.kind == Kind::change) {
+    } else if (request->kind == Kind::get) {
+      write_record(json.key("record"), request->key, request->sort_key, *state);
+    } else if (request->kind == Kind::change) {
       write_changed(json.key("changed"), *state);
     } else {
       write_written(json.key("written"), *state);
@@ -130,7 +136,7 @@ class BatchJob final : public Job {
 
   Exchange& exchange_;
   Records records_;
-  std::vector<RecordRequest> requests_;
+  BatchRequests requests_;
   std::vector<std::optional<std::size_t>> followers_;  // the next request for the same record
   std::vector<bool> must_wait_;  // true if the request before it for the same record may run later
   std::vector<Bytes> results_;
