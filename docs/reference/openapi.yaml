@@ -31,11 +31,22 @@ paths:
     get:
       operationId: get
       summary: Reads a key. HEAD works too.
+      description: |
+        Conditions follow RFC 9110, so they do not change the answers 300 and 404.
+        A record of an eventual bucket has no ETag, so only `*` matches it.
       parameters:
         - name: format
           in: query
           description: With `raw`, a single text is the body of the answer, and everything else is a Record. With `json`, a text is a Record too.
           schema: {enum: [raw, json], default: raw}
+        - name: If-Match
+          in: header
+          description: A list of ETags, or `*`. The answer is 412 unless the record has one of them. A weak tag never matches.
+          schema: {type: string}
+        - name: If-None-Match
+          in: header
+          description: A list of ETags, or `*`. The answer is 304 if the record has one of them. A weak tag matches, too.
+          schema: {type: string}
       responses:
         "200":
           description: The key has one value. The content type tells the two forms apart.
@@ -59,6 +70,14 @@ paths:
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Record"}}
+        "304":
+          description: The record matches `If-None-Match`.
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Context: {$ref: "#/components/headers/Context"}
+            Coterie-Weak: {$ref: "#/components/headers/Weak"}
+            Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
+            ETag: {$ref: "#/components/headers/ETag"}
         "404":
           description: The key has no value (`not_found`, with a context for the next put), or the bucket does not exist (`unknown_bucket`).
           headers:
@@ -66,6 +85,16 @@ paths:
             Coterie-Context: {schema: {$ref: "#/components/schemas/Context"}}
             Coterie-Weak: {$ref: "#/components/headers/Weak"}
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Failure"}}
+        "412":
+          description: The record does not match `If-Match` (`condition_failed`).
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
+            Coterie-Context: {$ref: "#/components/headers/Context"}
+            Coterie-Weak: {$ref: "#/components/headers/Weak"}
+            Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
+            ETag: {$ref: "#/components/headers/ETag"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Failure"}}
         default: {$ref: "#/components/responses/Failure"}

@@ -78,7 +78,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   rest::write_and_read(input);
   for (const char* name : {"coterie-context", "if-match", "if-none-match"}) {
     rest::RecordRequest write;
-    rest::check_outcome(rest::read_write_headers({.headers = {{name, Bytes(input)}}}, write));
+    const http::Request request{.headers = {{name, Bytes(input)}}};
+    rest::check_outcome(rest::read_write_headers(request, write));
+    check(rest::status_of_read(request, 7) != 304 || input == "*" || input.contains('7'),
+          "only the record's own tag saves a read");
   }
   return 0;
 }

@@ -189,6 +189,37 @@ class Api(WithCluster):
         self.gives("invalid_argument", self.http.put("default", self.key, "v",
                                                      headers={"If-Match": "*"}), "linearizable")
 
+    def test_conditions_of_a_read(self):
+        def read(bucket, match=None, none_match=None):
+            given = {"If-Match": match, "If-None-Match": none_match}
+            headers = {name: tags for name, tags in given.items() if tags}
+            answer = self.http.get(bucket, self.key, headers=headers)
+            with self.cluster.client() as other:
+                other.connection.request("HEAD", key_path(bucket, self.key), headers=headers)
+                head = other.connection.getresponse()
+                self.assertEqual((head.status, head.headers["ETag"]),
+                                 (answer.status, answer.headers["ETag"]))
+            return answer
+
+        for bucket in ("default", "ordered"):
+            for given in (["*"], ['"0"'], [None, "*"], [None, '"0"']):
+                self.gives("not_found", read(bucket, *given))
+            tag = self.http.put(bucket, self.key, "v").headers["ETag"]
+            self.assertEqual([read(bucket, *given).status for given in (
+                ["*"], ['"0"'], [None, "*"], [None, '"0"'], ["*", "*"], ['"0"', "*"])],
+                [200, 412, 304, 200, 304, 412])
+        for tags, statuses in ((tag, (200, 304)), (f'"a,b" , {tag},"0"', (200, 304)),
+                               (tag.strip('"'), (200, 304)), ("W/" + tag, (412, 304)),
+                               (f'"a,{tag[1:-1]},b"', (412, 200)), ("nonsense", (412, 200))):
+            self.assertEqual((read("ordered", tags).status, read("ordered", None, tags).status),
+                             statuses, tags)
+        same = read("ordered", None, tag)
+        self.assertEqual((same.headers["ETag"], same.body), (tag, b""))
+        self.http.put("ordered", self.key, "new")
+        self.assertEqual(read("ordered", None, tag).body, b"new")
+        self.http.put("default", self.key, "sibling", context="none")
+        self.gives(300, read("default", None, "*"))
+
     def outcomes(self, key, *operations, **options):
         answer = self.gives(200, self.http.change("carts", key, *operations, **options))
         return [int(result["outcome"]) for result in answer.json["results"]]

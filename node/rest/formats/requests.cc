@@ -189,7 +189,29 @@ Transaction::Step read_step(Fields& fields) {
   return fields.adopt(with_condition(*condition, fields.place_of("if"), std::move(out)));
 }
 
+/// Returns true if the value of If-Match or If-None-Match names the revision.
+bool names_revision(std::string_view tags, std::optional<std::uint64_t> revision, bool takes_weak) {
+  if (tags == "*") return true;
+  if (!revision) return false;
+  // Writes also take a revision without its quotes, because shells remove them.
+  if (whole_number(tags) == revision) return true;
+  const std::string own = '"' + std::to_string(*revision) + '"';
+  while (!tags.empty()) {
+    const auto [first, rest] = cut_at(tags, ',');
+    if (trimmed(first) == own || (takes_weak && trimmed(first) == "W/" + own)) return true;
+    tags = rest;
+  }
+  return false;
+}
+
 }  // namespace
+
+int status_of_read(const http::Request& request, std::optional<std::uint64_t> revision) {
+  const std::string* match = http::find_value(request.headers, "if-match");
+  if (match != nullptr && !names_revision(*match, revision, false)) return 412;
+  const std::string* none_match = http::find_value(request.headers, "if-none-match");
+  return none_match != nullptr && names_revision(*none_match, revision, true) ? 304 : 200;
+}
 
 Result<void> read_write_headers(const http::Request& request, RecordRequest& write) {
   // An upload that resumes, as with curl -C, would replace the value with its last part.

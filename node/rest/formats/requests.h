@@ -30,6 +30,10 @@ struct RecordRequest {
 };
 /// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
+/// Weighs If-Match and If-None-Match for the read of a record that has one value (RFC 9110, 13.2).
+/// Returns 200, 304 or 412. A record without a revision has no ETag, so only `*` matches it.
+[[nodiscard]] int status_of_read(const http::Request& request,
+                                 std::optional<std::uint64_t> revision);
 /// Returns an encoded merging::Change.
 [[nodiscard]] Result<Bytes> parse_change(BytesView body, bool has_context);
 /// Each request of a batch is either good, or has an error of its own.

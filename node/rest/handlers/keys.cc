@@ -15,6 +15,17 @@ Records records_of(Exchange& exchange) {
           exchange.parameters().quorums};
 }
 
+void answer_unmet_condition(Exchange& exchange, const RecordState& state, int status) {
+  Bytes lines = status == 304 ? Exchange::head("") : Bytes();
+  append_state_headers(lines, state);
+  if (status == 304) return exchange.respond(status, lines, {});
+  exchange.refuse(
+      {ErrorCode::condition_failed,
+       state.revision ? "the record has another ETag than If-Match names"
+                      : "only a record of a linearizable bucket has an ETag for If-Match"},
+      lines);
+}
+
 void answer_read(Exchange& exchange, const RecordState& state) {
   const Parameters& asked = exchange.parameters();
   if (state.values.empty()) {
@@ -25,6 +36,11 @@ void answer_read(Exchange& exchange, const RecordState& state) {
         {ErrorCode::not_found,
          warning.empty() ? "the key has no value" : "there is no such record: " + warning},
         lines);
+  }
+  // HTTP ignores conditions if the answer without them is no success, as with 404 and 300.
+  if (const int status = status_of_read(exchange.request(), state.revision);
+      status != 200 && state.values.size() == 1) {
+    return answer_unmet_condition(exchange, state, status);
   }
   const wire::SiblingView& first = state.values.front();
   const bool is_raw =
