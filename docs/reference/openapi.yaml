@@ -79,7 +79,7 @@ paths:
             Coterie-Stand-Ins: {$ref: "#/components/headers/StandIns"}
             ETag: {$ref: "#/components/headers/ETag"}
         "404":
-          description: The key has no value (`not_found`, with a context for the next put), or the bucket does not exist (`unknown_bucket`).
+          description: The key has no value (`not_found`, with a context for the next put), or the bucket does not exist (`unknown_bucket`, which is `retryable` only while this node may be behind the others).
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
             Coterie-Context: {schema: {$ref: "#/components/schemas/Context"}}
@@ -472,11 +472,13 @@ components:
         | 409 | `too_many_siblings`, `wrong_type`, `overflow`, `refused` |
         | 412 | `condition_failed` |
         | 413, 431 | `too_large` |
+        | 429 | `overloaded` with the reason `rate_limited`: nothing was executed; wait, because other nodes refuse too |
         | 503 | `unavailable`, `overloaded`, `expired`: nothing was executed; try another node |
         | 504 | `unknown_outcome`: the write may have been executed |
         | 507 | `read_only`, `hints_full`, `refused` (the bucket is at its size limit) |
         | 500 | any other |
       headers:
+        Retry-After: {description: "With 429, the seconds to wait, rounded up.", schema: {type: string, pattern: "^[0-9]+$"}}
         Coterie-Warning: {$ref: "#/components/headers/Warning"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Failure"}}
@@ -513,7 +515,8 @@ components:
         message: {type: string}
         executed: {enum: ["no", unknown], description: "With `unknown`, the write may have been executed, or may still be."}
         retryable: {type: boolean, description: "True if it is safe to repeat the request, and it may succeed later or at another node."}
-        retry_after_ms: {type: integer}
+        retry_after_ms: {type: integer, description: How long to wait before the request is repeated.}
+        reason: {type: string, description: "`rate_limited` if the bucket is above its rate limit. Further reasons may be added."}
 
     Record:
       type: object

@@ -19,6 +19,19 @@ constexpr std::string_view usual_lines =
     "Content-Security-Policy: sandbox; default-src 'none'\r\n"
     "Cross-Origin-Resource-Policy: same-origin\r\n";
 
+/// Returns true if other nodes may know a bucket that this node lacks. That is so if a member has
+/// announced a newer epoch, or if this node does not hear most members.
+bool may_lack_buckets(const RingView& view) {
+  std::size_t alive = 0;
+  for (const Member& member : view.epoch->members()) {
+    const PeerView* peer = view.peer(member.id);
+    if (peer == nullptr || peer->liveness != wire::Liveness::alive) continue;
+    if (peer->epoch > view.epoch->number()) return true;
+    ++alive;
+  }
+  return 2 * alive <= view.epoch->members().size();
+}
+
 }  // namespace
 
 Exchange::Exchange(Context& context, http::Connection& connection, Guard& guard,
@@ -86,8 +99,12 @@ void Exchange::find_bucket(Duration waited) {
     return refuse({ErrorCode::refused, "this bucket holds files; use the S3 port"});
   }
   if (waited >= limits::rest_bucket_patience) {
-    return refuse({ErrorCode::unknown_bucket, "there is no bucket " + shown(bucket_name_) +
-                                                  "; see: cluster-admin bucket list"});
+    const bool is_final = !may_lack_buckets(context_.view());
+    const Error error{ErrorCode::unknown_bucket,
+                      "there is no bucket " + shown(bucket_name_) +
+                          (is_final ? "" : ", or this node has not heard of it yet") +
+                          "; see: cluster-admin bucket list"};
+    return respond(status_of(error), head(), failure_document(error, is_final));
   }
   timer_ = context_.loop.timers.start(limits::rest_bucket_look, lifeline_.guard([this, waited] {
     find_bucket(waited + limits::rest_bucket_look);
@@ -197,9 +214,13 @@ void Exchange::refuse(const Error& error, std::string_view lines, int status) {
     connection_.send(failure_document(error));
     return end();
   }
-  if (status == 0) status = is_bucket_full(error) ? 507 : status_of(error.code);
+  if (status == 0) status = status_of(error);
   Bytes all = head().append(lines);
   if (status == 401) all += "WWW-Authenticate: Basic realm=\"Coterie\", charset=\"UTF-8\"\r\n";
+  if (status == 429) {
+    const std::uint64_t seconds = (std::uint64_t{error.retry_after_ms} + 999) / 1000;
+    all.append("Retry-After: ").append(std::to_string(seconds)).append("\r\n");
+  }
   respond(status, all, failure_document(error));
 }
 

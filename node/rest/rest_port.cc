@@ -74,7 +74,7 @@ Port make_port(const Config& config, accounts::Accounts& accounts, IsOwnHost is_
           .address = *config.http.listen,
           .refusal =
               [](const Error& why) {
-                return last_words({why, status_of(why.code)});
+                return last_words({why, status_of(why)});
               },
           .make_server = [node](const Port::Parts& parts) { return make_server(*node, parts); }};
 }

@@ -18,7 +18,7 @@ namespace {
 template <class T>
 void check_outcome(const Result<T>& result) {
   if (result) return;
-  const int status = status_of(result.error().code);
+  const int status = status_of(result.error());
   check(status == 400 || status == 413, "bad input is the client's mistake");
   check(parse_json(failure_document(result.error())).has_value(),
         "an error is JSON, whatever it quotes");

@@ -4,6 +4,7 @@ import base64
 import concurrent.futures
 import http.client
 import json
+import math
 import pathlib
 import re
 import socket
@@ -414,6 +415,27 @@ class Api(WithCluster):
         self.http.get("default", "any")
         wait_until(lambda: any('protocol="http"' in peer.get_text("/metrics")
                                for peer in self.cluster.peers), "the metrics of the port")
+
+    def test_a_mistyped_bucket_is_not_retryable(self):
+        wait_until(lambda: not self.http.get("defualt", self.key).error["retryable"],
+                   "the final error")
+        self.gives("unknown_bucket", self.http.get("defualt", self.key), '"defualt"; see')
+
+    def test_a_bucket_above_its_rate_limit_answers_429(self):
+        self.cluster.create("metered")
+        self.cluster.admin("bucket", "set", "metered", "--max-rate", "2")
+        gets = [{"op": "get", "key": str(i)} for i in range(50)]
+
+        def is_limited(error):
+            return error.get("reason") == "rate_limited" and error["retryable"]
+
+        wait_until(lambda: any(is_limited(each.get("error", {}))
+                               for each in self.http.batch("metered", gets)), "a refusal")
+        answer = next(each for each in (self.http.get("metered", "k") for _ in range(50))
+                      if each.status == 429)
+        self.assertTrue(is_limited(answer.error))
+        self.assertEqual(int(answer.headers["Retry-After"]),
+                         math.ceil(answer.error["retry_after_ms"] / 1000))
 
     def test_the_node_has_only_the_methods_and_parameters_of_the_file(self):
         for operation in contract.OPERATIONS:

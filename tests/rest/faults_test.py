@@ -61,6 +61,15 @@ class Faults(unittest.TestCase):
             self.assertEqual(waits.result().json["revision"], revision)
         self.assertTrue(list(lines)[-1]["error"]["retryable"])
 
+    def test_an_unknown_bucket_is_retryable_only_at_a_node_that_may_be_behind(self):
+        self.start(peers=3)
+        http = self.client()
+        for peer, is_retryable in ((2, False), (1, True)):
+            self.assertEqual(self.cluster.peers[peer].terminate(), 0)
+            wait_until(lambda: [node["state"] for node in http.send("GET", "/v1/nodes")
+                                .json["nodes"]].count("alive") == peer, "the stop of a node")
+            self.assertEqual(http.get("crats", "k").error["retryable"], is_retryable)
+
     def test_large_answers_are_bounded(self):
         self.cluster = self.enterContext(HttpCluster(peers=1))
         with open(self.cluster.peers[0].config, "a", encoding="utf-8") as config:

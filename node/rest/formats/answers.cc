@@ -43,6 +43,10 @@ void write_evidence(JsonWriter& json, const RecordState& state) {
   if (state.stand_ins != 0) json.key("stand_ins").number(state.stand_ins);
 }
 
+bool is_above_rate(const Error& error) {
+  return error.code == ErrorCode::overloaded && error.reason == ErrorReason::rate_limited;
+}
+
 }  // namespace
 
 void append_state_headers(Bytes& lines, const RecordState& state) {
@@ -103,25 +107,29 @@ void write_applied(JsonWriter& json, const wire::BatchReply& reply,
   json.close(']').close('}');
 }
 
-void write_error(JsonWriter& json, const Error& error) {
+void write_error(JsonWriter& json, const Error& error, bool is_final) {
   const bool is_in_doubt = executed(error.code) == Executed::unknown;
   const bool may_pass = retryable(error.code) || error.code == ErrorCode::expired;
   json.open('{').key("code").text(name(error.code)).key("message").text(error.message);
   json.key("executed").text(is_in_doubt ? "unknown" : "no");
-  json.key("retryable").truth(may_pass && !is_in_doubt);
+  json.key("retryable").truth(may_pass && !is_in_doubt && !is_final);
+  if (is_above_rate(error)) json.key("reason").text("rate_limited");
   if (error.retry_after_ms != 0 && !is_in_doubt)
     json.key("retry_after_ms").number(error.retry_after_ms);
   json.close('}');
 }
 
-Bytes failure_document(const Error& error) {
+Bytes failure_document(const Error& error, bool is_final) {
   Bytes out;
   JsonWriter json(out);
-  write_error(json.open('{').key("error"), error);
+  write_error(json.open('{').key("error"), error, is_final);
   return out += "}\n";
 }
 
-int status_of(ErrorCode code) {
+int status_of(const Error& error) {
+  if (is_bucket_full(error)) return 507;
+  if (is_above_rate(error)) return 429;
+  const ErrorCode code = error.code;
   switch (code) {
     case ErrorCode::invalid_argument:
     case ErrorCode::wrong_context:

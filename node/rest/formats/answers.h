@@ -38,10 +38,11 @@ void write_changed(JsonWriter& json, const RecordState& state);
 void write_applied(JsonWriter& json, const wire::BatchReply& reply,
                    std::span<const wire::Action> actions, std::optional<std::uint64_t> revision);
 
-void write_error(JsonWriter& json, const Error& error);
+/// With `is_final`, the error is not `retryable`, whatever its code is.
+void write_error(JsonWriter& json, const Error& error, bool is_final = false);
 /// Returns the line {"error": ...}.
-[[nodiscard]] Bytes failure_document(const Error& error);
-[[nodiscard]] int status_of(ErrorCode code);
+[[nodiscard]] Bytes failure_document(const Error& error, bool is_final = false);
+[[nodiscard]] int status_of(const Error& error);
 
 /// An error whose status does not follow from its code.
 struct Rejection {
