@@ -157,30 +157,64 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/buckets/{bucket}/keys:
+    parameters:
+      - $ref: "#/components/parameters/bucket"
+      - $ref: "#/components/parameters/key_encoding"
+      - $ref: "#/components/parameters/r"
+      - $ref: "#/components/parameters/sloppy"
     get:
       operationId: range
       summary: Reads one page of the records of a partition key, in the order of their sort keys, or one page of the whole bucket.
       parameters:
-        - $ref: "#/components/parameters/bucket"
         - {name: key, in: query, description: The partition key., schema: {type: string, minLength: 1}}
-        - {name: from, in: query, description: The first sort key. It needs `key`., schema: {type: string}}
-        - {name: to, in: query, description: The range ends before this sort key. It needs `key`., schema: {type: string}}
-        - $ref: "#/components/parameters/key_encoding"
+        - {name: from, in: query, description: "The lowest sort key, in both directions. It needs `key`.", schema: {type: string}}
+        - {name: to, in: query, description: "All sort keys are below this one, in both directions. It needs `key`.", schema: {type: string}}
+        - {name: prefix, in: query, description: "All sort keys begin with this. It narrows `from` and `to`, and needs `key`.", schema: {type: string}}
+        - {name: descending, in: query, description: Begins with the highest sort key. It needs `key`., schema: {type: boolean, default: false}}
+        - name: only
+          in: query
+          description: With `keys`, the answer is a KeyPage. With `count`, it is a CountPage, and `limit` has no effect.
+          schema: {enum: [keys, count]}
         - name: partition
           in: query
           description: Reads only this partition of the bucket, so that several readers can share the work.
           schema: {type: integer, minimum: 0}
         - {name: limit, in: query, description: The most records of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
         - {name: cursor, in: query, description: The cursor of the page before. Keep the other parameters., schema: {type: string}}
-        - $ref: "#/components/parameters/r"
-        - $ref: "#/components/parameters/sloppy"
       responses:
         "200":
           description: A page. It may be short or empty although more follow.
           headers:
             Coterie-Warning: {$ref: "#/components/headers/Warning"}
           content:
-            application/json: {schema: {$ref: "#/components/schemas/Page"}}
+            application/json:
+              schema:
+                anyOf:
+                  - $ref: "#/components/schemas/Page"
+                  - $ref: "#/components/schemas/KeyPage"
+                  - $ref: "#/components/schemas/CountPage"
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteRange
+      summary: Deletes the records of a partition key, or a range of them. Repeat it until it is `done`.
+      description: |
+        In an eventual bucket, it deletes the values that it reads, so concurrent writes survive.
+        In a linearizable bucket, it deletes the whole range at once, or nothing.
+        Empty bounds, conditions and contexts are refused, so that it never deletes more than was meant.
+      parameters:
+        - {name: key, in: query, required: true, description: The partition key., schema: {type: string, minLength: 1}}
+        - {name: from, in: query, description: The lowest sort key., schema: {type: string, minLength: 1}}
+        - {name: to, in: query, description: All sort keys are below this one., schema: {type: string, minLength: 1}}
+        - {name: prefix, in: query, description: All sort keys begin with this., schema: {type: string, minLength: 1}}
+        - $ref: "#/components/parameters/w"
+        - $ref: "#/components/parameters/durability"
+      responses:
+        "200":
+          description: The node has deleted the range, or a part of it.
+          headers:
+            Coterie-Warning: {$ref: "#/components/headers/Warning"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Deleted"}}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/buckets/{bucket}/batch:
@@ -385,7 +419,7 @@ components:
       name: key_encoding
       in: query
       description: |
-        With `base64`, the keys and sort keys in the URL are in Base64, with either alphabet and with or without padding.
+        With `base64`, the keys, sort keys and prefixes in the URL are in Base64, with either alphabet and with or without padding.
         Use it for binary keys, and for the keys `.` and `..`, which HTTP libraries remove from a path.
       schema: {enum: [percent, base64], default: percent}
     r:
@@ -586,6 +620,34 @@ components:
       properties:
         records: {type: array, items: {$ref: "#/components/schemas/Record"}}
         cursor: {type: [string, "null"], description: Null on the last page.}
+    KeyPage:
+      type: object
+      required: [records, cursor]
+      properties:
+        records:
+          type: array
+          items:
+            type: object
+            required: [key, sort_key]
+            properties:
+              key: {$ref: "#/components/schemas/Bytes"}
+              sort_key: {$ref: "#/components/schemas/Bytes"}
+        cursor: {type: [string, "null"], description: Null on the last page.}
+    CountPage:
+      type: object
+      required: [count, cursor]
+      properties:
+        count: {type: integer, description: The records of this page. Add up the counts of all pages.}
+        cursor: {type: [string, "null"], description: Null on the last page.}
+    Deleted:
+      type: object
+      required: [deleted, done]
+      properties:
+        deleted: {type: integer, description: How many records this request has deleted.}
+        done: {type: boolean}
+        next:
+          description: Present unless it is `done`. All records below this sort key are deleted. Pass it as `from`, unless it is empty.
+          $ref: "#/components/schemas/Bytes"
 
     Operations: {type: array, minItems: 1, items: {$ref: "#/components/schemas/Operation"}}
     Operation:

@@ -36,7 +36,11 @@ bool may_lack_buckets(const RingView& view) {
 
 Exchange::Exchange(Context& context, http::Connection& connection, Guard& guard,
                    http::Request request)
-    : context_(context), connection_(connection), guard_(guard), request_(std::move(request)) {}
+    : context_(context),
+      connection_(connection),
+      guard_(guard),
+      request_(std::move(request)),
+      arrival_(context.loop.clock.wall_now()) {}
 
 Exchange::~Exchange() {
   context_.body_bytes -= counted_bytes_;

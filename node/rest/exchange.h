@@ -45,6 +45,7 @@ class Exchange {
   [[nodiscard]] Context& context() const { return context_; }
   [[nodiscard]] Guard& guard() const { return guard_; }
   [[nodiscard]] const http::Request& request() const { return request_; }
+  [[nodiscard]] WallTime arrival() const { return arrival_; }
   /// Handlers may move from the parameters and the body.
   [[nodiscard]] Parameters& parameters() { return parameters_; }
   [[nodiscard]] Bytes& body() { return body_; }
@@ -92,6 +93,7 @@ class Exchange {
   http::Connection& connection_;
   Guard& guard_;
   http::Request request_;
+  WallTime arrival_;
   const Route* route_ = nullptr;
   std::string bucket_name_;
   Parameters parameters_;

@@ -62,15 +62,6 @@ wire::Step step_of(const RecordRequest& write) {
   return step;
 }
 
-/// Returns the quorum of the read with which a write begins. If the client can spare owners for the
-/// write, the read must not fail for their lack.
-wire::Quorum quorum_before_write(const Records& records) {
-  const auto [r, w, sloppy, durability] = records.quorums;
-  if (r != wire::Quorum{}) return r;
-  const bool is_less = w.count == wire::Quorum::local || w.count < records.bucket.r;
-  return is_less ? w : r;
-}
-
 void send_put(const Records& records, const RecordRequest& write, Records::Then then) {
   auto take = [done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
     if (!reply) return done(std::unexpected(reply.error()));
@@ -91,7 +82,7 @@ void send_put(const Records& records, const RecordRequest& write, Records::Then 
        .time_to_live_ms = write.ttl_ms,
        .sloppy = records.quorums.sloppy,
        .is_change = write.kind == RequestKind::change,
-       .r = records.bucket.is_merging() ? quorum_before_write(records) : wire::Quorum{},
+       .r = records.bucket.is_merging() ? records.quorum_before_write() : wire::Quorum{},
        .expires_ms = write.expires_ms},
       records.lifeline.guard(std::move(take)));
 }
@@ -99,7 +90,7 @@ void send_put(const Records& records, const RecordRequest& write, Records::Then 
 /// Reads the record, and replaces the values that it has.
 void replace_values(const Records& records, RecordRequest request, Records::Then then) {
   Records reading = records;
-  reading.quorums.r = quorum_before_write(records);
+  reading.quorums.r = records.quorum_before_write();
   const Bytes key = request.key;
   const Bytes sort_key = request.sort_key;
   reading.read(key, sort_key,
@@ -130,6 +121,13 @@ Result<void> Records::check(const RecordRequest& request) const {
     return fail(ErrorCode::wrong_context, "the context belongs to another bucket");
   }
   return {};
+}
+
+wire::Quorum Records::quorum_before_write() const {
+  const auto [r, w, sloppy, durability] = quorums;
+  if (r != wire::Quorum{}) return r;
+  const bool is_less = w.count == wire::Quorum::local || w.count < bucket.r;
+  return is_less ? w : r;
 }
 
 void Records::read(BytesView key, BytesView sort_key, Then then) const {

@@ -37,6 +37,7 @@ void put_key(Exchange& exchange);
 void delete_key(Exchange& exchange);
 void change_key(Exchange& exchange);
 void read_range(Exchange& exchange);
+void delete_range(Exchange& exchange);
 void run_batch(Exchange& exchange);
 void run_transaction(Exchange& exchange);
 void stream_feed(Exchange& exchange);

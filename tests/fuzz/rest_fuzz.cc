@@ -33,10 +33,17 @@ void read_as_url(BytesView input) {
   const auto parameters =
       parse_parameters(*query,
                        "r w sloppy durability key sort_key from to cursor ttl_ms partition limit "
-                       "part parts key_encoding format from_now follow",
+                       "part parts key_encoding format from_now follow prefix descending only",
                        path->name);
   check_outcome(parameters);
-  if (parameters) check_outcome(decode_range_place(parameters->cursor));
+  if (!parameters) return;
+  check_outcome(decode_range_place(parameters->cursor));
+  check_outcome(sort_keys_of(*parameters));
+  const auto doomed = range_to_delete({.query = *query}, *parameters);
+  check_outcome(doomed);
+  check(!doomed ||
+            (check_key(parameters->key, doomed->from) && check_key(parameters->key, doomed->to)),
+        "a delete has a partition key, and good bounds");
 }
 
 void read_as_body(BytesView input) {

@@ -91,6 +91,8 @@ class Accounts(WithCluster):
                        app.delete("ordered", "other"), app.get("default", "own/a"),
                        app.change("default", "own/a", {"op": "read"}),
                        app.send("GET", "/v1/buckets/ordered/keys"),
+                       app.send("GET", "/v1/buckets/ordered/keys", only="count"),
+                       app.delete_range("ordered", **other),
                        app.send("GET", "/v1/buckets/default"), app.feed("fed"),
                        app.send("GET", "/v1/buckets/fed/readers/any"),
                        app.transact({"op": "delete"} | mine, {"op": "read"} | other)):
@@ -106,6 +108,7 @@ class Accounts(WithCluster):
         user = self.make_user("eye", "read", "--bucket=fed")
         reader = self.client(user=user)
         self.gives("forbidden", reader.put("fed", "key", "v"))
+        self.gives("forbidden", reader.delete_range("fed", key="key"))
         lines = self.client(user=user).feed("fed").lines()
         next(lines)
         self.admin("user", "delete", "eye")

@@ -84,7 +84,8 @@ class Api(WithCluster):
                        self.http.transact(read | {"op": "read"}, bucket="cache"),
                        self.http.send("POST", "/v1/buckets/cache/batch",
                                       {"requests": [read | {"op": "get"}]}),
-                       self.http.send("GET", "/v1/buckets/cache/keys")):
+                       self.http.send("GET", "/v1/buckets/cache/keys"),
+                       self.http.delete_range("cache", **read)):
             self.assertIn("Redis database 3", answer.headers["Coterie-Warning"])
         self.assertNotIn("Coterie-Warning", self.http.get("ordered", self.key).headers)
 
@@ -324,6 +325,102 @@ class Api(WithCluster):
             self.gives("invalid_argument", self.http.send("GET", path, cursor="AAAA"))
             self.gives("invalid_argument", self.http.send("GET", path, to="a"))
             self.gives("invalid_argument", self.http.send("GET", path, partition=16))
+
+    def fill(self, bucket, key, sort_keys, value="v"):
+        results = self.http.batch(bucket, [
+            {"op": "put", "key": key, "sort_key": each, "value": value} for each in sort_keys])
+        self.assertEqual({name for result in results for name in result}, {"written"})
+
+    def sort_keys(self, bucket, **query):
+        return [each["sort_key"] for page in self.http.pages(bucket, key=self.key, **query)
+                for each in page]
+
+    def test_a_prefix_narrows_a_range(self):
+        high = [encoded(b"b\xff"), encoded(b"b\xff\xff")]
+        for bucket in KINDS:
+            self.fill(bucket, self.key, ["", "a", "b", "b1", "b2", *high, "c"])
+            for query, found in (({"prefix": "b"}, ["b", "b1", "b2", *high]),
+                                 ({"prefix": b"b\xff"}, high), ({"prefix": "b", "to": "a"}, []),
+                                 ({"prefix": "b", "from": "b1", "to": "b2"}, ["b1"])):
+                self.assertEqual(self.sort_keys(bucket, limit=2, **query), found, bucket)
+            pages = self.http.pages(bucket, key=encoded(self.key.encode())["base64"], prefix="Yv8",
+                                    key_encoding="base64")
+            self.assertEqual([each["sort_key"] for page in pages for each in page], high)
+        path = "/v1/buckets/default/keys"
+        for query in ({"prefix": "b"}, {"descending": "true"}):
+            self.gives("invalid_argument", self.http.send("GET", path, **query), "parameter key")
+        self.gives("invalid_argument", self.http.send("GET", path, only="values"), "keys or count")
+        self.gives("too_large", self.http.send("GET", path, key="k", prefix="p" * 400), "401")
+
+    def test_a_range_descends(self):
+        names = ["", *(f"{i:02}" for i in range(30))]
+        for bucket in (*KINDS, "carts"):
+            self.fill(bucket, self.key, names)
+            for limit in (1, 7, 1000):
+                self.assertEqual(self.sort_keys(bucket, descending="true", limit=limit),
+                                 names[::-1], bucket)
+            for query in ({"from": "10", "to": "20"}, {"prefix": "1"}):
+                self.assertEqual(self.sort_keys(bucket, descending="true", limit=3, **query),
+                                 names[20:10:-1], bucket)
+            path, query = f"/v1/buckets/{bucket}/keys", {"key": self.key, "limit": 1}
+            for one, other in (("true", "false"), ("false", "true")):
+                cursor = self.http.send("GET", path, descending=one, **query).json["cursor"]
+                self.gives("invalid_argument", self.http.send(
+                    "GET", path, descending=other, cursor=cursor, **query), "another range")
+
+    def test_a_range_has_only_keys_or_only_a_count(self):
+        wide = [f"{i:04}" for i in range(1200)]
+        for bucket, kind in (("counted", "eventual"), ("counted-registers", "linearizable")):
+            self.cluster.create(bucket, "--kind", kind)
+            for half in (wide[:600], wide[600:]):
+                self.fill(bucket, "wide", half, "v" * 200)
+            self.fill(bucket, "small", ["", "a", "gone"], "")
+            self.http.delete(bucket, "small", sort_key="gone")
+            names = [("small", ""), ("small", "a"), *(("wide", each) for each in wide)]
+            self.assertCountEqual([tuple(each.values()) for page in self.http.pages(
+                bucket, only="keys", limit=500) for each in page], names)
+            self.assertEqual(
+                [self.http.count(bucket, limit=1, **query) for query in (
+                    {}, {"key": "wide"}, {"key": "wide", "prefix": "01", "descending": "true"},
+                    {"key": "absent"})], [len(names), len(wide), 100, 0], bucket)
+
+    def test_a_range_is_deleted(self):
+        def delete(bucket, **query):
+            answer = self.gives(200, self.http.delete_range(bucket, **{"key": self.key} | query))
+            if answer.json["done"]:
+                return answer.json["deleted"]
+            return answer.json["deleted"] + delete(bucket, **query | {"from": answer.json["next"]})
+
+        names = [f"{i:03}" for i in range(200)]
+        for bucket in (*KINDS, "carts"):
+            self.fill(bucket, self.key, ["", *names])
+            self.fill(bucket, self.key + "2", ["000"])
+            self.assertEqual(delete(bucket, to="020", **{"from": "010"}), 10)
+            self.assertEqual(delete(bucket, prefix="01", r=2, w="all", sloppy="false",
+                                    durability="commit"), 0)
+            self.assertEqual(delete(bucket, prefix="1", to="0"), 0)
+            self.assertEqual(delete(bucket, key=encoded(self.key.encode())["base64"], prefix="MTk",
+                                    key_encoding="base64"), 10)
+            self.assertEqual(self.sort_keys(bucket), ["", *names[:10], *names[20:190]])
+            self.assertEqual((delete(bucket), self.sort_keys(bucket)), (181, []))
+            self.gives(200, self.http.get(bucket, self.key + "2", sort_key="000"))
+
+    def test_the_delete_of_a_range_refuses_what_it_would_ignore(self):
+        for bucket in ("default", "ordered"):
+            self.fill(bucket, self.key, ["", "a"])
+            self.gives("invalid_argument", self.http.delete_range(bucket), "parameter key")
+            self.gives("invalid_argument", self.http.delete_range(bucket, key=""), "not empty")
+            for words, options in (
+                    *(("is empty", {name: ""}) for name in ("from", "to", "prefix")),
+                    *(("no parameter", {name: "1"}) for name in (
+                        "limit", "cursor", "descending", "only", "sort_key", "partition")),
+                    *(("does not apply", {"headers": {name: "*"}}) for name in (
+                        "If-Match", "If-None-Match", "If-Unmodified-Since", "Coterie-Context")),
+                    ("no body", {"body": {"to": "a"}})):
+                self.gives("invalid_argument",
+                           self.client().delete_range(bucket, key=self.key, **options), words)
+            self.gives("too_large", self.http.delete_range(bucket, key=self.key, to="x" * 400))
+            self.assertEqual(self.sort_keys(bucket), ["", "a"])
 
     def test_a_transaction_changes_all_keys_or_none(self):
         def move(expected):

@@ -127,6 +127,14 @@ class Client:
                 return
             query["cursor"] = page["cursor"]
 
+    def count(self, bucket, **query):
+        page = self.send("GET", f"/v1/buckets/{bucket}/keys", only="count", **query).json
+        rest = self.count(bucket, **query | {"cursor": page["cursor"]}) if page["cursor"] else 0
+        return page["count"] + rest
+
+    def delete_range(self, bucket, **options):
+        return self.send("DELETE", f"/v1/buckets/{bucket}/keys", **options)
+
     def feed(self, bucket, **query):
         return self.send("GET", f"/v1/buckets/{bucket}/feed", **query)
 

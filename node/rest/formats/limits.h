@@ -23,7 +23,8 @@ inline constexpr std::chrono::seconds rest_batch_time{10};
 /// half of the shard's limit for unread answers.
 inline constexpr std::size_t rest_batch_answer_bytes_least = 256U << 10;
 
-/// A page of a range takes records from further partitions for this long.
+/// A page of a range takes records from further partitions for this long. A count and the
+/// delete of a range also answer after this time.
 inline constexpr std::chrono::seconds rest_page_time{1};
 /// The cursor of a range names at most this many partition keys that must be read separately.
 inline constexpr std::size_t rest_deferred_keys = 8;

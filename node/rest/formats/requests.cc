@@ -15,7 +15,6 @@
 #include "node/rest/formats/json.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
-#include "node/rest/formats/url.h"
 
 namespace coterie::rest {
 namespace {
@@ -246,6 +245,27 @@ Result<void> read_write_headers(const http::Request& request, RecordRequest& wri
   }
   if (given > 1) return invalid("give only one of Coterie-Context, If-Match and If-None-Match");
   return {};
+}
+
+Result<wire::SortKeyRange> range_to_delete(const http::Request& request, const Parameters& asked) {
+  if (asked.key.empty())
+    return invalid(
+        "the delete of a range needs the parameter key; it never deletes a whole bucket");
+  const std::pair<std::string, BytesView> bounds[] = {
+      {"from", asked.from}, {"to", asked.to}, {"prefix", asked.prefix}};
+  for (const auto& [name, bound] : bounds) {
+    // An empty bound usually comes from a shell variable that is not set.
+    if (bound.empty() && request.has_parameter(name))
+      return invalid("the parameter " + name +
+                     " is empty; to delete without this bound, leave it out");
+  }
+  for (const auto& [name, value] : request.headers) {
+    if (name.starts_with("if-") || name == "coterie-context" || name == "coterie-expires-ms" ||
+        name == "range" || name == "content-range") {
+      return invalid("the header " + shown(name) + " does not apply to the delete of a range");
+    }
+  }
+  return sort_keys_of(asked);
 }
 
 Result<Bytes> parse_change(BytesView body, bool has_context) {

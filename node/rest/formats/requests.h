@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/wire/batch.h"
 #include "node/http/message.h"
+#include "node/rest/formats/url.h"
 
 /// Reads what clients ask for, from headers and JSON bodies. Errors: invalid_argument, too_large.
 namespace coterie::rest {
@@ -30,6 +31,10 @@ struct RecordRequest {
 };
 /// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
+/// Returns the sort keys that the delete of a range names. It refuses whatever suggests that the
+/// client means less than that.
+[[nodiscard]] Result<wire::SortKeyRange> range_to_delete(const http::Request& request,
+                                                         const Parameters& asked);
 /// Weighs If-Match and If-None-Match for the read of a record that has one value (RFC 9110, 13.2).
 /// Returns 200, 304 or 412. A record without a revision has no ETag, so only `*` matches it.
 [[nodiscard]] int status_of_read(const http::Request& request,

@@ -22,6 +22,8 @@ constexpr std::string_view shapes_in_bucket[] = {"/v1/buckets/{bucket}/keys/{key
                                                  bucket_shape};
 
 constexpr std::uint8_t range_place_format = 1;
+/// The fields are the same. Nodes that know only ascending ranges refuse this format.
+constexpr std::uint8_t descending_place_format = 2;
 
 template <class Number>
 bool read_number(std::string_view text, Number& into, std::uint64_t least, std::uint64_t most) {
@@ -82,6 +84,13 @@ constexpr ParameterRow parameter_rows[] = {
     {"sort_key", "", [](auto text, auto& out) { return read_bytes(text, out.sort_key); }},
     {"from", "", [](auto text, auto& out) { return read_bytes(text, out.from); }},
     {"to", "", [](auto text, auto& out) { return read_bytes(text, out.to); }},
+    {"prefix", "", [](auto text, auto& out) { return read_bytes(text, out.prefix); }},
+    {"descending", a_truth, [](auto text, auto& out) { return read_choice(text, out.descends); }},
+    {"only", "keys or count",
+     [](auto text, auto& out) {
+       out.shape = text == "keys" ? wire::RangeShape::keys : wire::RangeShape::count;
+       return text == "keys" || text == "count";
+     }},
     {"cursor", "the cursor of a page, unchanged",
      [](auto text, auto& out) {
        const auto cursor = from_any_base64(text);
@@ -157,7 +166,7 @@ Result<Parameters> parse_parameters(const http::Pairs& query, std::string_view a
   }
   if (out.part > out.parts) return invalid("the parameter part must not be greater than parts");
   if (!out.has_base64_keys) return out;
-  for (Bytes* each : {&out.key, &out.sort_key, &out.from, &out.to}) {
+  for (Bytes* each : {&out.key, &out.sort_key, &out.from, &out.to, &out.prefix}) {
     auto decoded = from_any_base64(*each);
     if (!decoded) return invalid("with key_encoding=base64, " + shown(*each) + " must be Base64");
     *each = *std::move(decoded);
@@ -174,10 +183,22 @@ Result<void> check_key(BytesView key, BytesView sort_key) {
                                         " are allowed");
 }
 
+Result<wire::SortKeyRange> sort_keys_of(const Parameters& asked) {
+  const BytesView longest =
+      std::max<BytesView>({asked.from, asked.to, asked.prefix},
+                          [](BytesView one, BytesView other) { return one.size() < other.size(); });
+  if (!asked.key.empty()) {
+    if (auto fine = check_key(asked.key, longest); !fine) return std::unexpected(fine.error());
+  } else if (!longest.empty() || asked.descends) {
+    return invalid("the parameters from, to, prefix and descending need the parameter key");
+  }
+  return wire::with_prefix({asked.from, asked.to}, asked.prefix);
+}
+
 Bytes encode(const RangePlace& place) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(range_place_format);
+  writer.u8(place.descends ? descending_place_format : range_place_format);
   writer.u8(place.is_scanned ? 1 : 0);
   writer.u32(place.partition.value);
   writer.sized(place.scan_cursor);
@@ -189,7 +210,9 @@ Bytes encode(const RangePlace& place) {
 Result<RangePlace> decode_range_place(BytesView cursor) {
   ByteReader reader(cursor);
   RangePlace out;
-  bool is_good = reader.u8() == range_place_format;
+  const std::uint8_t format = reader.u8();
+  out.descends = format == descending_place_format;
+  bool is_good = out.descends || format == range_place_format;
   out.is_scanned = reader.u8() != 0;
   out.partition = PartitionId{reader.u32()};
   out.scan_cursor = reader.sized();

@@ -39,12 +39,15 @@ struct Parameters {
   Bytes sort_key = {};
   Bytes from = {};
   Bytes to = {};
+  Bytes prefix = {};
   Bytes cursor = {};
   std::uint64_t ttl_ms = 0;
   std::optional<PartitionId> partition = {};
   std::uint32_t limit = limits::scan_page_records;
   std::uint32_t part = 1;
   std::uint32_t parts = 1;
+  wire::RangeShape shape = wire::RangeShape::records;
+  bool descends = false;
   bool has_base64_keys = false;
   bool wants_json = false;
   bool from_now = false;
@@ -57,14 +60,20 @@ struct Parameters {
 /// Errors: invalid_argument for an empty partition key, too_large.
 [[nodiscard]] Result<void> check_key(BytesView key, BytesView sort_key);
 
+/// Returns the sort keys that `from`, `to` and `prefix` select. Errors: invalid_argument if the
+/// parameters need a partition key and have none, too_large.
+[[nodiscard]] Result<wire::SortKeyRange> sort_keys_of(const Parameters& asked);
+
 /// The place at which the next page of a range begins.
 struct RangePlace {
   /// Partition keys of a linearizable bucket that a scan has named, but not read. They come first.
   std::vector<Bytes> deferred = {};
-  Bytes next_sort_key = {};  ///< in the first of them
+  /// In the first of them, the rest of the range begins here. A descending range ends before it.
+  Bytes next_sort_key = {};
   PartitionId partition = {};
   Bytes scan_cursor = {};
   bool is_scanned = false;  ///< true if only the deferred keys are left
+  bool descends = false;
 
   bool operator==(const RangePlace&) const = default;
 };

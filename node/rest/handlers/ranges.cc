@@ -1,4 +1,4 @@
-// Pages of the records of one partition key, or of a whole bucket.
+// Pages of the records of one partition key or of a whole bucket, and the delete of a range.
 
 #include <algorithm>
 #include <memory>
@@ -6,10 +6,13 @@
 
 #include "base/codec.h"
 #include "base/wire/key_order.h"
+#include "base/wire/stretched.h"
 #include "node/rest/exchange.h"
 #include "node/rest/formats/limits.h"
 #include "node/rest/formats/texts.h"
 #include "node/rest/records.h"
+#include "node/service/local_client_limits.h"
+#include "node/service/range_removal.h"
 
 namespace coterie::rest {
 namespace {
@@ -65,31 +68,39 @@ Result<RangePlace> decode_cursor(Exchange& exchange) {
 /// Fills one page. A scan covers only one partition, so a page may take many scans.
 class RangeJob final : public Job {
  public:
-  RangeJob(Exchange& exchange, RangePlace place)
+  RangeJob(Exchange& exchange, wire::SortKeyRange sort_keys, RangePlace place)
       : exchange_(exchange),
         asked_(exchange.parameters()),
+        sort_keys_(std::move(sort_keys)),
         place_(std::move(place)),
         until_(exchange.context().loop.clock.now() + limits::rest_page_time) {}
 
   void start() override {
-    json_.open('{').key("records").open('[');
+    json_.open('{');
+    if (!only_counts()) json_.key("records").open('[');
     go_on();
   }
 
  private:
   [[nodiscard]] bool is_at_end() const { return place_.is_scanned && place_.deferred.empty(); }
-  [[nodiscard]] std::uint32_t room() const { return asked_.limit - records_; }
+  [[nodiscard]] bool only_counts() const { return asked_.shape == wire::RangeShape::count; }
+  /// Returns how many more records the page takes. A count is never full.
+  [[nodiscard]] std::uint32_t room() const {
+    return static_cast<std::uint32_t>(only_counts() ? limits::scan_page_records
+                                                    : asked_.limit - records_);
+  }
 
   void go_on() {
-    if (is_at_end() || records_ >= asked_.limit || body_.size() >= limits::scan_page_bytes ||
-        exchange_.context().loop.clock.now() >= until_) {
+    if (is_at_end() || (!only_counts() && records_ >= asked_.limit) ||
+        body_.size() >= limits::scan_page_bytes || exchange_.context().loop.clock.now() >= until_) {
       return answer();
     }
     place_.deferred.empty() ? scan(room()) : read_deferred();
   }
 
   void answer() {
-    json_.close(']').key("cursor");
+    only_counts() ? json_.key("count").number(records_) : json_.close(']');
+    json_.key("cursor");
     is_at_end() ? json_.raw("null") : json_.text(cursor_text(encode_cursor(place_, exchange_)));
     json_.close('}');
     exchange_.respond(std::move(body_));
@@ -99,9 +110,13 @@ class RangeJob final : public Job {
   void on_error(const Error& error) { records_ > 0 ? answer() : exchange_.refuse(error); }
 
   void add(BytesView key, BytesView sort_key, RecordState state) {
-    if (exchange_.bucket().is_linearizable()) state.revision = revision_in(state.context);
-    write_record(json_, key, sort_key, state);
     ++records_;
+    if (asked_.shape == wire::RangeShape::keys) {
+      json_.open('{').key("key").bytes(key).key("sort_key").bytes(sort_key).close('}');
+    } else if (!only_counts()) {
+      if (exchange_.bucket().is_linearizable()) state.revision = revision_in(state.context);
+      write_record(json_, key, sort_key, state);
+    }
   }
 
   void scan(std::uint32_t records) {
@@ -109,13 +124,15 @@ class RangeJob final : public Job {
         {.bucket = exchange_.bucket().id,
          .partition = place_.partition,
          .partition_key = asked_.key,
-         .sort_key_from = asked_.from,
-         .sort_key_to = asked_.to,
+         .sort_key_from = sort_keys_.from,
+         .sort_key_to = sort_keys_.to,
          .cursor = place_.scan_cursor,
          .limit_records = records,
          .r = exchange_.bucket().is_linearizable() ? wire::Quorum{} : asked_.quorums.r,
          .sloppy = asked_.quorums.sloppy,
-         .backup = {}},
+         .backup = {},
+         .descends = asked_.descends,
+         .shape = asked_.shape},
         exchange_.lifeline().guard([this, records](const Result<wire::ScanReply>& reply) {
           reply ? take(*reply, records) : on_error(reply.error());
         }));
@@ -146,6 +163,7 @@ class RangeJob final : public Job {
              .stand_ins = reply.stand_ins});
       }
     }
+    if (only_counts()) records_ += reply.count;
     place_.scan_cursor = reply.cursor;
     if (reply.cursor.empty()) {
       place_.is_scanned = !asked_.key.empty() || asked_.partition ||
@@ -155,7 +173,11 @@ class RangeJob final : public Job {
   }
 
   void read_deferred() {
-    const wire::RangeRead range{.from = place_.next_sort_key, .to = asked_.to, .records = room()};
+    const wire::RangeRead range{.from = asked_.descends ? sort_keys_.from : place_.next_sort_key,
+                                .to = asked_.descends ? place_.next_sort_key : sort_keys_.to,
+                                .records = only_counts() ? 0 : room(),
+                                .descends = asked_.descends,
+                                .shape = asked_.shape};
     exchange_.context().requests.apply(
         {.bucket = exchange_.bucket().id,
          .partition_key = place_.deferred.front(),
@@ -176,39 +198,44 @@ class RangeJob final : public Job {
       add(place_.deferred.front(), sort_key,
           {.context = context_of(record.revision), .values = {&value, 1}});
     }
-    if (!page.has_more) {
+    if (only_counts()) records_ += page.count;
+    // No sort key lies below the empty one. As a bound, it would mean that the range has no end.
+    const bool is_at_bottom =
+        asked_.descends && !page.records.empty() && page.records.back().sort_key.empty();
+    if (!page.has_more || is_at_bottom) {
       place_.deferred.erase(place_.deferred.begin());
       place_.next_sort_key.clear();
+    } else if (!page.next.empty()) {
+      place_.next_sort_key = page.next;
     } else if (!page.records.empty()) {
-      place_.next_sort_key = Bytes(page.records.back().sort_key) + '\0';
+      place_.next_sort_key = page.records.back().sort_key;
+      if (!asked_.descends) place_.next_sort_key += '\0';
     }
     go_on();
   }
 
   Exchange& exchange_;
   const Parameters& asked_;
+  wire::SortKeyRange sort_keys_;
   RangePlace place_;
   Instant until_;
-  std::uint32_t records_ = 0;
+  std::uint64_t records_ = 0;
   Bytes body_;
   JsonWriter json_{body_};
 };
 
-Result<RangePlace> place_of(Exchange& exchange) {
+Result<RangePlace> place_of(Exchange& exchange, const wire::SortKeyRange& sort_keys) {
   const Parameters& asked = exchange.parameters();
   const Bucket& bucket = exchange.bucket();
   const bool has_key = !asked.key.empty();
-  if (!has_key && (!asked.from.empty() || !asked.to.empty()))
-    return invalid("the parameters from and to need the parameter key");
   if (has_key && asked.partition) return invalid("give the parameter key or partition, not both");
-  for (const Bytes* bound : {&asked.from, &asked.to}) {
-    if (auto fine = check_key(asked.key, *bound); has_key && !fine)
-      return std::unexpected(fine.error());
-  }
   RangePlace first{.partition = asked.partition.value_or(PartitionId{})};
   if (has_key && bucket.is_linearizable()) {
-    first = {.deferred = {asked.key}, .next_sort_key = asked.from, .is_scanned = true};
+    first = {.deferred = {asked.key},
+             .next_sort_key = asked.descends ? sort_keys.to : sort_keys.from,
+             .is_scanned = true};
   }
+  first.descends = asked.descends;
   if (asked.cursor.empty()) return first;
   auto place = decode_cursor(exchange);
   if (!place) return place;
@@ -216,20 +243,57 @@ Result<RangePlace> place_of(Exchange& exchange) {
   const bool is_foreign =
       (has_key || !bucket.is_linearizable()) &&
       (place->deferred != first.deferred || place->is_scanned != first.is_scanned);
-  if (is_foreign || (asked.partition && place->partition != *asked.partition)) {
+  if (is_foreign || place->descends != asked.descends ||
+      (asked.partition && place->partition != *asked.partition)) {
     return invalid(
         "the cursor belongs to another range; keep the other parameters from page to page");
   }
   return place;
 }
 
+void answer_removal(Exchange& exchange, const wire::RemoveRangeReply& reply) {
+  Bytes body;
+  JsonWriter json(body);
+  json.open('{').key("deleted").number(reply.removed).key("done").truth(!reply.has_more);
+  if (reply.has_more) json.key("next").bytes(reply.next_sort_key);
+  json.close('}');
+  exchange.respond(std::move(body));
+}
+
 }  // namespace
 
 void read_range(Exchange& exchange) {
   if (!exchange.may(accounts::Role::read, exchange.parameters().key)) return;
-  auto place = place_of(exchange);
+  auto sort_keys = sort_keys_of(exchange.parameters());
+  if (!exchange.accepts(sort_keys)) return;
+  auto place = place_of(exchange, *sort_keys);
   if (exchange.accepts(place))
-    exchange.run(std::make_unique<RangeJob>(exchange, *std::move(place)));
+    exchange.run(std::make_unique<RangeJob>(exchange, *std::move(sort_keys), *std::move(place)));
+}
+
+void delete_range(Exchange& exchange) {
+  const Parameters& asked = exchange.parameters();
+  const auto sort_keys = range_to_delete(exchange.request(), asked);
+  if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
+  const Clock& clock = exchange.context().loop.clock;
+  const Records records{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
+                        asked.quorums};
+  const WallTime not_after = exchange.arrival() + stretched(limits::local_retry_time);
+  service::remove_range(
+      records.client, clock, records.bucket,
+      {.bucket = records.bucket.id,
+       .partition_key = asked.key,
+       .sort_key_from = sort_keys->from,
+       .sort_key_to = sort_keys->to,
+       .r = records.quorum_before_write(),
+       .w = asked.quorums.w,
+       .durability = asked.quorums.durability,
+       .sloppy = asked.quorums.sloppy,
+       .not_after_ms = static_cast<std::uint64_t>(not_after.time_since_epoch().count())},
+      clock.now() + limits::rest_page_time,
+      exchange.lifeline().guard([&exchange](const Result<wire::RemoveRangeReply>& reply) {
+        if (exchange.accepts(reply)) answer_removal(exchange, *reply);
+      }));
 }
 
 }  // namespace coterie::rest
