@@ -62,7 +62,8 @@ Result<void> validate(const Options& options) {
   const bool has_good_counts = options.in_flight > 0 && retry.attempts > 0 &&
                                retry.budget_ratio >= 0 && retry.budget_burst >= 0;
   if (!has_good_counts) {
-    return fail(ErrorCode::invalid_argument, "in_flight and attempts must be at least 1");
+    return fail(ErrorCode::invalid_argument,
+                "in_flight and attempts must be at least 1, and the retry budget at least 0");
   }
   return {};
 }
@@ -322,6 +323,20 @@ Result<ScanPage> Client::scan(const Range& range, const Cursor& cursor,
       [&range, &cursor, &options](ClientCore& core, Callback<ScanPage> done) {
         core.scan(range, cursor, options, std::move(done));
       });
+}
+
+Result<RemovedRange> Client::remove_range(const Range& range, const RemoveRangeOptions& options) {
+  return impl_->wait<RemovedRange>([&](ClientCore& core, Callback<RemovedRange> done) {
+    core.remove_range(range, options, std::move(done));
+  });
+}
+
+void Client::remove_range(Range range, RemoveRangeOptions options, Callback<RemovedRange> done) {
+  impl_->submit<RemovedRange>(
+      [range = std::move(range), options](ClientCore& core, Callback<RemovedRange> then) mutable {
+        core.remove_range(std::move(range), options, std::move(then));
+      },
+      std::move(done));
 }
 
 Result<Applied> Client::apply(const Batch& batch, const ApplyOptions& options) {

@@ -81,8 +81,20 @@ class Client final {
   ///
   /// In a linearizable bucket, a scan without a partition key may return records without a value.
   /// Each stands for a partition key that is large or is being changed. Scan that key separately.
+  ///
+  /// A descending scan, or one for keys or a count, fails with `unsupported_version` if the owners
+  /// run an older release.
   [[nodiscard]] Result<ScanPage> scan(const Range& range, const Cursor& cursor = {},
                                       const ScanOptions& options = {});
+  /// Deletes the records of a partition key, or a range of them. A node deletes the values that it
+  /// reads, so concurrent writes survive. It works for at most a second, and the result says how
+  /// far it came. In a linearizable bucket, it deletes the whole range at once, or nothing.
+  ///
+  /// Errors: `invalid_argument` without a partition key; `unsupported_version` if the owners run an
+  /// older release. `unknown_outcome` comes only at the deadline, when the node no longer begins
+  /// this call. So you may repeat the call then.
+  [[nodiscard]] Result<RemovedRange> remove_range(const Range& range,
+                                                  const RemoveRangeOptions& options = {});
 
   /// Reads and changes records of one partition key in a linearizable bucket. Either all steps are
   /// applied or none. If a condition does not hold, the call does not fail: Applied::is_applied is
@@ -132,6 +144,7 @@ class Client final {
   void write_many(std::vector<Write> writes, PutOptions options,
                   std::move_only_function<void(std::vector<Result<PutResult>>)> done);
   void scan(Range range, Cursor cursor, ScanOptions options, Callback<ScanPage> done);
+  void remove_range(Range range, RemoveRangeOptions options, Callback<RemovedRange> done);
   void apply(Batch batch, ApplyOptions options, Callback<Applied> done);
   void transact(Transaction transaction, ApplyOptions options, Callback<Applied> done);
 

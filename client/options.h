@@ -24,10 +24,13 @@ using Durability = wire::Durability;
 /// Says whether fallbacks may take the place of owners that cannot be reached. `yes` works only if
 /// the bucket allows it.
 using Sloppy = wire::Sloppy;
+/// What a scan returns: `records`, `keys` (records with empty values) or only their `count`.
+using RangeShape = wire::RangeShape;
 
 /// Settings for retries. The client retries a request only if it is safe to do so.
 struct RetryOptions {
-  /// The maximum number of attempts per call, including the first.
+  /// The maximum number of attempts per call, including the first. Attempts that meet a bucket's
+  /// rate limit do not count.
   std::uint32_t attempts = 6;
   /// The backoff between attempts starts at `backoff_least` and doubles with each attempt, up to
   /// `backoff_most`. The actual delay is a random 50% to 100% of the backoff, or longer if the
@@ -137,6 +140,19 @@ struct ScanOptions {
   /// The maximum number of records per page, up to limits::scan_page_records. 0 means as many as
   /// fit.
   std::uint32_t page_records = 0;
+  /// If true, the scan begins with the highest sort key. It needs a partition key. All pages of a
+  /// scan must have the same direction.
+  bool descending = false;
+  RangeShape shape = RangeShape::records;
+};
+
+/// The options of Client::remove_range(). A linearizable bucket uses only the deadline.
+struct RemoveRangeOptions {
+  std::optional<std::chrono::milliseconds> deadline{};
+  Quorum r{};  ///< for the reads that find the records
+  Quorum w{};
+  Durability durability = Durability::bucket_default;
+  Sloppy sloppy = Sloppy::bucket_default;
 };
 
 }  // namespace coterie::client

@@ -52,6 +52,8 @@ struct Range {
   Bytes sort_key_to{};
   /// Limits the scan to one partition of the bucket, so that you can scan several at the same time.
   std::optional<PartitionId> partition{};
+  /// Limits the range to the sort keys that begin with these bytes. It requires `partition_key`.
+  Bytes sort_key_prefix{};
 };
 
 }  // namespace coterie::client

@@ -156,6 +156,20 @@ struct ScanPage {
   bool is_last = false;
   /// As in GetResult.
   std::string other_site{};
+  /// With RangeShape::count, the number of records on this page. Add up the counts of all pages.
+  /// `records` then has only the placeholders that Client::scan() describes.
+  std::uint64_t count = 0;
+};
+
+/// Says how far Client::remove_range() has come.
+struct RemovedRange {
+  std::uint64_t removed = 0;  ///< the number of records that this call has deleted
+  /// False if the node has stopped before the end of the range. Then call again, with
+  /// `next_sort_key` as Range::sort_key_from.
+  bool is_done = false;
+  Bytes next_sort_key{};
+  /// As in PutResult.
+  std::string other_site{};
 };
 
 /// Statistics of a client since it was created.
@@ -186,12 +200,27 @@ struct Counters {
   std::uint64_t replies_late = 0;
   /// Reads whose siblings were merged by a resolver.
   std::uint64_t resolved = 0;
+  /// Attempts that a node refused because their bucket was above its rate limit.
+  std::uint64_t rate_limited = 0;
 };
 
 /// Returns true if the failed call may have been executed, or may still be executed later. Read the
 /// key before you write it again.
 [[nodiscard]] inline bool in_doubt(const Error& error) {
   return executed(error.code) == Executed::unknown;
+}
+
+/// Returns true if the call had no effect, because its bucket is above its rate limit. Wait for
+/// Error::retry_after_ms before you repeat it.
+[[nodiscard]] inline bool is_over_rate_limit(const Error& error) {
+  return error.code == ErrorCode::overloaded && error.reason == ErrorReason::rate_limited;
+}
+
+/// Returns true if the same call may succeed later. Unlike retryable(), it is false for an unknown
+/// bucket, because the client has already given the nodes time to learn about a new one.
+[[nodiscard]] inline bool may_retry(const Error& error) {
+  if (error.code == ErrorCode::unknown_bucket) return false;
+  return retryable(error.code) || error.code == ErrorCode::expired;
 }
 
 }  // namespace coterie::client

@@ -54,6 +54,12 @@ struct ScanCall {
   Callback<ScanPage> done;
 };
 
+struct RemoveRangeCall {
+  Range range;
+  RemoveRangeOptions options;
+  Callback<RemovedRange> done;
+};
+
 struct BackupCall {
   BackupRequest request;
   Callback<Bytes> done;
@@ -78,7 +84,8 @@ struct Call {
     sent,
     pausing,  // waiting until the next retry is due
   };
-  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall>;
+  using Request =
+      std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall, RemoveRangeCall>;
 
   CallId id;
   Request request;
@@ -93,6 +100,7 @@ struct Call {
   TimerId timer;
   Instant timer_at;
   std::uint32_t tries = 0;
+  std::uint32_t rate_refusals = 0;  // the attempts that met a rate limit; `tries` leaves them out
   std::optional<Error> last_error;
   /// The error from the last attempt that was actually sent: either the node's error reply, or the
   /// reason why no reply came.
@@ -123,10 +131,13 @@ struct Call {
   TryId first_try;
   WriteWindow window;
 
+  [[nodiscard]] bool removes_range() const {
+    return std::holds_alternative<RemoveRangeCall>(request);
+  }
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
     const auto* apply = std::get_if<ApplyCall>(&request);
-    return std::holds_alternative<WriteCall>(request) ||
+    return std::holds_alternative<WriteCall>(request) || removes_range() ||
            (apply != nullptr && (apply->is_goodbye || !only_reads(apply->batch)));
   }
   /// Returns true if retries of this call may have to go to one particular node. This holds for
@@ -140,7 +151,7 @@ struct Call {
   /// Returns true if the time that the call takes says nothing about the load of its node.
   [[nodiscard]] bool has_own_pace() const {
     const auto* frame = std::get_if<FrameCall>(&request);
-    if (frame == nullptr) return std::holds_alternative<ScanCall>(request);
+    if (frame == nullptr) return std::holds_alternative<ScanCall>(request) || removes_range();
     const wire::Kind kind = wire::decode_header(frame->frame)->kind;
     return kind == wire::Kind::scan || kind == wire::Kind::notes ||
            kind == wire::Kind::snapshot_step || kind == wire::Kind::snapshot_read;

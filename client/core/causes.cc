@@ -1,6 +1,27 @@
 #include "client/core/causes.h"
 
+#include <algorithm>
+
 namespace coterie::client {
+
+Error unknown_bucket(const std::string& name, const Epoch& epoch) {
+  std::string known;
+  for (const auto& bucket : epoch.buckets()) known += (known.empty() ? "" : ", ") + bucket.name;
+  if (std::ranges::any_of(epoch.buckets(), &Bucket::holds_files)) {
+    known +=
+        ". S3 buckets are not among these. For their files, use an S3 client at the address of "
+        "s3.listen: aws --endpoint-url URL s3 cp s3://BUCKET/KEY FILE";
+  }
+  return {.code = ErrorCode::unknown_bucket,
+          .message = "there is no bucket \"" + name + "\"; the cluster has: " + known};
+}
+
+Error last_error_of(const Call& call) {
+  if (call.was_last_sent || !call.last_sent_error) return *call.last_error;
+  Error told = *call.last_sent_error;
+  told.message += " (tried again elsewhere: " + call.last_error->message + ")";
+  return told;
+}
 
 void Causes::on_closed(const Error& why) {
   if (why.code == ErrorCode::unauthenticated) common_ = why;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "base/error.h"
 #include "client/core/call.h"
@@ -8,6 +9,14 @@
 #include "client/core/ring_source.h"
 
 namespace coterie::client {
+
+/// Returns the error for a bucket that the epoch lacks. It lists the buckets that exist.
+[[nodiscard]] Error unknown_bucket(const std::string& name, const Epoch& epoch);
+
+/// Returns the error to report to the caller, normally that of the last attempt. If that attempt
+/// was never sent but an earlier one was, the earlier error says more. It is then returned instead,
+/// with the last error appended to its message.
+[[nodiscard]] Error last_error_of(const Call& call);
 
 /// Names the cause of a failed call. The last error of a call is often only a symptom: a closed
 /// connection, or a deadline that has passed. All connections of the client together show more.

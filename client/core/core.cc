@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "client/core/backoff.h"
+#include "client/core/attempt_times.h"
 
 namespace coterie::client {
 namespace {
@@ -33,33 +33,10 @@ constexpr int slow_answers = 4;
 /// A refused log-in is tried at other nodes, because one node may not know a new password yet.
 constexpr std::uint32_t log_in_tries = 3;
 
-/// A linearizable call may cross the link between sites several times.
-constexpr int attempt_factor_between_sites = 5;
-
-/// Returns how long one attempt waits for its answer. Then the client asks a second owner, which
-/// competes with the first if the call is linearizable.
-Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
-  if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
-    return usual;
-  return std::clamp((call.deadline - call.began) / 2, usual, attempt_factor_between_sites * usual);
-}
-
 std::uint32_t wire_deadline_ms(Duration left) {
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
   const auto margin = std::min(left_ms / 10, answer_margin_most);
   return static_cast<std::uint32_t>(std::max<std::int64_t>(1, (left_ms - margin).count()));
-}
-
-Error unknown_bucket(const std::string& name, const Epoch& epoch) {
-  std::string known;
-  for (const auto& bucket : epoch.buckets()) known += (known.empty() ? "" : ", ") + bucket.name;
-  if (std::ranges::any_of(epoch.buckets(), &Bucket::holds_files)) {
-    known +=
-        ". S3 buckets are not among these. For their files, use an S3 client at the address of "
-        "s3.listen: aws --endpoint-url URL s3 cp s3://BUCKET/KEY FILE";
-  }
-  return {.code = ErrorCode::unknown_bucket,
-          .message = "there is no bucket \"" + name + "\"; the cluster has: " + known};
 }
 
 }  // namespace
@@ -329,7 +306,8 @@ void ClientCore::on_timer(CallId id) {
   if (call.state == Call::State::sent) {
     arm(call, call.deadline, now);
     on_silence(call);
-  } else if (call.is_in_doubt && call.is_bound()) {
+  } else if ((call.is_in_doubt && call.is_bound()) ||
+             (call.last_error && is_over_rate_limit(*call.last_error))) {
     wait_for(call, call.target);
   } else {
     route(call);
@@ -360,7 +338,7 @@ void ClientCore::expire(Call& call) {
   if (unreached) {
     message += "; " + unreached->message;
   } else if (call.last_error) {
-    message += "; before that: " + reason(call).message;
+    message += "; before that: " + last_error_of(call).message;
   }
   const bool was_unreachable = call.asked.empty() && call.last_error;
   finish(call, {.code = was_unreachable ? ErrorCode::unavailable : ErrorCode::expired,
@@ -382,7 +360,9 @@ void ClientCore::finish(Call& call, Error error) {
     ++counters_.in_doubt;
     error = {.code = ErrorCode::unknown_outcome,
              .message = "it is not known whether the write was executed (" + error.message +
-                        "); read the key before writing it again",
+                        (call.removes_range() ? "); you may repeat it"
+                                              : "); read the key before writing it again"),
+             .retry_after_ms = is_over_rate_limit(error) ? error.retry_after_ms : 0,
              .reason = error.reason};
   } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
              error.code == ErrorCode::unknown_outcome) {
@@ -488,7 +468,8 @@ bool ClientCore::drop_late(CallId id) {
   return true;
 }
 
-std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) {
+std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run,
+                                            std::uint64_t features) {
   Call* call = find(id);
   if (call == nullptr || call->state != Call::State::waiting) return std::nullopt;
   // The link has already taken this call out of its queue. Leave the state `waiting`, so that
@@ -520,6 +501,11 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
     finish(*call, std::move(suits.error()));
     return std::nullopt;
   }
+  if (auto known = check_features(call->request, features); !known) {
+    call->asked.push_back(call->target.node);  // Another owner may run a newer release.
+    on_failure(*call, std::move(known.error()), false);
+    return std::nullopt;
+  }
   call->state = Call::State::sent;
   call->sent = now;
   call->current = try_id;
@@ -541,6 +527,9 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
 Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
   const wire::Envelope envelope{.request_id = try_id.value,
                                 .deadline_ms = wire_deadline_ms(call.deadline - now)};
+  if (call.removes_range()) {
+    return encode(call.request, bucket.id, envelope, {removal_window(call, source_.ring())});
+  }
   const auto* scan = std::get_if<ScanCall>(&call.request);
   const bool is_plain = std::holds_alternative<FrameCall>(call.request) ||
                         (scan != nullptr && scan->range.partition_key.empty());
@@ -635,7 +624,8 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
     }
   } else if (auto reply =
                  read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());
-             reply || reply.error().code == ErrorCode::condition_failed) {
+             reply || reply.error().code == ErrorCode::condition_failed ||
+             reply.error().code == ErrorCode::unsupported_version) {
     health_.on_answer(sent.target.node, now);
     if (is_current) {
       links_.on_done(sent.target, call->has_own_pace(), call->is_write(), now - call->sent, now);
@@ -652,8 +642,10 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   if (call.window.widen(error, env_.clock.now())) return wait_for(call, call.target);
-  if (was_sent) health_.on_failure(call.target.node, error.code, env_.clock.now());
-  if (was_sent && error.code == ErrorCode::overloaded) {
+  // A rate limit says nothing about the node, which goes on serving other buckets.
+  const bool is_limited = is_over_rate_limit(error);
+  if (was_sent && !is_limited) health_.on_failure(call.target.node, error.code, env_.clock.now());
+  if (was_sent && !is_limited && error.code == ErrorCode::overloaded) {
     links_.on_refusal(call.target, std::chrono::milliseconds(error.retry_after_ms));
   }
   const TryFailure failure{.code = error.code, .was_sent = was_sent};
@@ -670,18 +662,21 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   call.was_last_sent = was_sent;
   if (was_sent) call.last_sent_error = error;
   call.last_error = std::move(error);
-  if (next == NextTry::none) return finish(call, reason(call));
-  try_again(call, next, was_sent);
+  // Until its window has closed, a removal in doubt could delete what the caller writes next.
+  if (call.removes_range() && call.is_in_doubt)
+    return try_after(call, limits::request_deadline_most);
+  if (next == NextTry::none) return finish(call, last_error_of(call));
+  is_limited ? wait_for_rate_limit(call) : try_again(call, next, was_sent);
 }
 
-/// Returns the error to report to the caller, normally that of the last attempt. If that attempt
-/// was never sent but an earlier one was, the earlier error says more. It is then returned instead,
-/// with the last error appended to its message.
-Error ClientCore::reason(const Call& call) {
-  if (call.was_last_sent || !call.last_sent_error) return *call.last_error;
-  Error told = *call.last_sent_error;
-  told.message += " (tried again elsewhere: " + call.last_error->message + ")";
-  return told;
+/// Asks the same node again after a pause, because all other nodes would refuse the call, too.
+void ClientCore::wait_for_rate_limit(Call& call) {
+  ++counters_.rate_limited;
+  ++call.rate_refusals;
+  const auto pause = pause_at_rate_limit(call, env_.clock.now(), options_.retry, random_);
+  if (!pause || call.only_target()) return finish(call, last_error_of(call));
+  ++counters_.retries;
+  try_after(call, std::max<Duration>(*pause, 1ms));
 }
 
 bool ClientCore::is_owner(const Call& call) const {
@@ -699,7 +694,7 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
     return finish(call, {.code = ErrorCode::unavailable,
                          .message = "the bucket has just been deleted, or replaced by a restore"});
   }
-  if (!pause) return finish(call, reason(call));
+  if (!pause) return finish(call, last_error_of(call));
   if (was_sent) ++counters_.retries;
   // Count the attempt here only if it must go to the same node. Other attempts are counted when
   // route() chooses their node.
@@ -768,7 +763,7 @@ void ClientCore::on_silence(Call& call) {
 /// Returns the backoff before the next attempt, or nullopt if the call must not be retried.
 std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) {
   if (call.tries >= options_.retry.attempts || call.only_target()) return std::nullopt;
-  const Duration pause = pause_before(call, was_sent);
+  const Duration pause = pause_before(call, was_sent, options_.retry, random_);
   // Do not retry if the deadline would pass during the backoff.
   if (env_.clock.now() + pause >= call.deadline) return std::nullopt;
   // A retry after `overloaded` does not use the retry budget, because this error already lowers the
@@ -779,17 +774,6 @@ std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) 
     return std::nullopt;
   }
   return pause;
-}
-
-/// Returns the backoff before the next attempt. It is zero if the first attempt failed with a
-/// connection error, because the other owners are probably reachable. A write that may have been
-/// executed always backs off.
-Duration ClientCore::pause_before(const Call& call, bool was_sent) {
-  const bool is_link_lost = !was_sent || call.last_error->code == ErrorCode::closed;
-  if (call.tries == 1 && is_link_lost && !call.is_in_doubt) return Duration::zero();
-  const Backoff backoff{.least = options_.retry.backoff_least, .most = options_.retry.backoff_most};
-  return std::max<Duration>(backoff.pause(std::max(call.tries, 1U), random_),
-                            std::chrono::milliseconds(call.last_error->retry_after_ms));
 }
 
 }  // namespace coterie::client

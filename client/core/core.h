@@ -64,6 +64,9 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void get(Key key, const GetOptions& options, Callback<GetResult> done);
   void write(Write write, const PutOptions& options, Callback<PutResult> done);
   void scan(Range range, const Cursor& cursor, const ScanOptions& options, Callback<ScanPage> done);
+  void remove_range(Range range, const RemoveRangeOptions& options, Callback<RemovedRange> done) {
+    start(RemoveRangeCall{std::move(range), options, std::move(done)}, options.deadline);
+  }
   void apply(Batch batch, const ApplyOptions& options, Callback<Applied> done);
   void transact(Transaction transaction, const ApplyOptions& options, Callback<Applied> done) {
     start(transaction_call(std::move(transaction), options, std::move(done)), options.deadline);
@@ -147,16 +150,17 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] TargetChoice choice();
   [[nodiscard]] Bytes frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now);
   [[nodiscard]] bool is_owner(const Call& call) const;
-  [[nodiscard]] static Error reason(const Call& call);
   void wait_for(Call& call, const Target& target);
   bool drop_late(CallId id) override;
-  std::optional<Bytes> next_frame(CallId id, TryId try_id, RunId run) override;
+  std::optional<Bytes> next_frame(CallId id, TryId try_id, RunId run,
+                                  std::uint64_t features) override;
   void on_not_sent(CallId id, const Error& why) override;
   void on_lost(CallId id, TryId try_id, const Error& why) override;
   void on_link_due() override { const Event event(*this); }
   void on_reply(const Links::Sent& sent, const wire::FrameHeader& header, BytesView body,
                 Instant now);
   void on_failure(Call& call, Error error, bool was_sent);
+  void wait_for_rate_limit(Call& call);
   void on_silence(Call& call);
   void look_for_other(Call& call, Instant now);
   [[nodiscard]] Duration patience(const Target& target) const;
@@ -164,7 +168,6 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void try_again(Call& call, NextTry where, bool was_sent);
   void try_after(Call& call, Duration pause);
   [[nodiscard]] std::optional<Duration> next_pause(const Call& call, bool was_sent);
-  [[nodiscard]] Duration pause_before(const Call& call, bool was_sent);
 
   Environment env_;
   Options options_;

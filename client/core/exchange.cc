@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/limits.h"
 #include "base/transaction_limits.h"
+#include "base/wire/feature_bits.h"
 #include "base/wire/key_order.h"
 #include "base/wire/merging.h"
 
@@ -32,7 +33,10 @@ Result<void> validate(const Key& key) {
   const std::size_t size = key.partition_key.size() + key.sort_key.size();
   if (size <= limits::key_bytes) return {};
   return fail(ErrorCode::too_large, "the key has " + std::to_string(size) + " bytes; at most " +
-                                        std::to_string(limits::key_bytes) + " are allowed");
+                                        std::to_string(limits::key_bytes) +
+                                        " are allowed, and in a linearizable bucket " +
+                                        std::to_string(limits::register_key_bytes) +
+                                        " for the partition key");
 }
 
 Result<void> validate(Quorum quorum) {
@@ -66,9 +70,11 @@ Result<void> validate(const WriteCall& call) {
   if (auto fine = validate(call.options.w); !fine) return fine;
   const Write& write = call.write;
   if (write.value.size() > limits::value_bytes_most) {
-    return fail(ErrorCode::too_large,
-                "the value has " + std::to_string(write.value.size()) + " bytes; at most " +
-                    std::to_string(limits::value_bytes_most) + " are allowed");
+    return fail(ErrorCode::too_large, "the value has " + std::to_string(write.value.size()) +
+                                          " bytes; the usual limit is " +
+                                          std::to_string(limits::value_bytes_default) +
+                                          ", and no setting allows more than " +
+                                          std::to_string(limits::value_bytes_most));
   }
   if (write.context.bytes().size() > limits::context_bytes) {
     return fail(ErrorCode::too_large,
@@ -82,20 +88,102 @@ Result<void> validate(const WriteCall& call) {
   return validate_change(call);
 }
 
-Result<void> validate(const ScanCall& scan) {
-  if (auto fine = validate(scan.options.r); !fine) return fine;
-  const Range& range = scan.range;
-  const bool has_sort_keys = !range.sort_key_from.empty() || !range.sort_key_to.empty();
-  if (range.partition_key.empty() && has_sort_keys) {
-    return fail(ErrorCode::invalid_argument,
-                "sort keys limit a scan only together with a partition key");
-  }
-  for (const auto* sort_key : {&range.sort_key_from, &range.sort_key_to}) {
+Result<void> validate(const Range& range) {
+  for (const auto* sort_key : {&range.sort_key_from, &range.sort_key_to, &range.sort_key_prefix}) {
+    if (range.partition_key.empty() && !sort_key->empty()) {
+      return fail(ErrorCode::invalid_argument,
+                  "sort keys limit a scan only together with a partition key");
+    }
     if (range.partition_key.size() + sort_key->size() > limits::key_bytes) {
-      return fail(ErrorCode::too_large, "the keys of the scan are longer than a key may be");
+      return fail(ErrorCode::too_large, "the keys of the range are longer than a key may be");
     }
   }
   return {};
+}
+
+Result<void> validate(const ScanCall& scan) {
+  if (auto fine = validate(scan.options.r); !fine) return fine;
+  if (scan.options.descending && scan.range.partition_key.empty()) {
+    return fail(ErrorCode::invalid_argument, "a descending scan needs a partition key");
+  }
+  return validate(scan.range);
+}
+
+Result<void> validate(const RemoveRangeCall& call) {
+  if (auto fine = validate(call.options.r); !fine) return fine;
+  if (auto fine = validate(call.options.w); !fine) return fine;
+  if (call.range.partition_key.empty()) {
+    return fail(ErrorCode::invalid_argument, "the key is empty; the delete of a range needs one");
+  }
+  return validate(call.range);
+}
+
+wire::SortKeyRange bounds_of(const Range& range) {
+  return wire::with_prefix({range.sort_key_from, range.sort_key_to}, range.sort_key_prefix);
+}
+
+bool is_shaped(const ScanOptions& options) {
+  return options.descending || options.shape != RangeShape::records;
+}
+
+std::unexpected<Error> lacks_ranges(const std::string& what) {
+  return fail(ErrorCode::unsupported_version,
+              "a node runs an older release, which cannot " + what + "; upgrade all nodes");
+}
+
+std::unexpected<Error> lacks_shaped_scans() {
+  return lacks_ranges("scan in descending order, or return only keys or a count");
+}
+
+Bytes encode_scan(const ScanCall& scan, BucketId bucket, const wire::Envelope& envelope) {
+  const wire::SortKeyRange bounds = bounds_of(scan.range);
+  return wire::encode(wire::Scan{.bucket = bucket,
+                                 .partition = scan.partition,
+                                 .partition_key = scan.range.partition_key,
+                                 .sort_key_from = bounds.from,
+                                 .sort_key_to = bounds.to,
+                                 .cursor = scan.cursor,
+                                 .limit_records = scan.options.page_records,
+                                 .r = scan.options.r,
+                                 .descends = scan.options.descending,
+                                 .shape = scan.options.shape},
+                      envelope);
+}
+
+/// In a linearizable bucket, the cursor replaces the bound at which the scan begins.
+Bytes encode_range_read(const ScanCall& scan) {
+  wire::SortKeyRange bounds = bounds_of(scan.range);
+  if (!scan.cursor.empty()) (scan.options.descending ? bounds.to : bounds.from) = scan.cursor;
+  return wire::encode(wire::RangeRead{.from = bounds.from,
+                                      .to = bounds.to,
+                                      .records = scan.options.page_records,
+                                      .descends = scan.options.descending,
+                                      .shape = scan.options.shape});
+}
+
+Bytes encode_removal(const RemoveRangeCall& call, BucketId bucket, const wire::Envelope& envelope,
+                     std::uint64_t not_after_ms) {
+  const wire::SortKeyRange bounds = bounds_of(call.range);
+  return wire::encode(wire::RemoveRange{.bucket = bucket,
+                                        .partition_key = call.range.partition_key,
+                                        .sort_key_from = bounds.from,
+                                        .sort_key_to = bounds.to,
+                                        .r = call.options.r,
+                                        .w = call.options.w,
+                                        .durability = call.options.durability,
+                                        .sloppy = call.options.sloppy,
+                                        .not_after_ms = not_after_ms},
+                      envelope);
+}
+
+Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body) {
+  const auto reply = wire::decode<wire::RemoveRangeReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  // The caller goes on at the next sort key, so that must never widen the range.
+  return RemovedRange{
+      .removed = reply->removed,
+      .is_done = !reply->has_more,
+      .next_sort_key = std::max(Bytes(reply->next_sort_key), call.range.sort_key_from)};
 }
 
 Result<void> validate(const ApplyCall& call) {
@@ -161,7 +249,7 @@ wire::Step wire_step(const WriteCall& call) {
 Result<Reply> read_range(const ScanCall& scan, BytesView result) {
   const auto range = wire::decode_range_reply(result);
   if (!range) return std::unexpected(range.error());
-  ScanPage page{.records = {}, .next = {}, .is_last = !range->has_more};
+  ScanPage page{.records = {}, .next = {}, .is_last = !range->has_more, .count = range->count};
   for (const auto& [sort_key, record] : range->records) {
     page.records.push_back(
         {.partition_key = scan.range.partition_key,
@@ -169,12 +257,16 @@ Result<Reply> read_range(const ScanCall& scan, BytesView result) {
          .context = context_of(record.revision),
          .siblings = {{.value = Bytes(record.value), .expires_ms = record.expires_ms}}});
   }
-  if (!page.is_last) {
-    // The next page begins with the smallest possible key that is greater than the last key of this
-    // page.
-    page.next = encode_place(
-        {.partition = scan.partition, .cursor = Bytes(range->records.back().sort_key) + '\0'});
+  if (page.is_last) return page;
+  Bytes next = range->next;
+  if (next.empty()) {
+    if (range->records.empty()) return fail(ErrorCode::corrupt, "the page has no end");
+    // A range includes its start, but not its end. The next key after a key has one more null byte.
+    next = range->records.back().sort_key;
+    if (!scan.options.descending) next += '\0';
   }
+  page.is_last = next.empty();  // No sort key is lower than the empty one.
+  if (!page.is_last) page.next = encode_place({.partition = scan.partition, .cursor = next});
   return page;
 }
 
@@ -264,7 +356,8 @@ Result<Reply> read_put(const Write& write, BytesView body) {
 Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions) {
   const auto reply = wire::decode<wire::ScanReply>(body);
   if (!reply) return std::unexpected(reply.error());
-  ScanPage page;
+  if (is_shaped(scan.options) && !reply->is_shaped) return lacks_shaped_scans();
+  ScanPage page{.count = reply->count};
   page.records.reserve(reply->entries.size());
   for (const auto& entry : reply->entries) {
     page.records.push_back({.partition_key = Bytes(entry.partition_key),
@@ -323,6 +416,7 @@ const std::string& bucket_of(const Call::Request& request) {
       Visitor{[](const GetCall& get) -> const std::string& { return get.key.bucket; },
               [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
               [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
+              [](const RemoveRangeCall& call) -> const std::string& { return call.range.bucket; },
               [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
               [](const FrameCall& call) -> const std::string& { return call.bucket; },
               [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
@@ -365,6 +459,7 @@ PartitionId partition_of(const Call::Request& request, const Epoch& epoch, Bucke
                 const Bytes& key = call.request.partition_key;
                 return key.empty() ? call.request.partition : of(key);
               },
+              [&](const RemoveRangeCall& call) { return of(call.range.partition_key); },
               [](const FrameCall& call) { return call.partition; },
               [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
       request);
@@ -379,6 +474,7 @@ std::size_t bytes_of(const Call::Request& request) {
                    write.write.value.size() + write.write.context.bytes().size();
           },
           [](const ScanCall& scan) { return scan.range.partition_key.size(); },
+          [](const RemoveRangeCall& call) { return call.range.partition_key.size(); },
           [](const BackupCall& call) { return call.request.arguments.size(); },
           [](const FrameCall& call) { return call.frame.size(); },
           [](const ApplyCall& apply) {
@@ -397,6 +493,7 @@ Result<void> validate(const Call::Request& request) {
   return std::visit(Visitor{[](const GetCall& get) { return validate(get); },
                             [](const WriteCall& write) { return validate(write); },
                             [](const ScanCall& scan) { return validate(scan); },
+                            [](const RemoveRangeCall& call) { return validate(call); },
                             [](const BackupCall&) { return Result<void>(); },
                             [](const FrameCall&) { return Result<void>(); },
                             [](const ApplyCall& apply) { return validate(apply); }},
@@ -410,6 +507,14 @@ Result<void> check_bucket(const Call::Request& request, const Bucket& bucket) {
               "the bucket \"" + bucket.name +
                   "\" does not merge; counters, sets and maps need one "
                   "from `cluster-admin bucket create NAME --resolver merge`");
+}
+
+Result<void> check_features(const Call::Request& request, std::uint64_t features) {
+  if ((features & wire::ranges_feature) != 0) return {};
+  if (std::holds_alternative<RemoveRangeCall>(request)) return lacks_ranges("delete a range");
+  const auto* scan = std::get_if<ScanCall>(&request);
+  if (scan != nullptr && is_shaped(scan->options)) return lacks_shaped_scans();
+  return {};
 }
 
 Result<void> bind_scan(Call::Request& request, const Epoch& epoch, const Bucket& bucket) {
@@ -450,16 +555,9 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                               .expires_ms = call.write.expires_ms},
                     envelope);
               },
-              [&](const ScanCall& scan) {
-                return wire::encode(wire::Scan{.bucket = bucket,
-                                               .partition = scan.partition,
-                                               .partition_key = scan.range.partition_key,
-                                               .sort_key_from = scan.range.sort_key_from,
-                                               .sort_key_to = scan.range.sort_key_to,
-                                               .cursor = scan.cursor,
-                                               .limit_records = scan.options.page_records,
-                                               .r = scan.options.r},
-                                    envelope);
+              [&](const ScanCall& scan) { return encode_scan(scan, bucket, envelope); },
+              [&](const RemoveRangeCall& call) {
+                return encode_removal(call, bucket, envelope, attempt.not_after_ms);
               },
               [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
               [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
@@ -505,10 +603,7 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
   if (const auto* scan = std::get_if<ScanCall>(&request)) {
     apply.key.partition_key = scan->range.partition_key;
     apply.function = "range";
-    const Bytes range = wire::encode(
-        wire::RangeRead{.from = scan->cursor.empty() ? scan->range.sort_key_from : scan->cursor,
-                        .to = scan->range.sort_key_to,
-                        .records = scan->options.page_records});
+    const Bytes range = encode_range_read(*scan);
     apply.arguments = range;
     return wire::encode(apply, envelope);
   }
@@ -552,7 +647,11 @@ Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesVie
   if (kind == wire::Kind::scan_reply && std::holds_alternative<BackupCall>(request)) {
     return read_backup_page(body);
   }
-  if (kind == wire::Kind::apply_reply) return read_applied(request, body);
+  const auto* removal = std::get_if<RemoveRangeCall>(&request);
+  if (kind == wire::Kind::remove_range_reply && removal != nullptr) {
+    return read_removal(*removal, body);
+  }
+  if (kind == wire::Kind::apply_reply && removal == nullptr) return read_applied(request, body);
   return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
 }
 
@@ -566,12 +665,14 @@ void note_other_site(Reply& reply, const std::string& site) {
 }
 
 void succeed(Call::Request request, Reply reply) {
-  std::visit(Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
-                     [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
-                     [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
-                     [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); },
-                     [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},
-             request);
+  std::visit(
+      Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
+              [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
+              [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
+              [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); },
+              [&](RemoveRangeCall& call) { call.done(std::get<RemovedRange>(std::move(reply))); },
+              [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},
+      request);
 }
 
 void fail_with(Call::Request request, Error error) {

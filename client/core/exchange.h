@@ -31,6 +31,9 @@ void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 /// Refuses a change for a bucket that does not merge. A node of an older release would store the
 /// encoded change as a value.
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
+/// Refuses a request that a node with these feature bits would misread, or hang up on. Error:
+/// `unsupported_version`.
+[[nodiscard]] Result<void> check_features(const Call::Request& request, std::uint64_t features);
 /// Notes the order of the bucket in a scan. Refuses a cursor that belongs to another order.
 [[nodiscard]] Result<void> bind_scan(Call::Request& request, const Epoch& epoch,
                                      const Bucket& bucket);
@@ -60,9 +63,10 @@ struct ChangeName {
 [[nodiscard]] Bytes encode_apply(const Call::Request& request, BucketId bucket,
                                  const ChangeName& name, const wire::Envelope& envelope);
 
-using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes>;
+using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes, RemovedRange>;
 /// Decodes the body of a reply. Errors: `corrupt` if the body is damaged or does not fit the
-/// request; `condition_failed` if a write in a linearizable bucket had an outdated context.
+/// request; `condition_failed` if a write in a linearizable bucket had an outdated context;
+/// `unsupported_version` if an older node has ignored the direction or the shape of a scan.
 [[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,
                                        BytesView body, std::uint32_t partitions);
 

@@ -132,7 +132,7 @@ void Links::pump(Link& link) {
     const auto call = take_next(link);
     if (!call) return;
     const TryId id{++last_try_};
-    auto frame = env_.user.next_frame(*call, id, link.run);
+    auto frame = env_.user.next_frame(*call, id, link.run, link.features);
     if (!frame) continue;
     if (link.unanswered.empty()) link.heard_at = env_.clock.now();
     link.unanswered.add({.id = id, .call = *call, .bytes = frame->size()});
@@ -240,6 +240,7 @@ void Links::on_open(ConnectionId connection, const wire::Hello& theirs) {
   link.was_open = true;
   link.losses = 0;
   link.run = theirs.run;
+  link.features = theirs.features;
   std::erase(overdue_, &link);
   transport_->limit_frames(connection, wire::large_frame_bytes);
   touch(link);

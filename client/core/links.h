@@ -27,8 +27,10 @@ class LinkUser {
  public:
   virtual ~LinkUser() = default;
   /// Called when the connection has room for the request of this call. Returns the frame to send,
-  /// or nullopt if the call has ended and there is nothing to send.
-  virtual std::optional<Bytes> next_frame(CallId call, TryId id, RunId run) = 0;
+  /// or nullopt if the call has ended and there is nothing to send. `run` and `features` come from
+  /// the node's hello.
+  virtual std::optional<Bytes> next_frame(CallId call, TryId id, RunId run,
+                                          std::uint64_t features) = 0;
   /// Called just before a queued call is sent. If the answer could not arrive before the call's
   /// deadline, fails the call and returns true.
   virtual bool drop_late(CallId call) = 0;
@@ -143,6 +145,7 @@ class Links {
     bool was_open = false;     // true if a connection to the node's current address was ever open
     bool was_reached = false;  // true if a node has answered, even with a refusal
     RunId run;
+    std::uint64_t features = 0;
     std::uint32_t losses = 0;
     Instant retry_at;
     TimerId timer;  // fires when the link may connect or send again

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/instant.h"
 #include "client/changes.h"
+#include "client/results.h"
 
 /// The decision logic for clients that hold or wait for a lock. These classes do no I/O, and take
 /// the current time as an argument.
@@ -23,12 +24,9 @@ inline constexpr BytesView lease_sort_key = "lease";
 inline constexpr std::chrono::milliseconds lock_time_to_live_least = std::chrono::seconds(1);
 inline constexpr std::chrono::milliseconds lock_time_to_live_most = std::chrono::hours(24);
 
-/// Returns true if a retry may succeed. `unknown_bucket` is not retried, because the client reports
-/// it only after giving the nodes time to learn about a newly created bucket.
+/// Returns true if the cause of the error may go away by itself.
 [[nodiscard]] inline bool may_pass(const Error& error) {
-  if (error.code == ErrorCode::unknown_bucket) return false;
-  return retryable(error.code) || error.code == ErrorCode::unknown_outcome ||
-         error.code == ErrorCode::expired;
+  return may_retry(error);
 }
 
 /// The value of the record that a lock's holder rewrites to show that it is alive. Its text is

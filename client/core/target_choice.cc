@@ -20,6 +20,10 @@ bool depends_on_site(const Call::Request& request, const Bucket& bucket) {
   if (const auto* write = std::get_if<WriteCall>(&request)) {
     return is_local(write->options.w, bucket.w_sites);
   }
+  if (const auto* removal = std::get_if<RemoveRangeCall>(&request)) {
+    return is_local(removal->options.r, bucket.r_sites) ||
+           is_local(removal->options.w, bucket.w_sites);
+  }
   if (const auto* get = std::get_if<GetCall>(&request))
     return is_local(get->options.r, bucket.r_sites);
   const auto* scan = std::get_if<ScanCall>(&request);

@@ -39,6 +39,16 @@ std::uint64_t open_window(Call& call, const Ring& ring, Duration latency) {
   return call.window.open(call.sent, ring.clock + since, put_window + way);
 }
 
+std::uint64_t removal_window(const Call& call, const Ring& ring) {
+  if (ring.clock == WallTime()) return 0;
+  const Duration left = call.deadline - call.sent;
+  // The clock of one node may be ahead, and that of another behind.
+  const Duration margin = std::min<Duration>(left / 4, 2 * limits::max_clock_skew);
+  const WallTime end = ring.clock + std::chrono::floor<std::chrono::milliseconds>(
+                                        call.deadline - margin - ring.received);
+  return static_cast<std::uint64_t>(end.time_since_epoch().count());
+}
+
 void set_time_to_live(Call& call, const Clock& clock) {
   auto* write = std::get_if<WriteCall>(&call.request);
   if (write == nullptr || write->write.expires_ms == 0) return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wire/feature_bits.h"
 #include "ring/birth.h"
 #include "ring/epoch_codec.h"
 
@@ -64,7 +65,8 @@ ConnectionId FakeCluster::dial(const Address& to, const wire::Hello& ours) {
                            .cluster = theirs->cluster(),
                            .node = this->id(*node),
                            .run = runs[*node],
-                           .shards = 2});
+                           .shards = 2,
+                           .features = is_old[*node] ? 0 : wire::ranges_feature});
     if (!connections_.contains(id)) return;
     for (auto& frame : std::exchange(connections_[id].waiting, {})) arrive(id, std::move(frame));
   });

@@ -1,0 +1,41 @@
+#include "client/core/attempt_times.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "client/core/backoff.h"
+
+namespace coterie::client {
+namespace {
+
+/// A linearizable call may cross the link between sites several times.
+constexpr int attempt_factor_between_sites = 5;
+
+}  // namespace
+
+Duration attempt_time(const Call& call, const Epoch& epoch, const Bucket& bucket, Duration usual) {
+  if (!bucket.is_linearizable() || (epoch.sites().size() < 2 && epoch.new_sites().size() < 2))
+    return usual;
+  return std::clamp((call.deadline - call.began) / 2, usual, attempt_factor_between_sites * usual);
+}
+
+Duration pause_before(const Call& call, bool was_sent, const RetryOptions& retry, Random& random) {
+  const bool is_link_lost = !was_sent || call.last_error->code == ErrorCode::closed;
+  if (call.tries == 1 && is_link_lost && !call.is_in_doubt) return Duration::zero();
+  const Backoff backoff{.least = retry.backoff_least, .most = retry.backoff_most};
+  return std::max<Duration>(backoff.pause(std::max(call.tries, 1U), random),
+                            std::chrono::milliseconds(call.last_error->retry_after_ms));
+}
+
+std::optional<Duration> pause_at_rate_limit(const Call& call, Instant now,
+                                            const RetryOptions& retry, Random& random) {
+  const Duration named = std::chrono::milliseconds(call.last_error->retry_after_ms);
+  const Duration most = call.deadline - now - (call.deadline - call.began) / 10;
+  if (named >= most) return std::nullopt;
+  // Many calls may wait for the same limit. Jitter and backoff keep them from returning together.
+  const Backoff backoff{.least = retry.backoff_least, .most = retry.backoff_most};
+  const Duration spread = named + jitter(random, named / 2);
+  return std::min(most, std::max(spread, backoff.pause(call.rate_refusals, random)));
+}
+
+}  // namespace coterie::client
