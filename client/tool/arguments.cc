@@ -59,6 +59,8 @@ struct Raw {
   bool is_sloppy = false;
   bool is_strict = false;
   std::string progress = "auto";
+  bool prints_keys = false;
+  bool counts = false;
 };
 
 Result<ProgressMode> parse_progress(const std::string& text) {
@@ -85,6 +87,36 @@ Result<void> interpret_cluster(const Raw& raw, Arguments& out) {
     if (done) done = check_client_port(out.access, seed);
   }
   return done;
+}
+
+/// Checks the bounds of a `delete`. A bound that is missing by mistake would delete too much.
+Result<void> interpret_removal(const CLI::App& command, Arguments& out) {
+  for (const auto& [name, value] :
+       {std::pair("--from", out.sort_key), std::pair("--to", out.sort_key_to),
+        std::pair("--prefix", out.sort_key_prefix)}) {
+    if (command.count(name) == 0) continue;
+    out.removes_range = true;
+    // After an unset variable without quotation marks, the next option becomes the value.
+    const std::string option = value.substr(0, value.find('='));
+    if (value.empty() ||
+        (value.starts_with('-') && command.get_option_no_throw(option) != nullptr)) {
+      return fail(ErrorCode::invalid_argument,
+                  std::string(name) +
+                      " has no value; is a variable of the shell unset? To delete "
+                      "all records of the key, use --all");
+    }
+  }
+  if (out.sort_key_to.empty() || out.sort_key < out.sort_key_to) return {};
+  return fail(ErrorCode::invalid_argument, "the range is empty: --from must be lower than --to");
+}
+
+Result<void> interpret_export(const Raw& raw, Arguments& out) {
+  if (raw.prints_keys) out.shape = client::RangeShape::keys;
+  if (raw.counts) out.shape = client::RangeShape::count;
+  if (raw.format != "rdb" || (out.shape == client::RangeShape::records && out.limit == 0))
+    return {};
+  return fail(ErrorCode::invalid_argument,
+              "--format rdb exports whole databases; leave out --keys-only, --count and --limit");
 }
 
 Result<void> interpret(const Raw& raw, Arguments& out) {
@@ -203,6 +235,13 @@ void add_context(CLI::App& command, Raw& raw) {
       "--json prints the context. An empty context replaces nothing");
 }
 
+std::vector<CLI::Option*> add_bounds(CLI::App& command, Arguments& out, const std::string& verb) {
+  return {command.add_option("--from", out.sort_key, verb + " sort keys from this one on"),
+          command.add_option("--to", out.sort_key_to, verb + " sort keys before this one"),
+          command.add_option("--prefix", out.sort_key_prefix,
+                             verb + " sort keys that begin with this text")};
+}
+
 void add_bulk(CLI::App& command, Arguments& out, Raw& raw, const std::string& examples,
               const std::string& format_help, const std::vector<std::string>& formats) {
   command.footer(examples + "\n" + formats_help);
@@ -268,11 +307,21 @@ CLI::App* add_put(CLI::App& app, Arguments& out, Raw& raw) {
 CLI::App* add_delete(CLI::App& app, Arguments& out, Raw& raw) {
   auto* command = app.add_subcommand(
       "delete",
-      "Delete a key\n\nThe command reads the key first, and deletes the values that it has read.");
+      "Delete a record, or a range of records\n\nThe command reads the record first, and deletes "
+      "the values that it has read. With --all, --from, --to or --prefix, the nodes do that for "
+      "many records of the key, and the command prints how many they have deleted.");
   add_common(*command, out, raw, true, true);
   add_key(*command, out, raw);
   add_context(*command, raw);
-  command->footer("Example:\n  coterie delete greeting");
+  auto* all = command->add_flag("--all", out.removes_range,
+                                "delete all records of the key, with or without a sort key");
+  all->excludes("--sort-key", "--context");
+  for (auto* bound : add_bounds(*command, out, "delete the")) {
+    bound->excludes("--all", "--sort-key", "--context");
+  }
+  command->footer(
+      "Examples:\n  coterie delete greeting\n  coterie delete visits --to 2026-11\n  coterie "
+      "delete visits --all");
   return command;
 }
 
@@ -392,14 +441,21 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
   add_bulk(*command, out, raw,
            "Examples:\n  coterie export --bucket words > words.tsv\n  coterie export -b words "
            "--format jsonl | jq .key\n  coterie export visits --from 2026-11 --to 2026-12\n  "
+           "coterie export visits --descending --limit 20\n  "
            "coterie export --format rdb > dump.rdb\n",
            "format of the output; the default is tsv. rdb is a file for Redis, with all Redis "
            "databases or that of --bucket",
            {"tsv", "jsonl", "rdb"});
   auto* key = command->add_option(
       "key", out.key, "print only the records with this partition key, ordered by sort key");
-  command->add_option("--from", out.sort_key, "print only sort keys from this one on")->needs(key);
-  command->add_option("--to", out.sort_key_to, "print only sort keys before this one")->needs(key);
+  for (auto* bound : add_bounds(*command, out, "print only")) bound->needs(key);
+  command->add_flag("--descending", out.is_descending, "begin with the highest sort key")
+      ->needs(key);
+  command->add_option("--limit", out.limit, "stop after this number of records")
+      ->check(CLI::Range(1, 1'000'000'000));
+  command->add_flag("--keys-only", raw.prints_keys, "print the keys without their values");
+  command->add_flag("--count", raw.counts, "print only the number of records")
+      ->excludes("--keys-only", "--limit");
   command->add_option_function<std::uint32_t>(
       "--database", [&out](const std::uint32_t& number) { out.database = number; },
       "number that the database of --bucket gets in the RDB file");
@@ -493,7 +549,10 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
     if (subcommand->parsed()) out.command = command;
   }
   out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
-  if (auto good = interpret(raw, out); !good) {
+  auto good = out.command == Command::remove ? interpret_removal(*app.get_subcommand("delete"), out)
+                                             : interpret_export(raw, out);
+  if (good) good = interpret(raw, out);
+  if (!good) {
     std::fprintf(stderr, "coterie: %s\n", good.error().message.c_str());
     return static_cast<int>(Exit::usage);
   }

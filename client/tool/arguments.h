@@ -63,10 +63,12 @@ struct Arguments {
   // The key for `get`, `put`, `delete`, `add` and `watch`. If `export` has a key, it writes only
   // the records of this key.
   Bytes key;
-  Bytes sort_key;         // the sort key; for `export`, the first one of the range
-  Bytes sort_key_to;      // the sort key at which `export` stops (exclusive)
-  std::string value;      // the value that put writes; "-" means standard input
-  bool is_blind = false;  // if true, `put` does not read the key before writing
+  Bytes sort_key;     // the sort key; for a range, the first one
+  Bytes sort_key_to;  // the sort key at which a range ends (exclusive)
+  Bytes sort_key_prefix;
+  bool removes_range = false;  // true for `delete` with --all, --from, --to or --prefix
+  std::string value;           // the value that put writes; "-" means standard input
+  bool is_blind = false;       // if true, `put` does not read the key before writing
   // The context that the user gave to put or delete. An empty context replaces nothing. With
   // nullopt (none given), the command reads the key first to get a context.
   std::optional<Bytes> context;
@@ -84,6 +86,9 @@ struct Arguments {
   bool is_for_new_redis = false;  // the RDB file has the listpacks of Redis 8.8
   bool is_for_valkey = false;     // the RDB file is in the dialect of Valkey 9
   bool skips_snapshot = false;
+  bool is_descending = false;
+  client::RangeShape shape = client::RangeShape::records;
+  std::uint32_t limit = 0;        // `export` stops after this many records; 0 means no limit
   std::int64_t max_pause_ms = 0;  // for the snapshot of an RDB file; 0 means the default
   std::size_t in_flight = 128;
   FileChoice file;

@@ -12,6 +12,8 @@ namespace coterie::tool {
 [[nodiscard]] Exit run_get(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_put(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_remove(const Arguments& arguments, client::Client& client);
+/// Runs `delete` with --all, --from, --to or --prefix.
+[[nodiscard]] Exit run_remove_range(const Arguments& arguments, client::Client& client);
 /// Runs put with --if-absent or --if-revision.
 [[nodiscard]] Exit run_conditional_put(const Arguments& arguments, client::Client& client,
                                        Bytes value);
@@ -35,6 +37,7 @@ namespace coterie::tool {
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);
 
 [[nodiscard]] client::Key key_of(const Arguments& arguments);
+[[nodiscard]] client::Range range_of(const Arguments& arguments);
 
 /// Prints an error on standard error. With --json, also prints it as JSON on standard output.
 /// Returns the exit code for this error.

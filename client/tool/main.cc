@@ -49,7 +49,7 @@ Exit run(Arguments arguments) {
     case Command::put:
       return run_put(arguments, *client);
     case Command::remove:
-      return run_remove(arguments, *client);
+      return (arguments.removes_range ? run_remove_range : run_remove)(arguments, *client);
     case Command::add:
       return run_add(arguments, *client);
     case Command::typed:

@@ -16,7 +16,7 @@ tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'c
   dependencies: [client, command_line, cli11, version])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
-  'guarded_program.cc', 'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc',
+  'guarded_program.cc', 'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'remove_range.cc',
   'guard_process.cc', 'process_tree.cc', 'run_changes.cc', 'run_lock.cc', 'outage.cc',
   'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'bulk/record_flow.cc', 'bulk/run_export.cc',
   'bulk/record_writer.cc', 'bulk/redis_export.cc', 'bulk/summary.cc',

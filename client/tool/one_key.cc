@@ -2,17 +2,82 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <iostream>
 #include <iterator>
 #include <utility>
 
+#include "base/env/posix/system.h"
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
+#include "client/tool/output.h"
 #include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
+
+/// A read that only serves a hint takes at most this long.
+constexpr std::chrono::milliseconds hint_time_most{2000};
+
+std::chrono::milliseconds time_for_hint(const Arguments& arguments) {
+  return std::min(hint_time_most, std::chrono::milliseconds(arguments.deadline_ms));
+}
+
+/// The read for a hint must not need more owners than the command.
+client::Quorum quorum_for_hint(const Arguments& arguments) {
+  return arguments.r == client::Quorum{} ? arguments.w : arguments.r;
+}
+
+/// Returns true if the user has named no sort key, but the key has records with one.
+bool misses_sort_keys(const Arguments& arguments, client::Client& client) {
+  // In a Redis database, the sort keys belong to Redis keys.
+  if (!arguments.sort_key.empty() || redis_database_of(arguments.bucket, client)) return false;
+  const client::Range range{
+      .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key_from = Bytes(1, '\0')};
+  const auto time = time_for_hint(arguments);
+  const client::ScanOptions options{
+      .deadline = time, .r = quorum_for_hint(arguments), .page_records = 1};
+  const Instant end = SystemClock().now() + time;
+  Result<client::ScanPage> page;
+  do {
+    page = client.scan(range, page->next, options);
+  } while (page && page->records.empty() && !page->is_last && SystemClock().now() < end);
+  return page && !page->records.empty();
+}
+
+/// Says what the command leaves out if the key has sort keys, and what to run instead.
+std::string sort_key_advice(const Arguments& arguments) {
+  if (arguments.command == Command::get) {
+    return "it has records with sort keys. Name one with --sort-key, or print all with coterie "
+           "export KEY";
+  }
+  return arguments.command == Command::remove
+             ? "its records with sort keys remain. Delete one with --sort-key, some with --from, "
+               "--to or --prefix, or all with --all"
+             : "its records with sort keys keep their expiry. Name one with --sort-key";
+}
+
+Error missing_record(const Arguments& arguments, client::Client& client) {
+  if (!misses_sort_keys(arguments, client)) return {ErrorCode::not_found, "not found"};
+  return {ErrorCode::not_found,
+          "the key has no record without a sort key, but " + sort_key_advice(arguments)};
+}
+
+void tell_of_survivors(const Arguments& arguments, client::Client& client) {
+  const auto read = client.get(
+      key_of(arguments), {.deadline = time_for_hint(arguments), .r = quorum_for_hint(arguments)});
+  if (!read || !read->is_found()) return;
+  const std::size_t values = read->siblings.size();
+  tell("the key still has " + std::to_string(values) + (values == 1 ? " value" : " values") +
+       " that the delete has not seen. To delete everything, repeat it" +
+       (arguments.context ? " without --context" : ""));
+}
+
+void tell_of_sort_keys(const Arguments& arguments, client::Client& client) {
+  if (!misses_sort_keys(arguments, client)) return;
+  tell("this has changed only the key's record without a sort key; " + sort_key_advice(arguments));
+}
 
 client::PutOptions put_options(const Arguments& arguments) {
   return {.w = arguments.w,
@@ -35,7 +100,7 @@ Result<client::Context> context_for(const Arguments& arguments, client::Client& 
                          {.r = is_local ? arguments.w : arguments.r, .sloppy = arguments.sloppy});
   if (!read) return std::unexpected(read.error());
   if (arguments.command == Command::remove && !read->is_found()) {
-    return fail(ErrorCode::not_found, "not found");
+    return std::unexpected(missing_record(arguments, client));
   }
   return std::move(read->context);
 }
@@ -61,13 +126,23 @@ Exit report_write(const Arguments& arguments, const Result<client::PutResult>& r
     return Exit::success;
   }
   tell_of_detours(*result);
-  if (result->siblings > 1) {
+  if (arguments.command != Command::remove && result->siblings > 1) {
     std::fprintf(stderr,
                  "coterie: the key has %u concurrent values now. coterie get prints them; coterie "
                  "put without --blind replaces them\n",
                  static_cast<unsigned>(result->siblings));
   }
   return Exit::success;
+}
+
+Exit report_removal(const Arguments& arguments, client::Client& client,
+                    const Result<client::PutResult>& result) {
+  const Exit exit = report_write(arguments, result);
+  if (!result) return exit;
+  // The count may include the delete itself, so only a read shows whether a value remains.
+  if (result->siblings > 0) tell_of_survivors(arguments, client);
+  tell_of_sort_keys(arguments, client);
+  return exit;
 }
 
 void print_values(const client::GetResult& result) {
@@ -111,6 +186,14 @@ client::Key key_of(const Arguments& arguments) {
       .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key = arguments.sort_key};
 }
 
+client::Range range_of(const Arguments& arguments) {
+  return {.bucket = arguments.bucket,
+          .partition_key = arguments.key,
+          .sort_key_from = arguments.sort_key,
+          .sort_key_to = arguments.sort_key_to,
+          .sort_key_prefix = arguments.sort_key_prefix};
+}
+
 Exit complain(const Arguments& arguments, const Error& error) {
   std::fprintf(stderr, "coterie: %s\n", error.message.c_str());
   if (arguments.json) std::printf("%s\n", to_json(error).c_str());
@@ -141,7 +224,7 @@ Exit run_get(const Arguments& arguments, client::Client& client) {
   if (result->is_found()) {
     print_values(*result);
   } else {
-    std::fprintf(stderr, "coterie: not found\n");
+    tell(missing_record(arguments, client).message);
   }
   return result->is_found() ? Exit::success : Exit::not_found;
 }
@@ -169,15 +252,15 @@ Exit run_remove(const Arguments& arguments, client::Client& client) {
     auto removed = client.change(key_of(arguments), client::ValueChange().remove_key(),
                                  put_options(arguments));
     if (removed && removed->outcomes.front().number == 0) {
-      removed = fail(ErrorCode::not_found, "not found");
+      removed = std::unexpected(missing_record(arguments, client));
     }
-    return report_write(arguments, removed);
+    return report_removal(arguments, client, removed);
   }
   auto context = context_for(arguments, client);
   if (!context) return complain(arguments, context.error());
-  return report_write(arguments,
-                      client.write(client::Write::remove(key_of(arguments), std::move(*context)),
-                                   put_options(arguments)));
+  return report_removal(arguments, client,
+                        client.write(client::Write::remove(key_of(arguments), std::move(*context)),
+                                     put_options(arguments)));
 }
 
 Exit run_typed(const Arguments& arguments, client::Client& client) {
@@ -189,8 +272,9 @@ Exit run_typed(const Arguments& arguments, client::Client& client) {
   const merging::Verb verb = arguments.typed.verb;
   const bool is_about_expiry = verb == merging::Verb::expire_in || verb == merging::Verb::persist;
   if (is_about_expiry && number == 0 && result->siblings == 0) {
-    return complain(arguments, {.code = ErrorCode::not_found, .message = "not found"});
+    return complain(arguments, missing_record(arguments, client));
   }
+  if (is_about_expiry) tell_of_sort_keys(arguments, client);
   if (arguments.json) {
     std::puts(
         change_to_json(key_of(arguments), *result, number, verb == merging::Verb::add).c_str());

@@ -7,6 +7,15 @@
 
 namespace coterie::tool {
 
+bool wait_out_rate_limit(const Error& error, const Patience& patience) {
+  if (!client::is_over_rate_limit(error)) return false;
+  const Instant end = SystemClock().now() + std::chrono::milliseconds(error.retry_after_ms);
+  do {
+    std::this_thread::sleep_for(outage_retry_pause);
+  } while (SystemClock().now() < end && !patience.is_interrupted());
+  return true;
+}
+
 Result<void> Outage::failed(const std::string& why) {
   const Instant now = SystemClock().now();
   if (!since_) since_ = now;
@@ -33,10 +42,15 @@ void Outage::end() {
 
 Result<void> Outage::insist(const std::function<Result<void>()>& attempt,
                             const IsPassing& is_passing) {
-  for (const Instant began = SystemClock().now();;) {
+  for (Instant began = SystemClock().now();;) {
     auto done = attempt();
     if (done) end();
     if (done || !is_passing(done.error())) return done;
+    if (wait_out_rate_limit(done.error(), patience_) && !patience_.is_interrupted()) {
+      end();
+      began = SystemClock().now();
+      continue;
+    }
     const bool is_first = !since_;
     if (auto waits = failed(done.error().message); !waits) return waits;
     if (is_first) since_ = began;

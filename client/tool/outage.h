@@ -44,6 +44,10 @@ struct Patience {
   std::optional<Duration> retry_for;
 };
 
+/// If the error comes from a bucket's rate limit, sleeps for the time that it names or until a
+/// signal, and returns true. That is no outage, so a command just slows down.
+bool wait_out_rate_limit(const Error& error, const Patience& patience = {});
+
 /// Tells the user that a server or a file is unavailable, and that it is back.
 class Outage {
  public:
@@ -58,7 +62,8 @@ class Outage {
   /// Notes a try that has succeeded.
   void end();
   /// Repeats a request while its error is passing and the patience lasts. Unless --retry-for is 0,
-  /// there is always a second attempt, however long the first one took.
+  /// there is always a second attempt, however long the first one took. The wait for a rate limit
+  /// does not count.
   [[nodiscard]] Result<void> insist(const std::function<Result<void>()>& attempt,
                                     const IsPassing& is_passing = client::may_pass);
   /// Like insist(), for work whose second attempt usually finds another node. That attempt follows

@@ -18,19 +18,8 @@ namespace {
 
 /// Returns the number of the linearizable Redis database whose keys the command may mean.
 std::optional<std::uint32_t> meant_database(const Arguments& arguments, client::Client& client) {
-  std::optional<std::uint32_t> out;
-  if (arguments.is_raw || !arguments.sort_key.empty()) return out;
-  (void)client::CoreAccess::wait(
-      client, [&](client::ClientCore& core, client::Callback<bool> done) {
-        for (const auto& [id, number] : core.known_ring().redis_databases) {
-          const Bucket* bucket = core.epoch()->bucket(id);
-          if (bucket != nullptr && bucket->name == arguments.bucket && bucket->is_linearizable()) {
-            out = number;
-          }
-        }
-        done(true);
-      });
-  return out;
+  if (arguments.is_raw || !arguments.sort_key.empty()) return std::nullopt;
+  return redis_database_of(arguments.bucket, client);
 }
 
 const char* redis_words_for(Command command) {
@@ -101,6 +90,21 @@ Result<std::optional<WholeString>> read_whole_string(client::Client& client,
     }
     if (first >= redis::chunks_for(found->length)) return out;
   }
+}
+
+std::optional<std::uint32_t> redis_database_of(const std::string& bucket, client::Client& client) {
+  std::optional<std::uint32_t> out;
+  (void)client::CoreAccess::wait(
+      client, [&](client::ClientCore& core, client::Callback<bool> done) {
+        for (const auto& [id, number] : core.known_ring().redis_databases) {
+          const Bucket* found = core.epoch()->bucket(id);
+          if (found != nullptr && found->name == bucket && found->is_linearizable()) {
+            out = number;
+          }
+        }
+        done(true);
+      });
+  return out;
 }
 
 void warn_of_redis_database(const Arguments& arguments, client::Client& client) {

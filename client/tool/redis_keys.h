@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "client/client.h"
 #include "client/tool/arguments.h"
@@ -9,6 +10,10 @@
 /// A linearizable Redis database stores its keys in records of a special form. So a Redis key and a
 /// plain record with the same name are two things, which users easily take for one.
 namespace coterie::tool {
+
+/// Returns the number of the bucket if it is such a database.
+[[nodiscard]] std::optional<std::uint32_t> redis_database_of(const std::string& bucket,
+                                                             client::Client& client);
 
 /// Warns if the command works on plain records of such a database, and says what to run instead.
 void warn_of_redis_database(const Arguments& arguments, client::Client& client);

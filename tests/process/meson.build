@@ -64,6 +64,7 @@ foreach name, options : {
   'owners': {},
   # At the scale `long`, it compiles the product once more, beside all other work.
   'packages': {'needs': [coterie_bench, libcoterie], 'priority': 50, 'sanitize': false, 'timeout': 3600},
+  'range_commands': {},
   'redis_large': {},
   'redis_layout': {},
   'redis_merging': {},

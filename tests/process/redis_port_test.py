@@ -106,6 +106,8 @@ class Commands(WithCluster):
                     (("get", "--raw", "{tool}text"), 3, "not found"),
                     (("get", "tool-hash"), 3, "is a Redis hash"),
                     (("delete", "tool-hash"), 3, f"/{database} DEL KEY"),
+                    (("delete", "tool-hash", "--all"), 2, "DEL in redis-cli"),
+                    (("export", "--count"), 0, "stored records"),
                     (("add", "tool-count", "1"), 0, "INCRBY"),
                     (("import", file), 0, "Redis clients do not see"),
                     (("put", "{tool}text", "plain"), 0, "SET KEY VALUE"),

@@ -123,7 +123,7 @@ Result<void> check_ids(const CollectionIds& ids, const std::string& bucket,
         if (clashes || record.siblings.empty()) return;
         clashes = ids.clashes({record.partition_key, record.sort_key, record.siblings[0].value});
       });
-  while (reader.start(), !reader.is_done()) {
+  while (reader.start(SystemClock().now()), !reader.is_done()) {
     client.poll(10ms);
     if (clashes) reader.stop();
   }

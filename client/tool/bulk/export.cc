@@ -1,10 +1,18 @@
 #include "client/tool/bulk/export.h"
 
+#include <chrono>
 #include <utility>
 
 namespace coterie::tool {
 
-void BucketReader::start() {
+void BucketReader::start(Instant now) {
+  now_ = now;
+  if (failure_ || is_stopped_) {
+    active_ -= static_cast<std::uint32_t>(std::exchange(later_, {}).size());
+  }
+  while (!later_.empty() && later_.begin()->first < now) {
+    ask(std::move(later_.extract(later_.begin()).mapped()), 0);
+  }
   while (!failure_ && !is_stopped_ && active_ < options_.in_flight && next_ < parts()) {
     ++active_;
     client::Range range = options_.range;
@@ -22,9 +30,12 @@ void BucketReader::ask(std::vector<Place> places, std::uint32_t failures) {
           if (page) {
             on_page(left, *std::move(page));
             if (!left.empty() && !is_stopped_) return ask(std::move(left), 0);
-          } else if (const bool may_pass =
-                         retryable(page.error().code) || page.error().code == ErrorCode::expired;
-                     may_pass && !failure_ && !is_stopped_ && failures + 1 < options_.tries) {
+          } else if (client::is_over_rate_limit(page.error())) {
+            const std::chrono::milliseconds wait(page.error().retry_after_ms);
+            later_.emplace(now_ + wait, std::move(left));
+            return;
+          } else if (client::may_retry(page.error()) && !failure_ && !is_stopped_ &&
+                     failures + 1 < options_.tries) {
             return ask(std::move(left), failures + 1);
           } else if (!failure_) {
             failure_ = page.error();

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -23,7 +24,8 @@ class BucketReader {
     client::Range range;
     std::uint32_t partitions = 0;  // number of partitions of the bucket
     std::size_t in_flight = 16;    // the number of partitions to read in parallel
-    /// The maximum number of attempts to read one page. Only transient errors are retried.
+    /// The maximum number of attempts to read one page. Only transient errors are retried. A page
+    /// that meets a rate limit is asked for again later, as often as necessary.
     std::uint32_t tries = 20;
   };
   using Scan =
@@ -35,7 +37,7 @@ class BucketReader {
 
   /// Starts reading more partitions, up to `in_flight` at a time. Call this repeatedly until
   /// is_done() returns true.
-  void start();
+  void start(Instant now);
   /// Stops requesting pages. Pages that were already requested are still delivered.
   void stop() { is_stopped_ = true; }
   [[nodiscard]] bool is_done() const {
@@ -62,6 +64,8 @@ class BucketReader {
   Options options_;
   Scan scan_;
   Take take_;
+  Instant now_;                                       // the time of the last start()
+  std::multimap<Instant, std::vector<Place>> later_;  // the partitions that wait for a rate limit
   std::uint32_t next_ = 0;
   std::uint32_t active_ = 0;
   bool is_stopped_ = false;

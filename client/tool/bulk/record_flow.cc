@@ -86,6 +86,8 @@ void RecordFlow::different(Job& job, std::uint64_t Tally::*kind, const std::stri
 
 void RecordFlow::failed(Job& job, const Error& error) {
   const Instant now = parts_.clock.now();
+  // At a rate limit the cluster is available, so the wait does not count against the patience.
+  const bool is_limited = client::is_over_rate_limit(error);
   if (job.failures == 0) job.first_failure = now;
   ++job.failures;
   // The client has already refreshed the ring and still cannot find the bucket, so a retry would
@@ -102,11 +104,13 @@ void RecordFlow::failed(Job& job, const Error& error) {
     return give_up(job);
   }
   const bool may_pass = client::may_pass(error);
-  if (may_pass && !is_stopped_ && options_.patience.lasts(now - job.first_failure)) {
+  if (may_pass && !is_stopped_ &&
+      (is_limited || options_.patience.lasts(now - job.first_failure))) {
     const Duration doubled = pause_least * (1U << std::min(job.failures - 1, 10U));
     const Duration pause = std::max<Duration>(std::min(doubled, pause_most),
                                               std::chrono::milliseconds(error.retry_after_ms));
     later_.emplace(now + pause, job.id);
+    if (is_limited) job.first_failure = now + pause;
     return;
   }
   complain(job.record.key + ": " + error.message);

@@ -9,6 +9,7 @@
 
 #include "base/text/base64.h"
 #include "client/tool/files/excerpt.h"
+#include "client/tool/outage.h"
 #include "client/tool/redis_keys.h"
 #include "redis_formats/hash_records.h"
 #include "redis_formats/partition_key.h"
@@ -47,6 +48,10 @@ Result<void> RedisDecoder::read_chunked_strings(client::Client& client, const st
     auto read = read_whole_string(
         client,
         {.bucket = bucket, .partition_key = partition_key, .sort_key = redis::head_key(key)});
+    if (!read && wait_out_rate_limit(read.error())) {
+      chunked_.emplace_back(partition_key, key);
+      continue;
+    }
     if (!read) return std::unexpected(read.error());
     if (!*read) continue;
     WholeString& whole = **read;

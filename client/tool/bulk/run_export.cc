@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "client/tool/moving/rdb_export.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
+#include "client/tool/redis_keys.h"
 #include "redis_formats/partition_key.h"
 
 namespace coterie::tool {
@@ -26,11 +28,13 @@ using namespace std::chrono_literals;
 /// Prints each record as a line. If a record has concurrent values, each value gets a line.
 class Printer {
  public:
-  explicit Printer(Format format) : format_(format) {}
+  Printer(Format format, const Arguments& arguments)
+      : format_(format), shape_(arguments.shape), limit_(arguments.limit) {}
 
   void print(client::ScanRecord record) {
-    if (record.siblings.empty()) return;
+    if (record.siblings.empty() || is_at_limit()) return;
     ++records_;
+    if (shape_ == client::RangeShape::keys) return print_keys(record);
     if (record.siblings.size() > 1) ++with_siblings_;
     for (auto& sibling : record.siblings) {
       print_line({.key = record.partition_key,
@@ -45,7 +49,10 @@ class Printer {
     ++records_;
     print_line(record, redis::name_of(type));
   }
+  /// Adds records that the nodes have only counted.
+  void count(std::uint64_t records) { records_ += records; }
 
+  [[nodiscard]] bool is_at_limit() const { return limit_ != 0 && records_ >= limit_; }
   [[nodiscard]] std::uint64_t records() const { return records_; }
   [[nodiscard]] std::uint64_t with_siblings() const { return with_siblings_; }
   /// Returns the number of values whose expiry time was not exported because TSV has no field for
@@ -58,7 +65,18 @@ class Printer {
     if (format_ == Format::tsv && record.expires_ms != 0 && !has_expiry(record.stored)) {
       ++expiries_lost_;
     }
-    std::string line = format_ == Format::tsv ? to_tsv(record) : to_json_line(record, redis_type);
+    write(format_ == Format::tsv ? to_tsv(record) : to_json_line(record, redis_type));
+  }
+
+  void print_keys(const client::ScanRecord& record) {
+    if (format_ != Format::tsv) return write(keys_to_json(record.partition_key, record.sort_key));
+    std::string line;
+    append_escaped(line, record.partition_key);
+    if (!record.sort_key.empty()) append_escaped(line += '\t', record.sort_key);
+    write(std::move(line));
+  }
+
+  void write(std::string line) {
     line.push_back('\n');
     // If the first key looks like a byte-order mark or the header of a compressed file, print an
     // empty line first, so that `import` does not misdetect the file type. `import` ignores empty
@@ -68,6 +86,8 @@ class Printer {
   }
 
   Format format_;
+  client::RangeShape shape_;
+  std::uint32_t limit_;
   bool is_at_begin_ = true;
   std::uint64_t records_ = 0;
   std::uint64_t with_siblings_ = 0;
@@ -77,16 +97,38 @@ class Printer {
 
 /// Returns a function that scans. If there is a `decoder`, it takes the Redis data out of each
 /// page.
-BucketReader::Scan scan_of(client::Client& client, const client::ScanOptions& options,
+BucketReader::Scan scan_of(client::Client& client, const Arguments& arguments, Printer& printer,
                            RedisDecoder* decoder) {
-  return [&client, options, decoder](const client::Range& range, client::Cursor cursor,
-                                     client::Callback<client::ScanPage> done) {
-    client.scan(range, std::move(cursor), options,
-                [range, decoder, then = std::move(done)](Result<client::ScanPage> page) mutable {
-                  if (page && decoder != nullptr) decoder->extract(range, *page);
-                  then(std::move(page));
-                });
+  const client::ScanOptions options{
+      .r = arguments.r,
+      .page_records = std::min<std::uint32_t>(arguments.limit, limits::scan_page_records),
+      .descending = arguments.is_descending,
+      .shape = arguments.shape};
+  return [&client, &printer, options, decoder](const client::Range& range, client::Cursor cursor,
+                                               client::Callback<client::ScanPage> done) {
+    client.scan(
+        range, std::move(cursor), options,
+        [range, &printer, decoder, then = std::move(done)](Result<client::ScanPage> page) mutable {
+          if (page && decoder != nullptr) decoder->extract(range, *page);
+          if (page) printer.count(page->count);
+          then(std::move(page));
+        });
   };
+}
+
+/// Returns true if the command prints Redis data as Redis keys. That needs all records of a key, in
+/// ascending order and with their values.
+bool decodes_redis_data(const Arguments& arguments, client::Client& client) {
+  if (arguments.is_raw) return false;
+  const bool is_whole = arguments.sort_key.empty() && arguments.sort_key_to.empty() &&
+                        arguments.sort_key_prefix.empty() && !arguments.is_descending &&
+                        arguments.shape == client::RangeShape::records && arguments.limit == 0;
+  if (!is_whole && redis_database_of(arguments.bucket, client)) {
+    tell(
+        "with these options, the command reads the stored records of the Redis database, and not "
+        "its keys. For keys, use SCAN or DBSIZE in redis-cli");
+  }
+  return is_whole;
 }
 
 /// Returns the partition keys under which a Redis key may lie, other than its own name.
@@ -115,14 +157,13 @@ void print_export_summary(const Printer& printer, Duration time) {
 
 Exit run_export(const Arguments& arguments, client::Client& client) {
   if (arguments.is_rdb) return run_rdb_export(arguments, client);
-  const Format by_flag = arguments.json ? Format::json_lines : Format::tsv;
-  Printer printer(arguments.format.value_or(by_flag));
+  const Format format =
+      arguments.format.value_or(arguments.json ? Format::json_lines : Format::tsv);
+  Printer printer(format, arguments);
   RedisDecoder decoder(
       [&printer](const FileRecord& record, redis::Type type) { printer.print(record, type); });
-  // A range of sort keys may separate the elements of a collection from its name.
-  const bool decodes =
-      !arguments.is_raw && arguments.sort_key.empty() && arguments.sort_key_to.empty();
-  const BucketReader::Scan scan = scan_of(client, {.r = arguments.r}, decodes ? &decoder : nullptr);
+  const bool decodes = decodes_redis_data(arguments, client);
+  const BucketReader::Scan scan = scan_of(client, arguments, printer, decodes ? &decoder : nullptr);
   const SystemClock clock;
   const Instant begun = clock.now();
   Progress progress(arguments.progress, "exported", begun);
@@ -130,16 +171,16 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
     return Progress::State{.done = printer.records(), .read = printer.records()};
   };
   const auto read = [&](BytesView partition_key) {
+    client::Range range = range_of(arguments);
+    range.partition_key = partition_key;
     BucketReader reader(
-        {.range = {.bucket = arguments.bucket,
-                   .partition_key = Bytes(partition_key),
-                   .sort_key_from = arguments.sort_key,
-                   .sort_key_to = arguments.sort_key_to},
-         .partitions = client.partitions(),
-         .in_flight = arguments.in_flight},
-        scan, [&printer](client::ScanRecord record) { printer.print(std::move(record)); });
+        {.range = range, .partitions = client.partitions(), .in_flight = arguments.in_flight}, scan,
+        [&printer, &reader](client::ScanRecord record) {
+          printer.print(std::move(record));
+          if (printer.is_at_limit()) reader.stop();
+        });
     Result<void> strings;
-    while (reader.start(), !reader.is_done()) {
+    while (reader.start(clock.now()), !reader.is_done()) {
       client.poll(10ms);
       if (strings) strings = decoder.read_chunked_strings(client, arguments.bucket);
       progress.show(state(), clock.now());
@@ -167,7 +208,13 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
   if (!printer.is_good()) {
     return complain(arguments, {.code = ErrorCode::io, .message = "cannot write standard output"});
   }
-  print_export_summary(printer, clock.now() - begun);
+  if (arguments.shape != client::RangeShape::count) {
+    print_export_summary(printer, clock.now() - begun);
+  } else if (format == Format::tsv) {
+    std::puts(std::to_string(printer.records()).c_str());
+  } else {
+    std::puts(count_to_json({arguments.bucket, arguments.key}, printer.records()).c_str());
+  }
   return Exit::success;
 }
 

@@ -338,6 +338,29 @@ std::string change_to_json(const client::Key& key, const client::PutResult& resu
   return out.dump();
 }
 
+std::string keys_to_json(BytesView key, BytesView sort_key) {
+  Json out;
+  set_bytes(out, "key", key);
+  if (!sort_key.empty()) set_bytes(out, "sort_key", sort_key);
+  return out.dump();
+}
+
+std::string count_to_json(const client::Key& key, std::uint64_t count) {
+  Json out = of_key(key);
+  if (key.partition_key.empty()) out.erase("key");
+  out["count"] = count;
+  return out.dump();
+}
+
+std::string removal_to_json(const client::Key& key, std::uint64_t deleted,
+                            const Result<void>& outcome) {
+  Json out = of_key(key);
+  out["deleted"] = deleted;
+  out["done"] = outcome.has_value();
+  if (!outcome) out.update(Json::parse(to_json(outcome.error())));
+  return out.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 std::string to_json(const client::Key& key, const client::Found& now) {
   return of_record(key, now).dump();
 }

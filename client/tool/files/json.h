@@ -44,6 +44,15 @@ namespace coterie::tool {
 /// with a new count as "value", or else with the number "changed".
 [[nodiscard]] std::string change_to_json(const client::Key& key, const client::PutResult& result,
                                          std::int64_t number, bool is_count);
+/// Returns a line of `export --keys-only`: {"key","sort_key"}, as in to_json_line().
+[[nodiscard]] std::string keys_to_json(BytesView key, BytesView sort_key);
+/// Returns the --json output of `export --count`: {"bucket","key","count"}. A whole bucket has no
+/// "key".
+[[nodiscard]] std::string count_to_json(const client::Key& key, std::uint64_t count);
+/// Returns the --json output of the delete of a range: {"bucket","key","deleted","done"}, and
+/// "error" if it has failed.
+[[nodiscard]] std::string removal_to_json(const client::Key& key, std::uint64_t deleted,
+                                          const Result<void>& outcome);
 /// Returns the --json output of `add`, `watch` and conditional puts:
 /// {"bucket","key","found","revision","value","expires_ms"}.
 [[nodiscard]] std::string to_json(const client::Key& key, const client::Found& now);

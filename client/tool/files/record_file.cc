@@ -94,8 +94,9 @@ std::string problem_of(const FileRecord& record) {
            std::to_string(limits::key_bytes) + " are allowed";
   }
   if (record.value.size() > limits::value_bytes_most) {
-    return "its value has " + std::to_string(record.value.size()) + " bytes; at most " +
-           std::to_string(limits::value_bytes_most) + " are allowed";
+    return "its value has " + std::to_string(record.value.size()) + " bytes; the usual limit is " +
+           std::to_string(limits::value_bytes_default) + ", and no setting allows more than " +
+           std::to_string(limits::value_bytes_most);
   }
   return {};
 }

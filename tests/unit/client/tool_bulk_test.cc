@@ -29,6 +29,7 @@ class FakeStore final : public RecordCalls {
   struct Fate {
     std::optional<ErrorCode> code;
     bool is_done = false;
+    ErrorReason reason = ErrorReason::none;
   };
   std::deque<Fate> fates;
   std::size_t gets = 0;
@@ -67,7 +68,7 @@ class FakeStore final : public RecordCalls {
         values.push_back(write.value);
         times_to_live[write.key.partition_key] = time_to_live;
       }
-      if (fate.code) return done(fail(*fate.code, "said by the test"));
+      if (fate.code) return done(fail(*fate.code, "said by the test", fate.reason));
       const std::size_t siblings = data[write.key.partition_key].size();
       done(client::PutResult{.siblings = static_cast<std::uint16_t>(siblings)});
     });
@@ -514,7 +515,7 @@ TEST_CASE("a bucket is read partition by partition, in spite of what passes") {
       },
       [&seen](const client::ScanRecord& record) { seen.push_back(record.partition_key); });
   const auto run = [&] {
-    for (int turns = 0; turns < 10000 && (reader.start(), !reader.is_done()); ++turns) {
+    for (int turns = 0; turns < 10000 && (reader.start(Instant()), !reader.is_done()); ++turns) {
       auto now = std::exchange(calls, {});
       for (auto& call : now) call();
     }
@@ -534,6 +535,41 @@ TEST_CASE("a bucket is read partition by partition, in spite of what passes") {
     CHECK(reader.failure()->code == ErrorCode::unavailable);
     CHECK(seen.empty());
   }
+}
+
+TEST_CASE("rate limit: an import slows down, whatever its patience") {
+  Fixture fixture;
+  fixture.add(2);
+  auto flow = import_flow({.flow = {.patience = Patience(0s)}}, fixture.store, fixture.source(),
+                          fixture.time);
+  fixture.store.fates.assign(20, {ErrorCode::overloaded, false, ErrorReason::rate_limited});
+  fixture.run(flow);
+  CHECK(flow.tally().good == 2);
+}
+
+TEST_CASE("rate limit: an export waits as long and as often as the node says") {
+  Error error{ErrorCode::overloaded, "", 1000};
+  error.reason = ErrorReason::rate_limited;
+  int asked = 0;
+  BucketReader reader(
+      {.range = {.bucket = "words"}, .partitions = 1, .tries = 2},
+      [&](const auto&, const auto&, client::Callback<client::ScanPage> done) {
+        ++asked;
+        done(std::unexpected(error));
+      },
+      [](const client::ScanRecord&) {});
+  for (Instant now; now < Instant(5s); now += 100ms) reader.start(now);
+  CHECK(asked == 5);
+  CHECK_FALSE(reader.is_done());
+  SUBCASE("it can be stopped") {
+    reader.stop();
+  }
+  SUBCASE("it does not wait for an unknown bucket") {
+    error = {ErrorCode::unknown_bucket};
+  }
+  reader.start(Instant(1h));
+  CHECK(reader.is_done());
+  CHECK(asked <= 6);
 }
 
 TEST_CASE("an interruption that the caller ignores stays ignored") {

@@ -31,6 +31,14 @@ TEST_CASE("without patience, no attempt is repeated") {
   CHECK(attempts_within({}) == 1);
 }
 
+TEST_CASE("rate limit: the wait is no outage") {
+  int attempts = 0;
+  CHECK(Outage("the cluster", Patience(Duration())).insist([&]() -> Result<void> {
+    if (++attempts > 1) return {};
+    return fail(ErrorCode::overloaded, "too fast", ErrorReason::rate_limited);
+  }));
+}
+
 TEST_CASE("a failover repeats only what the caller calls passing") {
   for (const bool passes : {false, true}) {
     int attempts = 0;
