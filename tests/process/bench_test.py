@@ -275,6 +275,11 @@ class SideBySide(unittest.TestCase):
             self.assertGreater(rate, 0, name)
             self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
 
+    def test_ranges_measures_all_parts(self):
+        rows = self.rows("ranges", "--minutes", "0.02", "--duration", "0.2", "--sort-keys", "300")
+        for name in ("series, minute 1", "queue, minute 1", "interval", "ordered"):
+            self.assertGreater(float(rows[name][0]), 0, name)
+
     def test_redis_measures_all_systems(self):
         rows = self.rows("redis", "--duration", "0.2", "--tests", "LPOP", "LRANGE_100")
         for name in ("LPOP", "LRANGE_100", "SET; beside a replica and `WAIT 1`",
