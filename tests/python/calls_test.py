@@ -160,6 +160,15 @@ class Blocking(unittest.TestCase):
         self.assertTrue(self.merging.expire(self.key, 0.05))
         wait_until(lambda: not self.merging.get(self.key), "the counter has expired")
 
+    def test_a_counter_in_a_linearizable_bucket(self):
+        self.assertEqual([self.locks.increment(self.key, by, sort_key="n") for by in (5, -7)],
+                         [5, -2])
+        self.assertEqual(self.locks.get(self.key, sort_key="n").count, -2)
+        self.locks.put(self.key, "text")
+        self.assertRaises(coterie.Error, self.locks.increment, self.key)
+        self.assertRaises(coterie.WrongType, lambda: self.locks.get(self.key).count)
+        self.assertRaisesRegex(coterie.InvalidArgument, "linearizable", self.plain.increment, "k")
+
     def test_a_set(self):
         self.assertEqual(self.merging.add_members(self.key, "tea", b"\xff", "tea"), 2)
         self.assertEqual(self.merging.add_members(self.key), 0)
@@ -204,6 +213,22 @@ class Blocking(unittest.TestCase):
         self.assertCountEqual(whole, [(record.key, record.sort_key)
                                       for partition in range(self.client.partitions())
                                       for record in self.plain.scan(partition=partition)])
+
+    def test_ranges_descend_count_and_are_deleted(self):
+        keys = [b"a", b"b1", b"b2", b"b\xff", b"c", b"\xff"]
+        for bucket in (self.plain, self.locks, self.merging):
+            bucket.batch(Request.put(self.key, key, sort_key=key) for key in keys)
+            newest = bucket.range(self.key, descending=True, page_size=4)
+            self.assertEqual([record.value for record in newest], keys[::-1])
+            self.assertEqual(list(bucket.sort_keys(self.key, prefix="b", page_size=2)), keys[1:4])
+            self.assertEqual([bucket.count(self.key, **bounds) for bounds in
+                              ({}, {"prefix": b"\xff"}, {"start": "b2"}, {"end": ""})],
+                             [6, 1, 4, 0])
+            self.assertIn((self.key.encode(), b"c"), list(bucket.scan_keys()))
+            self.assertGreaterEqual(bucket.count(), 6)
+            self.assertEqual(bucket.delete_range(self.key, prefix="b", end=b"b\xff"), 2)
+            self.assertEqual(list(bucket.sort_keys(self.key)), keys[:1] + keys[3:])
+            self.assertEqual([bucket.delete_range(self.key) for _ in range(2)], [4, 0])
 
     def test_conditions_and_transactions(self):
         first = self.locks.put(self.key, "100", if_absent=True)

@@ -67,6 +67,30 @@ class Faults(unittest.TestCase):
         for client in clients:
             self.assertIn("merging", client.bucket_names())
 
+    def test_a_rolling_restart_fails_no_addition(self):
+        cluster = self.start("--nodes 3", BUCKETS)
+        buckets = [client.bucket(name) for client in self.both_clients(cluster.address(1))
+                   for name in ("merging", "locks")]
+        acknowledged, is_over = [], threading.Event()
+
+        def count(bucket):
+            while not is_over.wait(0.002):
+                acknowledged.append(bucket.increment("visits"))
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            counters = [pool.submit(count, bucket) for bucket in buckets * 2]
+            try:
+                for number in (1, 2, 3):
+                    enough = len(acknowledged) + 100
+                    wait_until(lambda: len(acknowledged) > enough, "additions between restarts")
+                    cluster.local(f"restart {number}")
+            finally:
+                is_over.set()
+            for counter in counters:
+                counter.result()
+        self.assertEqual(sum(bucket.get("visits").count for bucket in buckets[:2]),
+                         len(acknowledged))
+
     def test_reads_locks_and_feeds_outlive_any_node(self):
         cluster = self.start("--nodes 3", BUCKETS)
         clients = self.both_clients(cluster.address(1))

@@ -19,7 +19,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status, headers, answer = (200, [], json.dumps(fault).encode()) \
             if isinstance(fault, dict) else proxy.deliver(request)
         if isinstance(fault, dict) and "error" in fault:
-            status = 503
+            status = 429 if fault["error"].get("reason") == "rate_limited" else 503
         if fault == "lose":
             return None
         if fault == "504":

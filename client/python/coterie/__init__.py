@@ -12,17 +12,21 @@ from .blocking import Bucket, Client, Lock
 from .bucket import AsyncBucket
 from .client import AsyncClient
 from .errors import (AccessDenied, ConditionFailed, CoterieWarning, Error, InvalidArgument,
-                     LockLost, TooManySiblings, Unavailable, UnknownOutcome, WrongType)
+                     LockLost, PartlyDeleted, RateLimited, TooManySiblings, Unavailable,
+                     UnknownOutcome, WrongType)
 from .feed import ChangePage, Complete, Event, Gap, KeyDeleted, RecordChanged
 from .lock import AsyncLock
 from .records import DELETE, Changed, Deletion, Record, Resolver, Value, Written, keep_newest
 from .requests import Operation, Request
 from .transactions import Applied, Found, Step
 
+__version__ = "0.4.0"
+
 __all__ = [
     "AccessDenied", "Applied", "AsyncBucket", "AsyncClient", "AsyncLock", "Bucket", "ChangePage",
     "Changed", "Client", "Complete", "ConditionFailed", "CoterieWarning", "DELETE", "Deletion",
     "Error", "Event", "Found", "Gap", "InvalidArgument", "KeyDeleted", "Lock", "LockLost",
-    "Operation", "Record", "RecordChanged", "Request", "Resolver", "Step", "TooManySiblings",
-    "Unavailable", "UnknownOutcome", "Value", "Written", "WrongType", "keep_newest",
+    "Operation", "PartlyDeleted", "RateLimited", "Record", "RecordChanged", "Request", "Resolver",
+    "Step", "TooManySiblings", "Unavailable", "UnknownOutcome", "Value", "Written", "WrongType",
+    "keep_newest",
 ]

@@ -66,7 +66,8 @@ def to_ms(ttl: Seconds) -> int:
 
 
 def checked_context(context: str) -> str:
-    if not re.fullmatch(r"[A-Za-z0-9+/_=-]+", context):
+    # The node's Base64 never has a single digit left over, and has padding only at its end.
+    if not re.fullmatch(r"[A-Za-z0-9+/_-]+={0,2}", context) or len(context.rstrip("=")) % 4 == 1:
         raise invalid("the context is damaged; pass the one that a read has returned")
     return context
 

@@ -13,10 +13,14 @@ import os
 import ssl
 import threading
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine
+from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
 import httpx
+
+from ._link import Link, Names, Outgoing
+from .errors import unavailable
 
 T = TypeVar("T")
 
@@ -34,6 +38,16 @@ Pause = Callable[[float], Awaitable[bool]]
 Job = Callable[[Pause], Coroutine[Any, Any, None]]
 #: Tells a job to stop, and waits until it has.
 Stop = Callable[[], Awaitable[None]]
+
+
+@dataclass(frozen=True)
+class Incoming:
+    """An HTTP answer. It has a stream in place of the body if Outgoing.is_stream applies."""
+
+    status: int
+    headers: httpx.Headers
+    body: bytes = b""
+    stream: Body | None = None
 
 
 def now() -> float:
@@ -59,19 +73,19 @@ class _Connections(Generic[T]):
 
     def __init__(self, make: Callable[[], T]) -> None:
         self._make = make
-        self._idle: dict[bytes, list[T]] = {}
+        self._idle: dict[str, list[T]] = {}
         self.all: set[T] = set()
 
-    def take(self, url: httpx.URL) -> T:
+    def take(self, url: str) -> T:
         with contextlib.suppress(KeyError, IndexError):
-            return self._idle[url.netloc].pop()
+            return self._idle[url].pop()
         transport = self._make()
         self.all.add(transport)
         return transport
 
-    def keeps(self, url: httpx.URL, transport: T) -> bool:
+    def keeps(self, url: str, transport: T) -> bool:
         """Takes a connection back. If it returns False, the caller must close the transport."""
-        idle = self._idle.setdefault(url.netloc, [])
+        idle = self._idle.setdefault(url, [])
         if len(idle) >= IDLE_MOST:
             self.all.discard(transport)
             return False
@@ -80,13 +94,13 @@ class _Connections(Generic[T]):
 
 
 class Io(abc.ABC):
-    def turn(self) -> contextlib.AbstractAsyncContextManager[None]:
-        """A call holds the result while it runs."""
+    def turn(self, ends: Callable[[], float]) -> contextlib.AbstractAsyncContextManager[None]:
+        """A call holds the result while it runs. Raises Unavailable if it still waits at ends()."""
         return contextlib.nullcontext()
 
     @abc.abstractmethod
-    async def open(self, request: httpx.Request) -> tuple[httpx.Response, Body]:
-        """Sends a request, and returns when the head of the answer has arrived."""
+    async def send(self, request: Outgoing) -> Incoming:
+        """Sends a request, and returns the answer within the time `request.total`."""
 
     @abc.abstractmethod
     async def sleep(self, seconds: float) -> None:
@@ -104,33 +118,41 @@ class Io(abc.ABC):
 class BlockingIo(Io):
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
-        self._of_process: dict[int, _Connections[httpx.HTTPTransport]] = {}
+        self._of_process: dict[int, _Connections[Link]] = {}
 
-    def _connections(self) -> _Connections[httpx.HTTPTransport]:
+    def _connections(self) -> _Connections[Link]:
         # A forked process must not use its parent's connections, or each gets the other's answers.
-        return self._of_process.get(os.getpid()) or self._of_process.setdefault(
-            os.getpid(), _Connections(lambda: httpx.HTTPTransport(verify=self._tls)))
+        if os.getpid() not in self._of_process:
+            names = Names()
+            self._of_process.setdefault(os.getpid(), _Connections(lambda: Link(self._tls, names)))
+        return self._of_process[os.getpid()]
 
-    async def open(self, request: httpx.Request) -> tuple[httpx.Response, Body]:
+    async def send(self, request: Outgoing) -> Incoming:
         connections = self._connections()
-        transport = connections.take(request.url)
+        link = connections.take(request.url)
 
-        async def body() -> Body:
+        def drop() -> None:
+            connections.all.discard(link)
+            link.close()
+
+        async def stream() -> Body:
             try:
-                for piece in response.iter_raw():
+                for piece in pieces:
                     yield piece
             finally:
-                response.close()
-                if not connections.keeps(request.url, transport):
-                    transport.close()
+                drop()
 
         try:
-            response = transport.handle_request(request)
+            status, headers, pieces = link.send(request)
+            if request.is_stream and status == 200:
+                return Incoming(status, headers, stream=stream())
+            body = b"".join(pieces)
         except BaseException:
-            connections.all.discard(transport)
-            transport.close()
+            drop()
             raise
-        return response, body()
+        if not connections.keeps(request.url, link):
+            link.close()
+        return Incoming(status, headers, body)
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -151,8 +173,8 @@ class BlockingIo(Io):
         return stop
 
     async def close(self) -> None:
-        for transport in list(self._connections().all):
-            transport.close()
+        for link in list(self._connections().all):
+            link.close()
 
 
 class _LoopState:
@@ -161,6 +183,27 @@ class _LoopState:
     def __init__(self, tls: ssl.SSLContext) -> None:
         self.connections = _Connections(lambda: httpx.AsyncHTTPTransport(verify=tls))
         self.turn = asyncio.Semaphore(CALLS_AT_ONCE)
+
+
+async def _cancel(task: asyncio.Task[Any]) -> None:
+    while task.cancel():
+        await asyncio.wait([task], timeout=_CANCEL_AGAIN)
+    if not task.cancelled():
+        task.exception()  # marks an error as seen
+
+
+async def _wait_for_turn(turns: asyncio.Semaphore, ends: Callable[[], float]) -> None:
+    waiting = asyncio.create_task(turns.acquire())  # keeps its place while ends() moves
+    try:
+        while not waiting.done():
+            if now() >= ends():
+                raise unavailable(f"the call was not sent, because {CALLS_AT_ONCE} other calls of "
+                                  "this client are still waiting for their answers")
+            await asyncio.wait([waiting], timeout=ends() - now())
+    except BaseException:
+        if not waiting.cancel() and not waiting.cancelled():
+            turns.release()
+        raise
 
 
 class AsyncIo(Io):
@@ -177,14 +220,25 @@ class AsyncIo(Io):
             self._of_loop[loop] = _LoopState(self._tls)
         return self._of_loop[loop]
 
-    def turn(self) -> contextlib.AbstractAsyncContextManager[None]:
-        return self._state().turn
+    @contextlib.asynccontextmanager
+    async def turn(self, ends: Callable[[], float]) -> AsyncIterator[None]:
+        turns = self._state().turn
+        await (_wait_for_turn(turns, ends) if turns.locked() else turns.acquire())
+        try:
+            yield
+        finally:
+            turns.release()
 
-    async def open(self, request: httpx.Request) -> tuple[httpx.Response, Body]:
+    async def send(self, request: Outgoing) -> Incoming:
         connections = self._state().connections
         transport = connections.take(request.url)
+        has_begun = False
 
-        async def body() -> Body:
+        async def trace(event: str, _: object) -> None:
+            nonlocal has_begun
+            has_begun = has_begun or event.endswith("send_request_headers.started")
+
+        async def stream(response: httpx.Response) -> Body:
             try:
                 async for piece in response.aiter_raw():
                     yield piece
@@ -193,20 +247,32 @@ class AsyncIo(Io):
                 if not connections.keeps(request.url, transport):
                     await transport.aclose()
 
+        async def exchange() -> Incoming:
+            timeout = httpx.Timeout(request.silence, connect=request.connect).as_dict()
+            response = await transport.handle_async_request(httpx.Request(
+                request.method, request.url + request.target, headers=dict(request.headers),
+                content=request.body, extensions={"timeout": timeout, "trace": trace}))
+            if request.is_stream and response.status_code == 200:
+                return Incoming(200, response.headers, stream=stream(response))
+            body = b"".join([piece async for piece in response.aiter_raw()])
+            return Incoming(response.status_code, response.headers, body)
+
         # anyio can swallow a cancellation that arrives while it connects. In a task of its own, it
         # cannot keep the caller running, and a cancelled waiter never goes on to take a lock.
-        sending = asyncio.create_task(transport.handle_async_request(request))
+        sending = asyncio.create_task(exchange())
         try:
-            response = await asyncio.shield(sending)
+            if not (await asyncio.wait([sending], timeout=request.total))[0]:
+                await _cancel(sending)
+                raise (httpx.ReadTimeout if has_begun else httpx.ConnectTimeout)("timed out")
+            answer = sending.result()
         except BaseException:
-            while sending.cancel():
-                await asyncio.wait([sending], timeout=_CANCEL_AGAIN)
-            if not sending.cancelled():
-                sending.exception()  # marks an error as seen
+            await _cancel(sending)
             connections.all.discard(transport)
             await transport.aclose()
             raise
-        return response, body()
+        if answer.stream is None and not connections.keeps(request.url, transport):
+            await transport.aclose()
+        return answer
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import email.utils
 import json
+import math
 import random
 import ssl
 import time
@@ -17,9 +18,10 @@ from typing import Any
 import httpx
 
 from ._io import Body, Io, now
+from ._link import Outgoing
 from ._nodes import Nodes
-from .errors import (AccessDenied, CoterieWarning, Error, Unavailable, UnknownOutcome, error_from,
-                     unavailable)
+from .errors import (AccessDenied, CoterieWarning, Error, RateLimited, Unavailable, UnknownOutcome,
+                     error_from, unavailable)
 
 #: The seconds that a node has to accept a connection, or to answer a call that may be repeated.
 #: They double whenever a node has used them up.
@@ -30,7 +32,9 @@ PAUSE_MOST = 1.0
 #: The seconds that the nodes get to learn of a new bucket.
 NEW_BUCKET_PATIENCE = 2.0
 
-_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, ssl.SSLCertVerificationError)
+# After a WriteError, a part of the request is missing, so no node executes it.
+_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.WriteError,
+             ssl.SSLCertVerificationError)
 
 
 @dataclass(frozen=True)
@@ -46,6 +50,8 @@ class Call:
     #: How many seconds the node may be silent on purpose.
     waits: float = 0.0
     patience: float = PATIENCE
+    #: If true, the answer is short. A node that sends it slowly then counts as silent.
+    is_short: bool = False
     #: If true, the error `not_found` is an answer.
     may_be_absent: bool = False
     #: If true, the caller reads Answer.stream.
@@ -62,7 +68,7 @@ class Answer:
     status: int
     headers: Mapping[str, str]
     body: bytes
-    stream: Body
+    stream: Body | None
 
     def json(self) -> Any:
         return json.loads(self.body)
@@ -75,19 +81,38 @@ class Answer:
         return min(max(time.time(), second), second + 1) * 1000
 
 
-class Attempts:
-    """The deadline of one call, and the pauses between its attempts."""
+@dataclass
+class Deadline:
+    """The timeout of a call. All requests of the call share it."""
 
-    def __init__(self, timeout: float, patience: float = PATIENCE) -> None:
-        self._began = now()
-        self._ends = self._began + timeout
-        # A write that is sent just before the deadline would end in doubt for no reason.
-        self._last_start = self._ends - min(PATIENCE, timeout / 4)
+    timeout: float
+    began: float = field(default_factory=now)
+
+    def postpone(self, seconds: float) -> None:
+        self.began += seconds
+
+
+def may_pass(error: Error) -> bool:
+    """Returns True if another attempt is safe, and may succeed. An unknown bucket may be new."""
+    return error.retryable or (error.code == "unknown_bucket" and
+                               not isinstance(error, UnknownOutcome))
+
+
+class Attempts:
+    """The timeouts of the attempts of one request, and the pauses between them."""
+
+    def __init__(self, deadline: Deadline, patience: float = PATIENCE, waits: float = 0.0) -> None:
+        self._deadline, self._timeout = deadline, deadline.timeout + waits
         self._pause = PAUSE_LEAST
-        self._patience = min(patience, timeout / 3)
+        self._patience = min(patience, self._timeout / 3)
+
+    @property
+    def _last_start(self) -> float:
+        # A write that is sent just before the deadline would end in doubt for no reason.
+        return self._deadline.began + self._timeout - min(PATIENCE, self._timeout / 4)
 
     def left(self) -> float:
-        return max(self._ends - now(), 0.001)
+        return max(self._deadline.began + self._timeout - now(), 0.001)
 
     def is_late(self) -> bool:
         return now() > self._last_start
@@ -102,7 +127,8 @@ class Attempts:
         """Returns the seconds to wait before the next attempt, or None to give up."""
         pause = max(error.retry_after, random.uniform(self._pause / 2, self._pause))
         self._pause = min(2 * self._pause, PAUSE_MOST)
-        if error.code == "unknown_bucket" and now() + pause > self._began + NEW_BUCKET_PATIENCE:
+        spent = now() - self._deadline.began
+        if error.code == "unknown_bucket" and spent + pause > NEW_BUCKET_PATIENCE:
             return None
         return pause if now() + pause <= self._last_start else None
 
@@ -115,6 +141,9 @@ class Session:
         self._nodes = nodes
         self._headers = headers
         self._is_closed = False
+        self._last_turn = -math.inf  # when the last call that waits for turns has got an answer
+        #: The names of the buckets that are known to be linearizable.
+        self.linearizable: set[str] = set()
 
     async def close(self) -> None:
         self._is_closed = True
@@ -123,30 +152,51 @@ class Session:
     def avoid(self, url: str) -> None:
         self._nodes.on_failure(url, now())
 
-    async def send(self, call: Call, timeout: float) -> Answer:
+    async def send(self, call: Call, timeout: float | Deadline) -> Answer:
         """Returns the first good answer, or raises the error of the last attempt."""
-        turn: contextlib.AbstractAsyncContextManager[None] = \
-            contextlib.nullcontext() if call.is_urgent or call.waits else self.io.turn()
-        async with turn:
-            attempts = Attempts(timeout + call.waits, call.patience)
-            while True:
-                try:
-                    answer = await self._attempt(await self._choose(call, attempts), call, attempts)
-                    if "Coterie-Warning" in answer.headers:
-                        warnings.warn(answer.headers["Coterie-Warning"], CoterieWarning)
-                    return answer
-                except Error as error:
-                    pause = attempts.next_pause(error) if error.retryable else None
-                    if pause is None:
-                        raise
-                await self.io.sleep(pause)
+        deadline = timeout if isinstance(timeout, Deadline) else Deadline(timeout)
+        if call.is_urgent or call.waits:
+            return await self._repeat(call, deadline)
+        queued = now()
+
+        def excused() -> float:
+            """A long queue is no failure as long as the calls before this one get answers."""
+            return max(self._last_turn - queued, 0)
+
+        async with self.io.turn(lambda: deadline.began + deadline.timeout + excused()):
+            deadline.postpone(excused())
+            try:
+                answer = await self._repeat(call, deadline)
+            except Error as error:
+                if not isinstance(error, (Unavailable, UnknownOutcome)):
+                    self._last_turn = now()
+                raise
+            self._last_turn = now()
+            return answer
+
+    async def _repeat(self, call: Call, deadline: Deadline) -> Answer:
+        attempts, url = Attempts(deadline, call.patience, call.waits), None
+        while True:
+            try:
+                url = url or await self._choose(call, attempts)
+                answer = await self._attempt(url, call, attempts)
+                if "Coterie-Warning" in answer.headers:
+                    warnings.warn(answer.headers["Coterie-Warning"], CoterieWarning)
+                return answer
+            except Error as error:
+                pause = attempts.next_pause(error) if may_pass(error) else None
+                if pause is None:
+                    raise
+                if not isinstance(error, RateLimited):  # that limit holds at all nodes
+                    url = None
+            await self.io.sleep(pause)
 
     async def _choose(self, call: Call, attempts: Attempts) -> str:
         await self._refresh(attempts)
         if probed := self._nodes.begin_probe(now()):
             with contextlib.suppress(Error):
                 await self._attempt(probed, _anonymous_read("/readyz"),
-                                    Attempts(attempts.left(), attempts.patience()))
+                                    Attempts(Deadline(attempts.left()), attempts.patience()))
         url = self._nodes.choose()
         if not self._nodes.is_confirmed(url):
             await self._members_at(url, attempts)
@@ -217,9 +267,7 @@ class Session:
             await self._check_identity(url, attempts)
         request = self._request(url, call, attempts)
         try:
-            response, stream = await self.io.open(request)
-            is_streamed = call.is_stream and response.status_code == 200
-            body = b"" if is_streamed else b"".join([piece async for piece in stream])
+            got = await self.io.send(request)
         except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
             # A node that accepts no connection says nothing about the time that the others need.
             is_unreachable = isinstance(cause, _NOT_SENT) and not self._nodes.has_failed(url)
@@ -232,9 +280,9 @@ class Session:
             if call.is_repeatable or isinstance(cause, _NOT_SENT):
                 raise unavailable(what) from cause
             raise _in_doubt(what) from cause
-        answer = Answer(url, response.status_code, response.headers, body, stream)
+        answer = Answer(url, got.status, got.headers, got.body, got.stream)
         error = _error_in(answer, call)
-        if isinstance(error, (Unavailable, UnknownOutcome)):
+        if isinstance(error, (Unavailable, UnknownOutcome)) and not isinstance(error, RateLimited):
             self.avoid(url)
         else:
             self._nodes.on_success(url)
@@ -242,25 +290,26 @@ class Session:
             raise error
         return answer
 
-    def _request(self, url: str, call: Call, attempts: Attempts) -> httpx.Request:
+    def _request(self, url: str, call: Call, attempts: Attempts) -> Outgoing:
         query = urllib.parse.urlencode({name: str(value).lower() if isinstance(value, bool)
                                         else value for name, value in call.query.items()})
-        answer_time = attempts.patience() + call.waits if call.is_repeatable else attempts.left()
-        timeout = httpx.Timeout(answer_time, connect=attempts.patience())
+        connect, total = attempts.patience(), attempts.left()
+        silence = connect + call.waits if call.is_repeatable else total
+        if call.is_short:
+            total = min(total, connect + silence)
         headers = {**self._headers, **call.headers}
         if call.is_anonymous:
             headers.pop("Authorization", None)
-        return httpx.Request(call.method, url + call.path + (query and "?" + query),
-                             headers=headers, content=call.body,
-                             extensions={"timeout": timeout.as_dict()})
+        return Outgoing(url, call.method, call.path + (query and "?" + query), headers, call.body,
+                        call.is_stream, connect, silence, total)
 
 
 def _read(path: str) -> Call:
-    return Call("GET", path, is_repeatable=True)
+    return Call("GET", path, is_repeatable=True, is_short=True)
 
 
 def _anonymous_read(path: str) -> Call:
-    return Call("GET", path, is_repeatable=True, is_anonymous=True)
+    return Call("GET", path, is_repeatable=True, is_short=True, is_anonymous=True)
 
 
 def _in_doubt(what: str) -> UnknownOutcome:

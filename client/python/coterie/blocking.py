@@ -100,7 +100,11 @@ class Bucket:
     transact = _call(AsyncBucket.transact)
     lock = _adapted(AsyncBucket.lock, Lock)
     range = _iterator(AsyncBucket.range)
+    sort_keys = _iterator(AsyncBucket.sort_keys)
     scan = _iterator(AsyncBucket.scan)
+    scan_keys = _iterator(AsyncBucket.scan_keys)
+    count = _call(AsyncBucket.count)
+    delete_range = _call(AsyncBucket.delete_range)
     changes = _iterator(AsyncBucket.changes)
     change_pages = _iterator(AsyncBucket.change_pages)
 

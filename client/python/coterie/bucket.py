@@ -9,23 +9,24 @@ import socket
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from typing import Any, Literal, TypeVar
 
-from ._encoding import (Data, Seconds, checked_context, stated, to_body, to_bytes, to_int64, to_ms,
-                        to_seconds, to_segment, to_url)
+from ._batch import Batch, BatchResult as BatchResult
+from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_body, to_bytes,
+                        to_int64, to_ms, to_seconds, to_segment, to_url)
 from ._io import now
-from ._session import Attempts, Call, Session
-from .errors import ConditionFailed, Error, error_from, invalid
+from ._session import Attempts, Call, Deadline, Session
+from .errors import ConditionFailed, Error, InvalidArgument, PartlyDeleted, invalid
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
 from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
-                      quorum_in, record_from, written_from, written_in)
+                      quorum_in, record_from, written_in)
 from .requests import Operation, Request
 from .transactions import Applied, Step, applied_from, transaction_call
 
 #: A number of owners, or a word. "local" is a majority in the client's site.
 Quorum = int | Literal["quorum", "all", "local", "each"]
-BatchResult = Record | Written | Changed | Error
 Field = TypeVar("Field", bound=Data)
 Text = TypeVar("Text", bound=Data)
+T = TypeVar("T")
 
 
 class AsyncBucket:
@@ -45,12 +46,13 @@ class AsyncBucket:
         """Reads a key. An absent key is no error.
 
         If the key has siblings, `resolver` merges them, and the client writes the result back."""
-        record, ends = await self._read(key, sort_key)
+        deadline = Deadline(self._timeout)
+        record, ends = await self._read(key, sort_key, deadline)
         if resolver is None or len(record.values) < 2:
             return record
         merged, context = new_value(resolver(record.siblings)), record.context
         with contextlib.suppress(Error):  # the next read merges the siblings again
-            context = (await self._replace(record, merged, ends)).context
+            context = (await self._replace(record, merged, ends, deadline)).context
         values = () if merged is None else (Value(merged, 0, _last_expiry(record)),)
         return dataclasses.replace(record, values=values, context=context)
 
@@ -61,14 +63,14 @@ class AsyncBucket:
         without a context those that the key has now.
 
         The conditions need a linearizable bucket, and raise ConditionFailed."""
-        return await self._put(key, sort_key, value, ttl, _headers(context, if_absent, if_revision))
+        return await self._put(key, sort_key, value, ttl, _headers(context, if_absent, if_revision),
+                               Deadline(self._timeout))
 
     async def delete(self, key: Data, *, sort_key: Data = b"", context: str | None = None,
                      if_revision: int | None = None) -> Written:
         """Deletes a key. An absent key is no error. The options are those of put()."""
-        call = Call("DELETE", self._key_path(key), _key_query(sort_key, self._write_options),
-                    _headers(context, False, if_revision))
-        return written_in((await self._session.send(call, self._timeout)).headers)
+        return await self._delete(key, sort_key, _headers(context, False, if_revision),
+                                  Deadline(self._timeout))
 
     async def update(self, key: Data, function: Callable[[bytes | None], Data | Deletion], *,
                      sort_key: Data = b"", resolver: Resolver | None = None,
@@ -78,18 +80,20 @@ class AsyncBucket:
 
         If somebody else writes meanwhile, a linearizable bucket calls `function` again with the new
         value. A bucket with siblings keeps both values, and the next `resolver` merges them."""
-        attempts = Attempts(self._timeout)
+        conflicts, deadline = Attempts(Deadline(self._timeout)), Deadline(self._timeout)
         while True:
-            record, ends = await self._read(key, sort_key)
+            record, ends = await self._read(key, sort_key, deadline)
+            called = now()
             if resolver is None or len(record.values) < 2:
                 value = new_value(function(record.value))
             else:
                 value = new_value(function(new_value(resolver(record.siblings))))
+            deadline.postpone(now() - called)  # a slow function must not lose its result
             try:
-                await self._replace(record, value, ends, ttl)
+                await self._replace(record, value, ends, deadline, ttl)
                 return value
             except ConditionFailed as conflict:
-                pause = attempts.next_pause(conflict)
+                pause = conflicts.next_pause(conflict)
                 if pause is None:
                     raise
             await self._session.io.sleep(pause)
@@ -98,17 +102,26 @@ class AsyncBucket:
                      context: str | None = None) -> Changed:
         """Runs operations on one key of a bucket that merges. They take effect together or not at
         all. With a `context`, they remove only the elements that its read has seen."""
-        documents = [operation.document for operation in operations]
-        if not documents:
-            return Changed((), ())
-        call = Call("POST", self._key_path(key), _key_query(sort_key, self._write_options),
-                    _headers(context), to_body({"operations": documents}),
-                    is_repeatable=all(document["op"] == "read" for document in documents))
-        return changed_from((await self._session.send(call, self._timeout)).json())
+        return await self._change(key, sort_key, operations, context, Deadline(self._timeout))
 
     async def increment(self, key: Data, amount: int = 1, *, sort_key: Data = b"") -> int:
-        """Adds to a counter, and returns the new count. `amount` may be negative."""
-        return await self._total(key, sort_key, [Operation.increment(amount)])
+        """Adds to a counter, and returns the new count. `amount` may be negative. The bucket must
+        merge, or be linearizable."""
+        deadline, known = Deadline(self._timeout), self._session.linearizable
+        was_linearizable = self.name in known
+        try:
+            return await self._add(key, sort_key, amount, was_linearizable, deadline)
+        except InvalidArgument:  # nothing was added, and the bucket may be of the other kind
+            call = Call("GET", self._path, is_repeatable=True)
+            bucket = (await self._session.send(call, deadline)).json()
+            is_linearizable = bucket["kind"] == "linearizable"
+            (known.add if is_linearizable else known.discard)(self.name)
+            if not is_linearizable and bucket["resolver"] != "merge":
+                raise invalid("a counter needs a bucket from: cluster-admin bucket create NAME "
+                              "--resolver merge (or --kind linearizable)") from None
+            if is_linearizable == was_linearizable:
+                raise
+        return await self._add(key, sort_key, amount, is_linearizable, deadline)
 
     async def add_members(self, key: Data, *members: Data, sort_key: Data = b"") -> int:
         """Adds members to a set, and returns how many were new."""
@@ -140,29 +153,12 @@ class AsyncBucket:
         return await self._total(key, sort_key, [Operation.expire(ttl)]) > 0
 
     async def batch(self, requests: Iterable[Request]) -> list[BatchResult]:
-        """Runs up to 1,000 requests, and returns the result or the Error of each. The requests for
-        one record run in their order."""
-        listed = list(requests)
-        results: dict[int, BatchResult] = {}
-        pending, attempts = list(range(len(listed))), Attempts(self._timeout)
-        while pending:
-            try:
-                answers = await self._send_batch([listed[at] for at in pending], attempts.left())
-            except Error as error:
-                if not results:
-                    raise
-                results.update(dict.fromkeys(pending, error))
-                break
-            results.update(zip(pending, answers, strict=True))
-            errors = _repeatable_errors(listed, results)
-            if not errors:
-                break
-            pause = attempts.next_pause(max(errors.values(), key=lambda one: one.retry_after))
-            if pause is None:
-                break
-            pending = sorted(errors)
-            await self._session.io.sleep(pause)
-        return [results[at] for at in range(len(listed))]
+        """Runs requests, and returns the result or the Error of each. The requests for one record
+        run in their order. A large batch is sent in parts, and the timeout holds for each part.
+
+        The call raises an Error only if its first part fails as a whole. It sends no more then."""
+        return await Batch(self._session, self._path, self._write_options, self._timeout,
+                           list(requests)).run()
 
     async def transact(self, steps: Iterable[Step], *, after_revision: int | None = None,
                        wait: Seconds = 5.0) -> Applied:
@@ -188,19 +184,65 @@ class AsyncBucket:
                          wait=None if wait is None else to_seconds(wait))
 
     def range(self, key: Data, *, start: Data | None = None, end: Data | None = None,
+              prefix: Data | None = None, descending: bool = False,
               page_size: int = 1000) -> AsyncGenerator[Record, None]:
-        """Yields the records of a key in the order of their sort keys, from `start` to before
-        `end`. Its pages may show different moments."""
-        if end is not None and not to_bytes(end):
-            start = end = b"\0"  # an empty range; the node would take an empty end for no end
-        bounds = {"key": key, "from": start, "to": end}
-        query = {name: to_url(bound) for name, bound in bounds.items() if bound is not None}
-        return self._records({**query, "key_encoding": "base64", "limit": page_size})
+        """Yields the records of a key whose sort keys lie from `start` to before `end`, and begin
+        with `prefix`. With `descending`, the last comes first. Pages may show different moments."""
+        query = _range_query(key, start, end, prefix)
+        return self._records(query | stated(descending=descending or None, limit=page_size),
+                             record_from)
+
+    def sort_keys(self, key: Data, *, start: Data | None = None, end: Data | None = None,
+                  prefix: Data | None = None, descending: bool = False,
+                  page_size: int = 1000) -> AsyncGenerator[bytes, None]:
+        """Yields only the sort keys of range()."""
+        query = _range_query(key, start, end, prefix)
+        query |= stated(descending=descending or None, limit=page_size, only="keys")
+        return self._records(query, lambda record: from_json(record["sort_key"]))
 
     def scan(self, *, partition: int | None = None,
              page_size: int = 1000) -> AsyncGenerator[Record, None]:
         """Yields all records of the bucket, or of one of its partitions."""
-        return self._records(stated(partition=partition, limit=page_size))
+        return self._records(stated(partition=partition, limit=page_size), record_from)
+
+    def scan_keys(self, *, partition: int | None = None,
+                  page_size: int = 1000) -> AsyncGenerator[tuple[bytes, bytes], None]:
+        """Yields only the key and the sort key of each record of scan()."""
+        return self._records(stated(partition=partition, limit=page_size, only="keys"),
+                             lambda one: (from_json(one["key"]), from_json(one["sort_key"])))
+
+    async def count(self, key: Data | None = None, *, start: Data | None = None,
+                    end: Data | None = None, prefix: Data | None = None) -> int:
+        """Returns the number of records in range(), or without a key in the whole bucket."""
+        query = _range_query(key, start, end, prefix) | {"only": "count"}
+        return sum([int(page["count"]) async for page in self._pages(query)])
+
+    async def delete_range(self, key: Data, *, start: Data | None = None, end: Data | None = None,
+                           prefix: Data | None = None) -> int:
+        """Deletes the records of range(), and returns their number. Concurrent writes survive.
+
+        A long range takes several requests, and the timeout holds for each. If a later one fails,
+        the call raises PartlyDeleted."""
+        for name, bound in (("start", start), ("end", end)):
+            if bound is not None and not to_bytes(bound):
+                raise invalid(f"`{name}` is empty; for a range without this bound, pass None")
+        query = self._write_options | _range_query(to_bytes(key), start, end, prefix)
+        deleted, reached = 0, None
+        while True:
+            try:
+                answer = await self._send_range(Call("DELETE", self._path + "/keys", query))
+            except Error as error:
+                if not deleted:
+                    raise
+                partly = PartlyDeleted(error.code, f"{deleted} records are deleted, but the rest "
+                                       f"has failed: {error.message}", False, error.retry_after)
+                partly.deleted, partly.next = deleted, reached
+                raise partly from error
+            deleted += int(answer["deleted"])
+            if answer["done"]:
+                return deleted
+            if reached := from_json(answer["next"]) or reached:
+                query["from"] = to_url(reached)
 
     async def changes(self, *, reader: str | None = None, from_now: bool = False,
                       follow: bool = True, part: int = 1,
@@ -232,11 +274,12 @@ class AsyncBucket:
             raise invalid("a key must not be empty")
         return f"{self._path}/keys/{to_url(key)}"
 
-    async def _read(self, key: Data, sort_key: Data) -> tuple[Record, float | None]:
+    async def _read(self, key: Data, sort_key: Data,
+                    deadline: Deadline) -> tuple[Record, float | None]:
         """Also returns when the last value expires on the clock now(), or None for never."""
         query = _key_query(sort_key, self._read_options | {"format": "json"})
         call = Call("GET", self._key_path(key), query, is_repeatable=True, may_be_absent=True)
-        answer = await self._session.send(call, self._timeout)
+        answer = await self._session.send(call, deadline)
         if answer.status == 404:
             return Record(to_bytes(key), to_bytes(sort_key), (), answer.headers["Coterie-Context"],
                           0, *quorum_in(answer.headers)), None
@@ -245,45 +288,90 @@ class AsyncBucket:
         return record, None if ends_ms is None else now() + (ends_ms - answer.time_ms()) / 1000
 
     async def _put(self, key: Data, sort_key: Data, value: Data, ttl: Seconds | None,
-                   headers: dict[str, str]) -> Written:
+                   headers: dict[str, str], deadline: Deadline) -> Written:
         query = self._write_options | stated(ttl_ms=None if ttl is None else to_ms(ttl))
         call = Call("PUT", self._key_path(key), _key_query(sort_key, query), headers,
                     to_bytes(value))
-        return written_in((await self._session.send(call, self._timeout)).headers)
+        return written_in((await self._session.send(call, deadline)).headers)
+
+    async def _delete(self, key: Data, sort_key: Data, headers: dict[str, str],
+                      deadline: Deadline) -> Written:
+        call = Call("DELETE", self._key_path(key), _key_query(sort_key, self._write_options),
+                    headers)
+        return written_in((await self._session.send(call, deadline)).headers)
 
     async def _replace(self, record: Record, value: Data | None, ends: float | None,
-                       ttl: Seconds | None = None) -> Written:
+                       deadline: Deadline, ttl: Seconds | None = None) -> Written:
         """Without `ttl`, the value keeps the record's expiry. `ends` is that of _read()."""
-        if value is None:
-            return await self.delete(record.key, sort_key=record.sort_key, context=record.context)
         headers = _headers(record.context)
+        if value is None:
+            return await self._delete(record.key, record.sort_key, headers, deadline)
         if ttl is None and ends is not None:
             headers["Coterie-Expires-Ms"] = str(_last_expiry(record))
             ttl = max(ends - now(), 0.001)  # for older nodes, which ignore the header
-        return await self._put(record.key, record.sort_key, value, ttl, headers)
+        return await self._put(record.key, record.sort_key, value, ttl, headers, deadline)
+
+    async def _change(self, key: Data, sort_key: Data, operations: Iterable[Operation],
+                      context: str | None, deadline: Deadline) -> Changed:
+        documents = [operation.document for operation in operations]
+        if not documents:
+            return Changed((), ())
+        call = Call("POST", self._key_path(key), _key_query(sort_key, self._write_options),
+                    _headers(context), to_body({"operations": documents}),
+                    is_repeatable=all(document["op"] == "read" for document in documents))
+        return changed_from((await self._session.send(call, deadline)).json())
+
+    async def _add(self, key: Data, sort_key: Data, amount: int, is_linearizable: bool,
+                   deadline: Deadline) -> int:
+        if not is_linearizable:
+            changed = await self._change(key, sort_key, [Operation.increment(amount)], None,
+                                         deadline)
+            return changed.outcomes[0]
+        call = transaction_call(self._path, [Step.increment(key, amount, sort_key=sort_key)])
+        applied = applied_from((await self._session.send(call, deadline)).json())
+        return int(applied.records[0].value or b"")
 
     async def _total(self, key: Data, sort_key: Data, operations: Iterable[Operation],
                      context: str | None = None) -> int:
         return sum((await self.change(key, operations, sort_key=sort_key,
                                       context=context)).outcomes)
 
-    async def _send_batch(self, requests: list[Request], timeout: float) -> list[BatchResult]:
-        documents = [request.document for request in requests]
-        call = Call("POST", self._path + "/batch", self._write_options,
-                    body=to_body({"requests": documents}),
-                    is_repeatable=all(document["op"] == "get" for document in documents))
-        answer = await self._session.send(call, timeout)
-        return [_batch_result_from(result) for result in answer.json()["results"]]
+    async def _send_range(self, call: Call) -> Any:
+        try:
+            return (await self._session.send(call, self._timeout)).json()
+        except InvalidArgument as error:
+            if error.message.startswith(("this request has no parameter", "this path takes")):
+                error.message += "; the node may run an older release than this call needs"
+            raise
 
-    async def _records(self, query: dict[str, Any]) -> AsyncGenerator[Record, None]:
+    async def _pages(self, query: dict[str, Any]) -> AsyncGenerator[Any, None]:
         while True:
-            call = Call("GET", self._path + "/keys", self._read_options | query, is_repeatable=True)
-            page = (await self._session.send(call, self._timeout)).json()
-            for record in page["records"]:
-                yield record_from(record)
+            page = await self._send_range(
+                Call("GET", self._path + "/keys", self._read_options | query, is_repeatable=True))
+            yield page
             if page["cursor"] is None:
                 return
             query["cursor"] = page["cursor"]
+
+    async def _records(self, query: dict[str, Any],
+                       convert: Callable[[Any], T]) -> AsyncGenerator[T, None]:
+        async with contextlib.aclosing(self._pages(query)) as pages:
+            async for page in pages:
+                for record in page["records"]:
+                    yield convert(record)
+
+
+def _range_query(key: Data | None, start: Data | None, end: Data | None,
+                 prefix: Data | None) -> dict[str, Any]:
+    if key is not None and not to_bytes(key):
+        raise invalid("a key must not be empty")
+    if prefix is not None and not to_bytes(prefix):
+        raise invalid("`prefix` is empty; for all sort keys, pass None")
+    if end is not None and not to_bytes(end):
+        start = end = b"\0"  # an empty range; the node would take an empty end for no end
+    bounds = {"key": key, "from": start, "to": end, "prefix": prefix}
+    return {"key_encoding": "base64"} | {name: to_url(bound) for name, bound in bounds.items()
+                                         if bound is not None and to_bytes(bound)}
 
 
 def _last_expiry(record: Record) -> int | None:
@@ -303,27 +391,3 @@ def _headers(context: str | None, if_absent: bool = False,
     if if_revision is not None:
         headers["If-Match"] = f'"{to_int64(if_revision)}"'
     return headers
-
-
-def _batch_result_from(document: Any) -> BatchResult:
-    if "record" in document:
-        return record_from(document["record"])
-    if "written" in document:
-        return written_from(document["written"])
-    if "changed" in document:
-        return changed_from(document["changed"])
-    return error_from(document["error"])
-
-
-def _repeatable_errors(requests: list[Request],
-                       results: Mapping[int, BatchResult]) -> dict[int, Error]:
-    """Returns the errors of the requests that may be sent again, by their index. A request must not
-    run after a later one for the same record."""
-    errors, overtaken = {}, set()
-    for at in reversed(range(len(requests))):
-        result, record = results[at], (requests[at].key, requests[at].sort_key)
-        if isinstance(result, Error) and result.retryable and record not in overtaken:
-            errors[at] = result
-        else:
-            overtaken.add(record)
-    return errors

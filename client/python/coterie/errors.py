@@ -35,8 +35,21 @@ class UnknownOutcome(Error):
     """The write may have been executed, or may be executed later."""
 
 
+class PartlyDeleted(UnknownOutcome):
+    """delete_range() has failed after it had deleted records. `__cause__` is the failure."""
+
+    #: At least this many records are deleted.
+    deleted: int = 0
+    #: The sort key that the call has reached. Pass it as `start` to go on.
+    next: bytes | None = None
+
+
 class Unavailable(Error):
     """No node could serve the call in time."""
+
+
+class RateLimited(Unavailable):
+    """The bucket is above its rate limit. Wait for `retry_after` seconds."""
 
 
 class InvalidArgument(Error):
@@ -82,8 +95,10 @@ def error_from(document: Any) -> Error:
     code, message = document["code"], document["message"]
     if document["executed"] != "no":
         return UnknownOutcome(code, message)
-    return _CLASSES.get(code, Error)(code, message, document["retryable"],
-                                     document.get("retry_after_ms", 0) / 1000)
+    kind = RateLimited if document.get("reason") == "rate_limited" else _CLASSES.get(code, Error)
+    # The session waits for a new bucket by itself. After that, the name is wrong.
+    return kind(code, message, document["retryable"] and code != "unknown_bucket",
+                document.get("retry_after_ms", 0) / 1000)
 
 
 def invalid(message: str) -> InvalidArgument:

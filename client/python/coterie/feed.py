@@ -11,8 +11,8 @@ from typing import Any
 
 from ._encoding import from_json, stated, to_body, to_segment
 from ._io import now
-from ._session import Answer, Call, Session
-from .errors import ConditionFailed, Error, error_from, unavailable
+from ._session import Answer, Call, Session, may_pass
+from .errors import ConditionFailed, Error, RateLimited, error_from, unavailable
 from .records import Record, record_from
 
 #: A node sends a page at least every 5 seconds. After this many, its stream counts as broken.
@@ -125,7 +125,7 @@ class _StoredCursor:
         try:
             await self.store(cursor)
         except Error as error:
-            if not error.retryable:
+            if not may_pass(error):
                 raise
             # The nodes are away or full. Reading gets as much time as this attempt may have taken.
             self._due_at = now() + self._timeout
@@ -184,11 +184,11 @@ class Feed:
     async def _pages_of_any_node(self) -> AsyncGenerator[ChangePage, None]:
         has_begun, last_good = False, now()
         while True:
-            answer = None
+            answer, pause = None, _PAUSE_AFTER_ERROR
             try:
                 answer = await self.session.send(self._call(), self.timeout)
                 opened = now()
-                async with contextlib.aclosing(_lines(answer)) as lines:
+                async with contextlib.aclosing(_lines(answer, self.timeout)) as lines:
                     async for line in lines:
                         page, has_begun = _page_from(line), True
                         yield page
@@ -198,13 +198,17 @@ class Feed:
                             raise unavailable(page.trouble.message)  # this node may be cut off
             except Error as error:
                 is_patient = (self.follow and has_begun) or now() < last_good + 2 * self.timeout
-                if not error.retryable or error.code == "unknown_bucket" or not is_patient:
+                if not error.retryable or not is_patient:
                     raise
                 if answer is None and not has_begun:
                     raise
-                if answer is not None:
+                if isinstance(error, RateLimited):
+                    pause = max(pause, error.retry_after)
+                    if not self.follow and now() + pause > last_good + 2 * self.timeout:
+                        raise
+                elif answer is not None:
                     self.session.avoid(answer.url)
-            await self.session.io.sleep(_PAUSE_AFTER_ERROR)
+            await self.session.io.sleep(pause)
 
     def _call(self) -> Call:
         from_now = self.from_now and self.cursor is None
@@ -214,17 +218,22 @@ class Feed:
                     waits=_SILENCE_MOST)
 
 
-async def _lines(answer: Answer) -> AsyncGenerator[bytes, None]:
+async def _lines(answer: Answer, timeout: float) -> AsyncGenerator[bytes, None]:
     """Yields whole lines. httpx would also end a line at other characters than the line feed."""
+    if answer.stream is None:
+        raise unavailable(f"{answer.url} has answered with status {answer.status}, not with a feed")
     begun: list[bytes] = []
+    asked = now()
     async with contextlib.aclosing(answer.stream) as stream:
         try:
             async for piece in stream:
                 *ends, rest = piece.split(b"\n")
                 for end in ends:
                     yield b"".join([*begun, end])
-                    begun = []
+                    begun, asked = [], now()
                 begun.append(rest)
+                if now() > asked + _SILENCE_MOST + timeout:
+                    raise TimeoutError("a page of the feed has not come in time")
         except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
             raise unavailable(f"{answer.url}: {str(cause) or type(cause).__name__}") from cause
     raise unavailable(f"{answer.url} has ended the feed's stream")

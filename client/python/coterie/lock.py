@@ -172,10 +172,11 @@ class AsyncLock:
                 records, revision = seen.records, seen.revision
             except ConditionFailed as refusal:
                 records = refusal.records
-            except Unavailable:
+            except Unavailable as error:
                 if now() >= needs_answer_by:
                     raise
-                await self._session.io.sleep(_PAUSE_AFTER_ERROR)
+                asked = min(error.retry_after, needs_answer_by - now())
+                await self._session.io.sleep(max(_PAUSE_AFTER_ERROR, asked))
                 continue
             needs_answer_by = gives_up
             waiter.on_seen(records[0], records[1], now())
@@ -218,7 +219,8 @@ class AsyncLock:
                 self._renewed = -math.inf
                 return self._warn(LockLost("condition_failed", "somebody else has taken the lock"))
             except Error as error:
-                trouble, next_at = error, now() + _PAUSE_AFTER_ERROR
+                trouble = error
+                next_at = min(now() + max(_PAUSE_AFTER_ERROR, error.retry_after), warns_at)
             else:
                 trouble, self._renewed, next_at = None, sent, sent + self._ttl * _RENEWS_AT
 
@@ -243,6 +245,6 @@ class AsyncLock:
         """Each change of a lock has a condition on revisions. So an attempt that arrives late
         never takes the lock from a holder, and the changes may be repeated."""
         call = dataclasses.replace(transaction_call(self._bucket_path, steps, after_revision, wait),
-                                   is_repeatable=is_repeatable, is_urgent=True,
+                                   is_repeatable=is_repeatable, is_urgent=True, is_short=True,
                                    patience=min(PATIENCE, self._ttl / 15))
         return applied_from((await self._session.send(call, min(timeout, self._timeout))).json())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final, TypeVar
@@ -99,6 +100,9 @@ class Record:
     @property
     def count(self) -> int:
         """The value of a counter. An absent key counts 0."""
+        # A linearizable bucket keeps a counter as decimal digits.
+        if self.revision and re.fullmatch(rb"-?\d{1,19}", self.value or b""):
+            return int(self.value or b"")
         return self._only(int) or 0
 
     @property
