@@ -280,6 +280,11 @@ class SideBySide(unittest.TestCase):
         for name in ("series, minute 1", "queue, minute 1", "interval", "ordered"):
             self.assertGreater(float(rows[name][0]), 0, name)
 
+    def test_python_client_measures_both_clients(self):
+        rows = self.rows("python_client", "--duration", "0.2")
+        for name in ("get", "put"):
+            self.assertGreater(min(map(float, rows[f"{name}: median, ms"])), 0, name)
+
     def test_redis_measures_all_systems(self):
         rows = self.rows("redis", "--duration", "0.2", "--tests", "LPOP", "LRANGE_100")
         for name in ("LPOP", "LRANGE_100", "SET; beside a replica and `WAIT 1`",
