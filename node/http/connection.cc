@@ -38,6 +38,16 @@ void Connection::drain() {
   loop_.streams.close(id_);
 }
 
+void Connection::on_stop() {
+  is_stopping_ = true;
+  // An answer that has begun may have promised to keep the connection open.
+  if (turn_.has_request && (!turn_.has_begun_answer || is_last_request_)) drain();
+}
+
+void Connection::close_if_idle() {
+  if (!turn_.has_request) reject({BadInput::Kind::too_slow});
+}
+
 void Connection::on_closed() {
   is_closed_ = true;
   if (turn_.has_request) cancel_request();
@@ -102,6 +112,7 @@ void Connection::begin_request() {
   is_last_request_ = is_last_request_ || !request.keeps_alive;
   waited_seconds_ = 0;
   open_request(std::move(request));
+  if (is_stopping_) drain();
 }
 
 void Connection::end_request() {

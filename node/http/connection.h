@@ -39,6 +39,13 @@ class Connection {
   void on_closed();
   /// Closes the connection after the current request.
   virtual void drain();
+  /// Says that the node stops. The next answer that begins says `Connection: close`. Until then the
+  /// connection stays open, because its client may be sending a request.
+  void on_stop();
+  /// Closes the connection unless it has a request. The client gets an error, so it knows that a
+  /// request that was just on its way has not been executed.
+  void close_if_idle();
+  [[nodiscard]] bool is_stopping() const { return is_stopping_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
 
   // The request calls these functions.
@@ -119,6 +126,7 @@ class Connection {
   Turn turn_;
   std::optional<BadInput> bad_input_;
   bool is_last_request_ = false;
+  bool is_stopping_ = false;
   bool is_closed_ = false;
   std::int64_t waited_seconds_ = 0;  // for the client, since its last progress
   std::size_t progress_bytes_ = 0;

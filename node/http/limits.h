@@ -16,5 +16,8 @@ inline constexpr std::chrono::seconds http_idle_time{120};
 /// body.
 inline constexpr std::chrono::seconds http_request_time{30};
 inline constexpr std::size_t http_progress_bytes = 16U << 10;
+/// A node that stops keeps idle connections open for this long, because requests may be on their
+/// way. The rest of drain_most is left for these requests.
+inline constexpr std::chrono::seconds http_stop_grace{1};
 
 }  // namespace coterie::limits

@@ -9,11 +9,12 @@ namespace coterie::http {
 Server::Server(const Loop& loop, Open open)
     : clock_(loop.clock),
       open_(std::move(open)),
-      second_(loop.clock, loop.timers, [this] { on_second(); }) {}
+      second_(loop.clock, loop.timers, [this] { on_second(); }),
+      grace_(loop.clock, loop.timers, [this] { end_grace(); }) {}
 
 void Server::on_open(ConnectionId id, const StreamEnds& ends) {
   auto& connection = connections_[id] = open_(id, ends);
-  if (is_draining_) connection->drain();
+  if (is_draining_) connection->on_stop();
   second_.set(clock_.now() + std::chrono::seconds(1));
 }
 
@@ -29,7 +30,12 @@ void Server::on_second() {
 
 void Server::drain() {
   is_draining_ = true;
-  for (const auto& [id, connection] : connections_) connection->drain();
+  for (const auto& [id, connection] : connections_) connection->on_stop();
+  grace_.set(clock_.now() + limits::http_stop_grace);
+}
+
+void Server::end_grace() {
+  for (const auto& [id, connection] : connections_) connection->close_if_idle();
 }
 
 bool Server::is_drained() const {

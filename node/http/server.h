@@ -17,7 +17,7 @@ class Server final : public PortServer {
 
   Server(const Loop& loop, Open open);
 
-  /// Closes each connection after its current request.
+  /// Closes each connection after one more answer, or if it is idle after limits::http_stop_grace.
   void drain() override;
   [[nodiscard]] bool is_drained() const override;
 
@@ -29,12 +29,14 @@ class Server final : public PortServer {
 
  private:
   void on_second();
+  void end_grace();
 
   const Clock& clock_;
   Open open_;
   std::map<ConnectionId, std::unique_ptr<Connection>> connections_;
   bool is_draining_ = false;
   Alarm second_;
+  Alarm grace_;
 };
 
 }  // namespace coterie::http

@@ -58,7 +58,11 @@ void Connection::close_request() {
 }
 
 Bytes Connection::last_words_for(const http::BadInput& input) const {
-  return last_words(rejection_of(input));
+  Rejection rejection = rejection_of(input);
+  if (is_stopping() && input.kind == http::BadInput::Kind::too_slow) {
+    rejection.error.message = "this node stops; send the request on a new connection";
+  }
+  return last_words(rejection);
 }
 
 }  // namespace coterie::rest

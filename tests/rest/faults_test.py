@@ -3,6 +3,7 @@
 import concurrent.futures
 import os
 import signal
+import socket
 import unittest
 from http.client import IncompleteRead
 from unittest import mock
@@ -69,6 +70,26 @@ class Faults(unittest.TestCase):
             wait_until(lambda: [node["state"] for node in http.send("GET", "/v1/nodes")
                                 .json["nodes"]].count("alive") == peer, "the stop of a node")
             self.assertEqual(http.get("crats", "k").error["retryable"], is_retryable)
+
+    def test_a_node_that_stops_answers_the_requests_that_are_on_their_way(self):
+        self.start(peers=3)
+        peer = self.cluster.peers[0]
+        kept, silent = self.client(), self.client()
+        begun = self.enterContext(socket.create_connection((peer.host, peer.ports["http"])))
+        begun.sendall(b"GET /livez HTTP/1.1\r\n")
+        for client in (kept, silent):
+            client.get("carts", "key")
+        lines = self.client().feed("carts").lines()
+        next(lines)
+        peer.process.terminate()
+        list(lines)  # the stream ends when the node begins to stop
+        begun.sendall(b"Host: localhost\r\n\r\n")
+        answer = kept.change("carts", "key", {"op": "add", "amount": 1})
+        self.assertEqual((answer.outcome, answer.headers["Connection"]), (200, "close"))
+        self.assertIn(b" 200 ", begun.recv(100))
+        last_words = silent.connection.sock.recv(1000)
+        self.assertRegex(last_words, b'(?s)^HTTP/1.1 408 .*node stops.*"executed":"no"')
+        self.assertEqual(peer.process.wait(), 0)
 
     def test_large_answers_are_bounded(self):
         self.cluster = self.enterContext(HttpCluster(peers=1))
