@@ -53,7 +53,7 @@ def _left(ends: float) -> float:
     return left
 
 
-class _LookUp:
+class _Resolution:
     """Resolves a name in a thread, because getaddrinfo() has no timeout."""
 
     def __init__(self, host: str, port: int) -> None:
@@ -74,18 +74,18 @@ class Names:
     dead one costs only one thread for each name."""
 
     def __init__(self) -> None:
-        self._look_ups: dict[tuple[str, int], _LookUp] = {}
+        self._running: dict[tuple[str, int], _Resolution] = {}
 
     def resolve(self, host: str, port: int, ends: float) -> list[Any]:
         with contextlib.suppress(ValueError):
             ipaddress.ip_address(host)
             return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
-        running = self._look_ups.get((host, port))
+        running = self._running.get((host, port))
         if running is None or running.expires < time.monotonic():
-            running = self._look_ups[host, port] = _LookUp(host, port)
+            running = self._running[host, port] = _Resolution(host, port)
         if not concurrent.futures.wait([running.addresses], _left(ends)).done:
             raise TimeoutError(f"the name {host} was not resolved in time")
-        self._look_ups.pop((host, port), None)
+        self._running.pop((host, port), None)
         return running.addresses.result()
 
 
