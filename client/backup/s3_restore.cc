@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
 #include "base/s3_limits.h"
 #include "base/text/text.h"
 #include "base/wire/file_index.h"
@@ -83,7 +84,7 @@ class S3Restorer {
 
   Result<S3Restored> run() {
     Result<void> done = restore_.check({});
-    if (done) done = without_reply(ask(Step::begin, restore_.bucket));
+    if (done) done = without_reply(ask(Step::begin, restore_.bucket.target));
     if (done) done = stage_index();
     if (done) done = open_uploads();
     if (done) done = copy_blocks();
@@ -91,7 +92,8 @@ class S3Restorer {
     const bool may_have_changed = done.has_value();
     if (done) done = without_reply(repeat(Step::install));
     // If this fails, the collector ends the restore later.
-    (void)(done ? ask(Step::end, restore_.bucket) : ask_once(Step::end, restore_.bucket));
+    (void)(done ? ask(Step::end, restore_.bucket.target)
+                : ask_once(Step::end, restore_.bucket.target));
     if (done) return restored_;
     done.error().message += may_have_changed
                                 ? "\nSome objects may be restored already. Run the command again."
@@ -107,14 +109,22 @@ class S3Restorer {
     Bytes data;
   };
 
+  /// The nodes resume an interrupted restore only if this is the same. So it must differ for two
+  /// S3 buckets of one backup.
+  [[nodiscard]] std::uint64_t source_hash() const {
+    const auto& [source, target] = restore_.bucket;
+    const std::uint64_t of_backup = chain_.summary.tally.hash;
+    return source == target ? of_backup : hash64(source, of_backup);
+  }
+
   Result<Bytes> ask_once(Step step, BytesView data) {
     renewal_ = std::chrono::steady_clock::now() + limits::s3_upload_renewal;
     const client::BackupRequest request{
         .bucket = std::string(file_index_name),
-        .partition_key = restore_.bucket,
+        .partition_key = restore_.bucket.target,
         .is_restore = true,
-        .arguments = file_restore::encode(
-            {step, restore_.run, chain_.summary.tally.hash, restore_.replaces, data})};
+        .arguments =
+            file_restore::encode({step, restore_.run, source_hash(), restore_.replaces, data})};
     Result<Bytes> reply;
     request.send(restore_.client, [&reply](const Result<Bytes>& result) { reply = result; });
     restore_.client.run_until_idle();
@@ -148,7 +158,7 @@ class S3Restorer {
     const auto items = patched(chain_.patches);
     for (; const auto item = items->current(); items->advance()) {
       const ItemKey key = split_key(*item);
-      if (key.bucket == restore_.ids.index && key.partition_key == restore_.bucket) {
+      if (key.bucket == restore_.ids.index && key.partition_key == restore_.bucket.source) {
         if (auto added = add_records(*item); !added) return added;
       } else if (restored_.records > 0) {
         break;
@@ -205,7 +215,7 @@ class S3Restorer {
   Result<void> add_block(const Item& item) {
     const ItemKey key = split_key(item);
     const auto [bucket, rest] = cut_at(key.partition_key, '/');
-    if (key.bucket != restore_.ids.blocks || bucket != restore_.bucket) return {};
+    if (key.bucket != restore_.ids.blocks || bucket != restore_.bucket.source) return {};
     const auto siblings = wire::decode_siblings(item.value);
     if (!siblings) return std::unexpected(siblings.error());
     if (siblings->empty()) return {};
@@ -233,7 +243,7 @@ class S3Restorer {
       restore_.pace.count(block.data.size());
       puts.push_back(client::Write::put(
           {.bucket = std::string(file_blocks_name),
-           .partition_key = restore_.bucket + '/' + hex_of(id) + '/' + block.number},
+           .partition_key = restore_.bucket.target + '/' + hex_of(id) + '/' + block.number},
           std::move(block.data), client::Context::from_bytes(Bytes(file_restore::block_mark))));
     }
     return patiently([&] { return store(puts); });
@@ -297,16 +307,16 @@ Result<void> read_present_files(client::Client& client, const std::string& only,
                     });
 }
 
-Result<void> read_backup_files(const Chain& chain, FileStore ids, const std::string& only,
+Result<void> read_backup_files(const Chain& chain, FileStore ids, const S3Names& only,
                                S3Comparison& comparison, const KeepAlive& keep_alive) {
   return patched(chain.patches)->drain([&](const Item& item) -> Result<void> {
     if (auto alive = keep_alive ? keep_alive() : Result<void>(); !alive) return alive;
     const ItemKey key = split_key(item);
     if (key.bucket != ids.index || key.partition_key == catalog_key) return {};
-    if (!only.empty() && key.partition_key != only) return {};
+    if (!only.source.empty() && key.partition_key != only.source) return {};
     const auto records = register_records_in(item);
     if (!records) return std::unexpected(records.error());
-    const Bytes bucket(key.partition_key);
+    const Bytes bucket = only.source.empty() ? Bytes(key.partition_key) : only.target;
     for (const Item& record : *records) {
       if (auto added = comparison.add_backup(bucket, record.key, record.value); !added)
         return added;

@@ -17,6 +17,12 @@ namespace coterie::backup {
 [[nodiscard]] Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
                                                             const std::string& wanted);
 
+/// One S3 bucket that is restored, or all of them if the names are empty.
+struct S3Names {
+  std::string source;  ///< its name in the backup
+  std::string target;  ///< its name in the cluster
+};
+
 /// Long work calls this often, so that the nodes do not take a running restore for a silent one.
 using KeepAlive = std::function<Result<void>()>;
 
@@ -24,15 +30,15 @@ using KeepAlive = std::function<Result<void>()>;
 [[nodiscard]] Result<void> read_present_files(client::Client& client, const std::string& only,
                                               S3Comparison& comparison,
                                               const KeepAlive& keep_alive = {});
-/// Does the same with the S3 buckets of a backup.
-[[nodiscard]] Result<void> read_backup_files(const Chain& chain, FileStore ids,
-                                             const std::string& only, S3Comparison& comparison,
+/// Does the same with the S3 buckets of a backup, under the names that they get in the cluster.
+[[nodiscard]] Result<void> read_backup_files(const Chain& chain, FileStore ids, const S3Names& only,
+                                             S3Comparison& comparison,
                                              const KeepAlive& keep_alive = {});
 
 struct S3Restore {
   client::Client& client;
   FileStore ids;  ///< as they are in the backup
-  std::string bucket;
+  S3Names bucket;
   bool replaces = false;
   std::uint64_t run = 0;
   Pace pace;

@@ -205,6 +205,50 @@ class Backups(unittest.TestCase):
             pathlib.Path(cluster.path("both")).chmod(0o666)
             self.assertIn("by every user", admin(cluster, "backup", directory, both, code=1))
 
+    def test_a_bucket_is_restored_under_another_name(self):
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            cluster.start()
+            client = connect(cluster, ATOMIC)
+            fill(client, "hash")
+            tool(cluster, "put", "key", "old")
+            admin(cluster, "bucket", "set", "redis-atomic", "--feed=1h")
+            admin(cluster, "backup", cluster.path("backups"))
+            client.delete("hash")
+            tool(cluster, "put", "key", "new")
+            before = buckets(cluster)
+            restore = ("restore", cluster.path("backups"))
+            for words in (["--as=x"], ["--bucket=default", "--bucket=redis", "--as=x"],
+                          ["--bucket=coterie.feeds", "--as=x"], ["--s3-bucket=abc", "--as=A"],
+                          *(["--bucket=default", "--as", name] for name in (
+                              "", "default", "a b", "restoring x", "system accounts", "x" * 65,
+                              "\u00e4", "coterie.feeds", "coterie.s3.blocks"))):
+                self.assertIn("--as", admin(cluster, *restore, *words, code=2))
+            self.assertIn("--replace", admin(cluster, *restore, "--bucket=redis", "--as=default",
+                                             code=1))
+
+            copy = (*restore, "--bucket=redis-atomic", "--as=copy")
+            admin(cluster, *copy, "--dry-run")
+            self.assertEqual(buckets(cluster), before)
+            with held(cluster, lambda: len(buckets(cluster)) > len(before), *copy):
+                pass
+            # The copy does not take the number of the original, even if that is free.
+            admin(cluster, "bucket", "set", "redis-atomic", "--redis-database=9")
+            done = admin(cluster, *copy, "--replace")
+            self.assertEqual(done["buckets"], ["copy"])
+            self.assertIn("bucket set copy --redis-database", "".join(done["changes"]))
+            admin(cluster, *restore, "--bucket=default", "--as=plain")
+            after = buckets(cluster)
+            self.assertEqual(set(after), {*before, "copy", "plain"})
+            self.assertEqual([after[name]["id"] for name in before],
+                             [each["id"] for each in before.values()])
+            self.assertEqual([after["copy"][each] for each in
+                              ("redis_database", "redis_layout", "feed_s")], [None, "atomic", 3600])
+            admin(cluster, "bucket", "set", "copy", "--redis-database=20")
+            self.assertEqual([connect(cluster, each).hlen("hash") for each in (9, 20)], [0, FIELDS])
+            self.assertEqual([run([COTERIE, "get", "-b", name, "key", *cluster.seeds()])[1].strip()
+                              for name in ("default", "plain")], ["new", "old"])
+            self.assertIn("hold data: copy", admin(cluster, *copy, code=1))
+
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()

@@ -13,7 +13,7 @@ from digests import etag
 from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 import namespaces
-from cluster import ADMIN, COTERIE, PATIENCE, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from releases import LAST_OF_0_2, node_of
 from small_disks import OwnDisks, fill_disk
 
@@ -44,9 +44,9 @@ class Files:
         del self.etags[name], self.sizes[name]
 
 
-def etags_of_contents(client):
-    return {each["Key"]: etag(client.get_object(Bucket="files", Key=each["Key"])["Body"].read())
-            for each in client.list_objects_v2(Bucket="files")["Contents"]}
+def etags_of_contents(client, bucket="files"):
+    return {each["Key"]: etag(client.get_object(Bucket=bucket, Key=each["Key"])["Body"].read())
+            for each in client.list_objects_v2(Bucket=bucket)["Contents"]}
 
 
 class WithClusters(unittest.TestCase):
@@ -262,6 +262,39 @@ class OneBucket(WithClusters):
     def assert_fails(self, result, code, words):
         self.assertEqual(result[0], code, result)
         self.assertIn(words, result[2])
+
+    def test_one_bucket_is_restored_under_another_name(self):
+        cluster = S3Cluster()
+        client, = self.start(cluster)
+        files = Files(client)
+        files.fill(20_000)
+        client.put_bucket_policy(Bucket="files", Policy=json.dumps({"Statement": [{
+            "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject",
+            "Resource": "arn:aws:s3:::files/file1"}]}))
+        cluster.admin("backup", cluster.path("backups"))
+        old = dict(files.etags)
+        files.fill(10_000)
+        files.delete("file2")
+        restore = ["restore", cluster.path("backups"), "--s3-bucket=files", "--as=copy"]
+
+        def refusal(*more):
+            code, _, errors = run([ADMIN, *restore, *more,
+                                   "--node", cluster.peers[0].address("admin")])
+            self.assertEqual(code, 1, errors)
+            return errors
+
+        self.assertRegex(refusal(), "(?s)copy is created, and is public.*--widen-access")
+        cluster.admin(*restore, "--widen-access")
+        self.assertIn("add --replace", refusal("--widen-access"))
+        self.assertEqual(etags_of_contents(client), files.etags)
+        # The copy has blocks of its own.
+        for name in list(files.etags):
+            files.delete(name)
+        wait_until(lambda: cluster.total("object_bytes") == 3 * 100 + 9 * 20_000 and
+                   cluster.total("garbage_bytes") == 0, "the garbage goes")
+        self.assertEqual(etags_of_contents(client, "copy"), old)
+        self.assertEqual([each["Name"] for each in client.list_buckets()["Buckets"]],
+                         ["copy", "files"])
 
     def test_one_bucket_goes_back_and_the_other_stays(self):
         cluster = S3Cluster()

@@ -133,7 +133,7 @@ int RestoreChecks::delete_own_staging(const Options& options) const {
   return exit_well;
 }
 
-int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
+int RestoreChecks::compare_files(FileStore ids, const backup::S3Names& only) {
   ids_ = ids;
   only_ = only;
   const auto asked = ask(options_, "/v1/status");
@@ -145,16 +145,16 @@ int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
   auto cluster = connect_client(options_);
   if (!cluster) return cluster.error();
   backup::S3Comparison comparison = empty_comparison();
-  if (const auto read = backup::read_present_files(*cluster, only_, comparison); read) {
+  if (const auto read = backup::read_present_files(*cluster, only_.target, comparison); read) {
     present_hash_ = comparison.present_hash();
   } else if (read.error().code == ErrorCode::forbidden) {
     return backup_error(options_, read.error(), "No object was changed.");
-  } else if (!consent_.widens_access || (only_.empty() && !consent_.erases_locked)) {
+  } else if (!consent_.widens_access || (only_.target.empty() && !consent_.erases_locked)) {
     return backup_error(
         options_, read.error(),
         std::string("No object was changed. The protections of the present S3 buckets cannot be "
                     "read. To restore in spite of that, add --widen-access") +
-            (only_.empty() ? " and --erase-locked." : "."));
+            (only_.target.empty() ? " and --erase-locked." : "."));
   } else {
     note("the present S3 buckets may lose any protection: " + read.error().message);
   }
@@ -170,14 +170,14 @@ int RestoreChecks::compare_files(FileStore ids, const std::string& only) {
 
 backup::S3Comparison RestoreChecks::empty_comparison() const {
   using Scope = backup::S3Comparison::Scope;
-  return {only_.empty() ? Scope::whole_store : Scope::one_bucket, now_ms_};
+  return {only_.target.empty() ? Scope::whole_store : Scope::one_bucket, now_ms_};
 }
 
 Result<void> RestoreChecks::compare_files_again(client::Client& cluster,
                                                 const backup::KeepAlive& keep_alive) {
   if (!present_hash_) return {};
   backup::S3Comparison comparison = empty_comparison();
-  if (auto read = backup::read_present_files(cluster, only_, comparison, keep_alive); !read)
+  if (auto read = backup::read_present_files(cluster, only_.target, comparison, keep_alive); !read)
     return read;
   if (auto alone = check_s3_restores(comparison); !alone) return alone;
   if (comparison.present_hash() == *present_hash_) return {};

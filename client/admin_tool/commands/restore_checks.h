@@ -47,7 +47,7 @@ class RestoreChecks {
 
   /// Notes what the restore would change in the S3 bucket `only`, or in all if that is empty. `ids`
   /// are those of the backup.
-  [[nodiscard]] int compare_files(FileStore ids, const std::string& only);
+  [[nodiscard]] int compare_files(FileStore ids, const backup::S3Names& only);
   /// Refuses if the S3 buckets have got protections since compare_files() that the restore would
   /// take away, or if another restore of one has begun.
   [[nodiscard]] Result<void> compare_files_again(client::Client& cluster,
@@ -73,7 +73,7 @@ class RestoreChecks {
   std::set<std::uint64_t> given_up_;  // the runs that --take-over applies to
   std::vector<backup::ProtectionChange> changes_;
   FileStore ids_{};
-  std::string only_;
+  backup::S3Names only_;
   std::uint64_t now_ms_ = 0;
   bool is_same_cluster_ = false;
   std::optional<std::uint64_t> present_hash_;  // nullopt if no files were compared

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text/name_rules.h"
 #include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/backup_parts.h"
@@ -15,6 +16,7 @@
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
 #include "client/backup/s3_restore.h"
+#include "ring/epoch_check.h"
 #include "ring/file_store.h"
 #include "ring/transition/resize.h"
 
@@ -29,6 +31,7 @@ struct RestoreOptions {
   int number = 0;
   std::vector<std::string> buckets;
   std::string s3_bucket;
+  std::string new_name;  ///< empty if the buckets keep their names
   bool replaces = false;
   bool skips_accounts = false;
   bool skips_buckets = false;
@@ -124,6 +127,36 @@ int verify_before_restore(const Options& options, const backup::Chain& chain) {
   return fine ? exit_well : backup_error(options, fine.error(), "Nothing was changed.");
 }
 
+std::string rights_of_copy(const std::string& old_name, const std::string& new_name) {
+  return "the roles for the bucket " + old_name + " do not apply to its copy, but those for " +
+         new_name + " and for all buckets do";
+}
+
+/// Checks the option --as.
+Result<void> check_new_name(const RestoreOptions& own) {
+  const auto wrong = [](const std::string& why) { return fail(ErrorCode::invalid_argument, why); };
+  if (own.buckets.size() + (own.s3_bucket.empty() ? 0 : 1) != 1) {
+    return wrong("name exactly one bucket, with --bucket or --s3-bucket");
+  }
+  const std::string& old_name = own.buckets.empty() ? own.s3_bucket : own.buckets.front();
+  if (old_name == own.new_name) return wrong("the bucket has this name already; leave out --as");
+  if (own.buckets.empty()) {
+    if (is_s3_bucket_name(own.new_name)) return {};
+    return wrong(
+        "the name of an S3 bucket has 3 to 63 small letters and digits, with dots or hyphens "
+        "between them, and is no IP address");
+  }
+  for (const std::string& name : {old_name, own.new_name}) {
+    if (name == file_index_name || name == file_blocks_name) {
+      return wrong(name + " is a part of the file store. To copy an S3 bucket, use --s3-bucket");
+    }
+    if (name == cursor_bucket_name) return wrong("the cluster itself needs the bucket " + name);
+  }
+  // check_bucket() also accepts the names of internal buckets, which have a space.
+  if (own.new_name.contains(' ')) return wrong("a bucket's name has no spaces");
+  return check_bucket({.id = {}, .name = own.new_name, .r = 1, .w = 1}, 1);
+}
+
 /// The steps of one restore. Each returns an exit code, and prints the reason if it fails.
 class RestoreSteps {
  public:
@@ -196,9 +229,22 @@ class RestoreSteps {
       if (all.contains(file_index_name)) all += ". For an S3 bucket, use --s3-bucket " + name;
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
+    if (!own_.new_name.empty()) rename_bucket();
     const auto whole = check_files_stay_together(names_);
     if (!whole) return usage_error(options_, whole.error().message);
     return has_files() ? check_node_knows_files() : exit_well;
+  }
+
+  /// The copy does not even take a free Redis database number, because the clients of the original
+  /// would then use the copy.
+  void rename_bucket() {
+    const std::string old_name = std::exchange(names_.front(), own_.new_name);
+    checks_.note(rights_of_copy(old_name, own_.new_name));
+    const Json database = std::exchange(buckets_.front()["redis_database"], Json());
+    if (database.is_null()) return;
+    checks_.note("the bucket " + own_.new_name + " does not get the Redis database " +
+                 database.dump() + ". To give it a number: cluster-admin bucket set " +
+                 own_.new_name + " --redis-database NUMBER");
   }
 
   [[nodiscard]] bool has_files() const { return std::ranges::count(names_, file_index_name) != 0; }
@@ -301,7 +347,8 @@ class RestoreSteps {
     return complain(options_, exit_degraded,
                     "these buckets of the cluster hold data:" + used +
                         "\nNo bucket was replaced. To erase this data, add --replace. To restore "
-                        "only other buckets, name them with --bucket.");
+                        "only other buckets, name them with --bucket. To restore one under an "
+                        "unused name, also give --as NAME.");
   }
 
   /// Deletes the staging buckets of interrupted restores. This runs twice, because the last order
@@ -461,6 +508,7 @@ class S3RestoreSteps {
         chain_(chain),
         pace_(pace),
         description_(Json::parse(chain.summary.description)),
+        names_{own.s3_bucket, own.new_name.empty() ? own.s3_bucket : own.new_name},
         checks_(options, own.consent, chain) {}
 
   int run() {
@@ -484,9 +532,17 @@ class S3RestoreSteps {
 
   /// A restore with staging buckets may be about to replace all S3 buckets.
   int check_alone() { return checks_.check_alone(); }
-  int compare_files() { return checks_.compare_files(store_in(description_), own_.s3_bucket); }
-  int announce() { return checks_.announce(); }
+  int compare_files() { return checks_.compare_files(store_in(description_), names_); }
   int delete_leftovers() { return checks_.delete_leftovers(); }
+
+  int announce() {
+    if (!own_.new_name.empty()) {
+      checks_.note(rights_of_copy(names_.source, names_.target));
+      checks_.note("if " + names_.source + " had a policy, it applies to the copy, although its " +
+                   "text keeps the old name");
+    }
+    return checks_.announce();
+  }
 
   int find_bucket() {
     const auto names = backup::find_s3_buckets(chain_, store_in(description_), own_.s3_bucket);
@@ -516,7 +572,7 @@ class S3RestoreSteps {
     const auto restored = backup::restore_s3_bucket(
         chain_, {.client = *cluster,
                  .ids = store_in(description_),
-                 .bucket = own_.s3_bucket,
+                 .bucket = names_,
                  .replaces = own_.replaces,
                  .run = checks_.run(),
                  .pace = pace_,
@@ -531,9 +587,9 @@ class S3RestoreSteps {
                            {"records", restored->records},
                            {"accounts", 0},
                            {"users", Json::array()},
-                           {"s3_bucket", own_.s3_bucket},
+                           {"s3_bucket", names_.target},
                            {"objects", restored->objects}};
-    const std::string words = "the S3 bucket " + own_.s3_bucket + " is restored from backup " +
+    const std::string words = "the S3 bucket " + names_.target + " is restored from backup " +
                               std::to_string(chain_.summary.number) + " of " +
                               utc_text(description_.at("began_ms")) + ", with " +
                               with_commas(restored->objects) +
@@ -546,6 +602,7 @@ class S3RestoreSteps {
   const backup::Chain& chain_;
   backup::Pace pace_;
   Json description_;
+  backup::S3Names names_;
   RestoreChecks checks_;
 };
 
@@ -558,6 +615,9 @@ int run_restore(const Options& options, const RestoreOptions& own) {
     return usage_error(options,
                        "--only-accounts and --add-keys do not go with --no-accounts, --bucket or "
                        "--s3-bucket, which restore no accounts");
+  }
+  if (const auto fine = own.new_name.empty() ? Result<void>() : check_new_name(own); !fine) {
+    return usage_error(options, "--as: " + fine.error().message);
   }
   if (own.number < 0) return usage_error(options, "--number cannot be negative");
   const auto pace = pace_of(options, own.rate);
@@ -598,6 +658,7 @@ Command restore_command() {
        .examples = R"(
   cluster-admin restore /var/backups/coterie  the newest backup
   cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace
+  cluster-admin restore /var/backups/coterie --bucket carts --as old-carts
   cluster-admin restore /var/backups/coterie --s3-bucket photos --replace)"},
       [](OptionList& list, RestoreOptions& own) {
         list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
@@ -606,6 +667,9 @@ Command restore_command() {
                  "restore only this bucket, and no accounts; may be repeated");
         list.add("--s3-bucket", own.s3_bucket,
                  "restore only this S3 bucket; the other S3 buckets stay as they are",
+                 {.may_be_empty = false});
+        list.add("--as", own.new_name,
+                 "give the one restored bucket this name; the original stays as it is",
                  {.may_be_empty = false});
         list.add_flag("--replace", own.replaces,
                       "erase the data that the cluster has in buckets of the same names");
