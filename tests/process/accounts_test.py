@@ -309,6 +309,20 @@ class OneNode(Checks):
             self.assertEqual((code, f'no bucket "{bucket}"' in errors), (0, warns), errors)
             self.works(self.cluster.admin("user", "delete", "typist"))
 
+    def test_notes_say_which_ways_in_remain(self):
+        def says(*words):
+            code, out, errors = self.cluster.admin("user", *words)
+            self.assertEqual(code, 0, errors)
+            return out
+
+        says("create", "noted", "read", "--all-buckets", "--no-password")
+        says("grant", "noted", "read", "--bucket", "default")
+        self.assertIn("keeps its other roles", says("revoke", "noted", "read", "--bucket=default"))
+        says("key", "create", "noted")
+        self.assertIn("access keys stay valid", says("password", "noted", "--new-password-file",
+                                                     self.cluster.path("password")))
+        says("delete", "noted")
+
     def test_mistakes_change_nothing(self):
         admin, http = self.cluster.admin, self.cluster.http
         before = http("/v1/users")

@@ -80,6 +80,11 @@ class ClusterAdmin(unittest.TestCase):
             self.assertIn("cluster-admin plan", out)
         # The change is staged only at the peer that was asked.
         self.assertIn("nothing is staged", shown(self.peers[1], "plan")[1])
+        for peer in (asked, self.peers[1]):
+            code, out, errors = shown(peer, "transfers", "--wait")
+            self.assertEqual(code, 0, errors)
+            self.assertRegex(out, f"note: this is only staged .*west.* {asked.address('admin')}\n")
+        self.assertIn("only staged", ask(self.peers[1], "clear")[0]["notes"][0])
         self.assertEqual(shown(asked, "unstage", self.peers[2].address("peer"))[0], 0)
         self.assertEqual(shown(asked, "commit", "0" * 16)[0], 1)
         document, code = ask(asked, "plan")
@@ -96,6 +101,7 @@ class ClusterAdmin(unittest.TestCase):
         code, out, errors = shown(asked, "transfers", "--wait")
         self.assertEqual(code, 0, errors)
         self.assertIn("no change is in progress", out)
+        self.assertNotIn("staged", out)
 
     def one_is_drained_and_the_next_is_not(self):
         first, second, third = self.peers
@@ -112,6 +118,36 @@ class ClusterAdmin(unittest.TestCase):
         self.assertIn("only dead nodes can be removed", errors)
         self.assertEqual(shown(first, "drain", second.address("gossip"), "--force")[0], 0)
         self.assertEqual(second.process.wait(timeout=PATIENCE), 0)
+
+    def test_commands_say_what_they_leave_undone(self):
+        first, _, third = self.peers
+        for setting, words in (("--time-to-live=1h", "without one stay"),
+                               ("--time-to-live=0", "keep their expiry"),
+                               ("--compression=lz4", "Existing records stay"),
+                               ("--feed=1h", "lacks the changes"), ("--feed=0", None),
+                               ("--w=3", "no further copies"), ("--max-size=1GB", "deletes no"),
+                               ("--evict=volatile", "only keys that expire"), ("--evict=lru", None),
+                               ("--max-size=none", None)):
+            document, code = ask(first, "bucket", "set", "default", setting)
+            self.assertEqual((code, [words in note for note in document["notes"]]),
+                             (0, [True] if words else []), setting)
+        self.assertIn("\nnote: ", shown(first, "bucket", "set", "default", "--time-to-live=1d")[1])
+        self.assertNotIn("note", shown(first, "bucket", "create", "new", "--time-to-live=1d")[1])
+        document, _ = ask(first, "autopilot", "set", "--join=on", "--dry-run")
+        self.assertIn("only advises", document["notes"][0])
+
+        third.kill()
+        wait_until(lambda: self.cluster.states()[2] == "dead", "the node is dead")
+        for command in (["compact"], ["scrub"], ["handoff", "pause"]):
+            self.assertRegex(shown(first, *command)[1], "note: .* away: ")
+        self.assertEqual(shown(first, "replicas", "2")[0], 0)
+        code, out, errors = shown(first, "remove", third.address("gossip"), "--yes", "--force",
+                                  "--json")
+        self.assertEqual(code, 0, errors)
+        self.assertIn("not removed yet", errors)
+        self.assertIn("only staged", json.loads(out)["notes"][0])
+        document, code = ask(first, "transfers", "--wait")
+        self.assertEqual((code, len(document["notes"])), (0, 1))
 
     def test_explain_says_whose_copy_differs(self):
         run([COTERIE, "put", *self.cluster.seeds(), "--w=all", "a key", "before"])

@@ -12,6 +12,7 @@
 #include "base/wire/feature_bits.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/autopilot_views.h"
 #include "client/cli/time_text.h"
 
@@ -78,6 +79,20 @@ Result<Json> policy_order(const AutopilotOptions& own) {
   return order;
 }
 
+Notes policy_notes(const Options& options, const AutopilotOptions& own, const std::string& answer) {
+  Notes out;
+  if (own.dry_run == "on" || own.join == "off" || own.balance == "off" ||
+      own.replace_after == "off") {
+    const auto changes = ask_quietly(options, changes_path);
+    if (changes) out = running_change_notes(options, changes->body);
+  }
+  // The text says this in its first line.
+  if (options.json && Json::parse(answer).at("mode") == "advises") {
+    out.emplace_back("the autopilot only advises. To let it act, set --dry-run=off");
+  }
+  return out;
+}
+
 int run_autopilot(const Options& options, const AutopilotOptions& own) {
   const auto order = policy_order(own);
   if (!order) return usage_error(options, order.error().message);
@@ -98,7 +113,8 @@ int run_autopilot(const Options& options, const AutopilotOptions& own) {
   if (!door) return usage_error(options, "--node: " + door.error().message);
   const auto answer = tell_one(options, *door, autopilot_path, order->dump());
   if (!answer) return answer.error();
-  return show(options, *answer, policy_view(for_people(options, *answer), look));
+  return show_with_notes(options, *answer, policy_view(for_people(options, *answer), look),
+                         policy_notes(options, own, *answer));
 }
 
 void declare_autopilot(OptionList& list, AutopilotOptions& own) {

@@ -15,6 +15,7 @@
 #include "base/text/byte_sizes.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/table.h"
 #include "client/cli/command_line.h"
@@ -195,8 +196,8 @@ struct BucketOptions {
 int tell_buckets(const Options& options, const Json& order, const std::string& done) {
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
-  std::printf("%s\n", options.json ? answer->c_str() : done.c_str());
-  return exit_well;
+  return show_with_notes(options, *answer, Rendered{done + "\n"},
+                         bucket_notes(options, order.dump()));
 }
 
 /// Creates a bucket or changes its settings.

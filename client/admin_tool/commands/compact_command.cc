@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/commands/scrub_command.h"
 #include "client/admin_tool/commands/waiting.h"
 #include "client/admin_tool/views/fields.h"
@@ -161,8 +162,9 @@ int run_compact(const Options& options, const CompactOptions& own) {
     all["nodes"].push_back(*node);
     if (!own.is_status && node->value("failure", "").ends_with("cancelled")) break;
   }
-  return show(options, all.dump(2, ' ', false, Json::error_handler_t::replace) + "\n",
-              compact_view);
+  return show_with_notes(options, all.dump(2, ' ', false, Json::error_handler_t::replace) + "\n",
+                         compact_view,
+                         own.target.empty() ? absent_member_notes(*members) : Notes());
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
-#include <cstdio>
+#include <string>
 
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/table.h"
 #include "client/admin_tool/views/transfer_views.h"
 
@@ -32,19 +33,19 @@ int run_handoff(const Options& options, const HandoffOptions& own) {
   }
   const auto told = tell(options, *members, "/v1/handoff", order.dump(), "hints");
   if (told.code != exit_well) return told.code;
+  const Notes notes = absent_member_notes(*members);
   if (options.json) {
-    return show(options, answers_of(*members, "/v1/handoff"), handoff_view);
+    return show_with_notes(options, answers_of(*members, "/v1/handoff"), handoff_view, notes);
   }
+  std::string words = with_commas(told.sum) +
+                      " hints dropped; the partitions that they belong to are marked for repair";
   if (own.action == "pause") {
-    std::printf("%zu nodes send no hints until you run: cluster-admin handoff resume\n",
-                members->ids.size());
+    words = std::to_string(members->ids.size()) +
+            " nodes send no hints until you run: cluster-admin handoff resume";
   } else if (own.action == "resume") {
-    std::printf("all nodes send hints again. To see the progress: cluster-admin handoff\n");
-  } else {
-    std::printf("%s hints dropped; the partitions that they belong to are marked for repair\n",
-                with_commas(told.sum).c_str());
+    words = "all nodes send hints again. To see the progress: cluster-admin handoff";
   }
-  return exit_well;
+  return show_with_notes(options, {}, Rendered{words + "\n"}, notes);
 }
 
 }  // namespace

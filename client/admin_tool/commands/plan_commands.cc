@@ -1,11 +1,13 @@
 // The commands that show, commit or drop the staged changes.
 
 #include <cstdio>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/notes.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -58,13 +60,20 @@ int run_unstage(const Options& options, const UnstageOptions& own) {
   const nlohmann::ordered_json order = {{"action", "unstage"}, {"node", *node}};
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
-  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
+  return show_with_notes(options, *answer,
+                         staged_view(for_people(options, *answer), look_of(options)),
+                         running_change_notes(options, *answer));
 }
 
 int run_clear(const Options& options) {
+  const auto members = members_of(options);
+  if (!members) return members.error();
   const auto answer = tell_changes(options, R"({"action":"clear"})");
   if (!answer) return answer.error();
-  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
+  Notes notes = running_change_notes(options, *answer);
+  for (std::string& note : staged_notes(options, *members)) notes.push_back(std::move(note));
+  return show_with_notes(options, *answer,
+                         staged_view(for_people(options, *answer), look_of(options)), notes);
 }
 
 }  // namespace

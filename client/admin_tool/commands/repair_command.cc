@@ -4,6 +4,7 @@
 
 #include "base/text/text.h"
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/commands/waiting.h"
 #include "client/admin_tool/views/repair_views.h"
 #include "client/admin_tool/views/table.h"
@@ -103,7 +104,8 @@ int compare_now(const Options& options, const CompareOptions& own) {
         .is_over = progress->is_over, .silent = progress->silent, .line = progress_text(*progress)};
   };
   const auto merged = wait_for_end(options, *members, "/v1/repair", read);
-  return merged ? show(options, *merged, repair_view) : merged.error();
+  if (!merged) return merged.error();
+  return show_with_notes(options, *merged, repair_view, absent_member_notes(*members));
 }
 
 int run_repair(const Options& options, const RepairOptions& own) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/table.h"
 #include "client/admin_tool/views/transfer_views.h"
@@ -97,7 +98,9 @@ int run_scrub(const Options& options, const ScrubOptions& own) {
   const auto merged = wait_for_end(
       options, *members, "/v1/scrub",
       [&told](const std::string& answers) { return scrub_progress(answers, told.ids); });
-  return merged ? show(options, *merged, scrub_view) : merged.error();
+  if (!merged) return merged.error();
+  return show_with_notes(options, *merged, scrub_view,
+                         own.target.empty() ? absent_member_notes(*members) : Notes());
 }
 
 }  // namespace

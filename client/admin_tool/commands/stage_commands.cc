@@ -11,6 +11,7 @@
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/autopilot_command.h"
 #include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/commands/removal.h"
 #include "client/admin_tool/views/autopilot_views.h"
 #include "client/admin_tool/views/name_views.h"
@@ -85,6 +86,17 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
   });
 }
 
+/// Prints a /v1/changes document after a change was staged. The text says already that nothing is
+/// committed, so only the JSON needs the note.
+int show_staged(const Options& options, const std::string& document, const Result<Rendered>& view) {
+  Notes notes;
+  if (options.json && !Json::parse(document).at("staged").empty()) {
+    notes.push_back("the change is only staged. To commit it, first run: cluster-admin plan" +
+                    again(options));
+  }
+  return show_with_notes(options, document, view, notes);
+}
+
 struct Next {
   bool is_committed = false;  ///< true to commit the change right after staging it
   bool is_forced = false;
@@ -95,7 +107,7 @@ int stage(const Options& options, Json order, const Next& next) {
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
   if (next.is_committed) return commit_staged(options, *answer, next.is_forced);
-  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
+  return show_staged(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
 }
 
 struct JoinOptions {
@@ -187,7 +199,12 @@ int run_remove(const Options& options, const RemoveOptions& own) {
   auto look = look_of(options);
   const NodeNames names = ask_names(options);
   look.removed = names.label(node) == names.name_of(node) ? names.name_of(node) : node;
-  return show(options, *answer, staged_view(with_names(*answer, names), look));
+  const int code = show_staged(options, *answer, staged_view(with_names(*answer, names), look));
+  if (code != exit_well || !own.is_sure || Json::parse(*answer).at("staged").empty()) return code;
+  // For the other changes, --yes commits. Scripts of earlier releases commit a removal themselves.
+  return complain(options, exit_well,
+                  "the node is not removed yet: for remove, --yes only skips the question. What is "
+                  "staged needs `cluster-admin plan`, and then `cluster-admin commit HASH`");
 }
 
 struct BalanceOptions {
@@ -209,7 +226,7 @@ int run_balance(const Options& options, const BalanceOptions& own) {
   if (!loads || Json::parse(*answer).at("staged").empty()) return show(options, *answer, loads);
   if (!options.json) std::printf("%s\n", loads->text.c_str());
   if (own.is_sure) return commit_staged(options, *answer, false);
-  return show(options, *answer, staged_view(named, look_of(options)));
+  return show_staged(options, *answer, staged_view(named, look_of(options)));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include <string>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/commands/watch.h"
 #include "client/admin_tool/views/stream_views.h"
 
@@ -17,9 +18,10 @@ int show_transfers(const Options& options, const TransfersOptions& own) {
   if (!members) return members.error();
   const View view = own.with_all ? all_transfers_view : transfers_view;
   const std::string merged = answers_of(*members, "/v1/transfers");
-  const int code = show(options, merged, view);
-  const bool is_to_wait = own.watch.until_done && !has_no_changes(merged, members->ids.front());
-  return code == exit_well && is_to_wait ? exit_degraded : code;
+  const bool is_idle = has_no_changes(merged, members->ids.front());
+  const int code =
+      show_with_notes(options, merged, view, is_idle ? staged_notes(options, *members) : Notes());
+  return code == exit_well && own.watch.until_done && !is_idle ? exit_degraded : code;
 }
 
 int run_transfers(const Options& options, const TransfersOptions& own) {

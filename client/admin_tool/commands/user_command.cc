@@ -16,6 +16,7 @@
 #include "base/local_user.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/user_views.h"
 
 namespace coterie::admin_tool {
@@ -206,6 +207,20 @@ Result<std::string> local_password_in(const std::string& directory,
   return password;
 }
 
+/// Says which ways in remain after a command that takes one away.
+Notes user_notes(const UserOptions& own, const std::string& answer) {
+  const Json user = Json::parse(answer).at("user");
+  if (user.is_null()) return {};
+  if (own.action == "password" && !user.value("access_keys", Json::array()).empty()) {
+    return {"the user's access keys stay valid. To see them: cluster-admin user key list " +
+            own.name};
+  }
+  if (own.action == "revoke" && !user.at("grants").empty()) {
+    return {"the user keeps its other roles, and they may allow the same"};
+  }
+  return {};
+}
+
 int run_user(const Options& typed, const UserOptions& own) {
   Options options = typed;
   std::unique_ptr<LocalProof> proof;
@@ -249,7 +264,8 @@ int run_user(const Options& typed, const UserOptions& own) {
   if (answer && own.action != "revoke" && !own.bucket.empty()) {
     warn_of_missing_bucket(options, *door, own.bucket);
   }
-  return answer ? show(options, *answer, changed_user_view) : answer.error();
+  if (!answer) return answer.error();
+  return show_with_notes(options, *answer, changed_user_view, user_notes(own, *answer));
 }
 
 void declare_user(OptionList& list, UserOptions& own) {
