@@ -91,7 +91,8 @@ std::string problem_of(const FileRecord& record) {
   const std::size_t key_bytes = record.key.size() + record.sort_key.size();
   if (key_bytes > limits::key_bytes) {
     return "its key has " + std::to_string(key_bytes) + " bytes; at most " +
-           std::to_string(limits::key_bytes) + " are allowed";
+           std::to_string(limits::key_bytes) + " are allowed, and " +
+           std::to_string(limits::register_key_bytes) + " in a linearizable partition key";
   }
   if (record.value.size() > limits::value_bytes_most) {
     return "its value has " + std::to_string(record.value.size()) + " bytes; the usual limit is " +

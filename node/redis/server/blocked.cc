@@ -56,7 +56,9 @@ Refusable<void> Blocked::plan(Words words) {
     if (attempts_.size() == limits::redis_blocking_keys || bytes_ > limits::redis_command_bytes) {
       return std::unexpected("ERR a command may wait for " +
                              std::to_string(limits::redis_blocking_keys) +
-                             " keys, unless they share a hash tag");
+                             " keys, unless they share a hash tag. Its size counts once for each "
+                             "key, and may add up to " +
+                             std::to_string(limits::redis_command_bytes) + " bytes");
     }
     single[key_at] = key;
     // A pop may take from its first key whatever the others hold.

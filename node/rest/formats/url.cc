@@ -178,9 +178,10 @@ Result<void> check_key(BytesView key, BytesView sort_key) {
   if (key.empty()) return invalid("the key is empty");
   const std::size_t size = key.size() + sort_key.size();
   if (size <= limits::key_bytes) return {};
-  return fail(ErrorCode::too_large, "key and sort key have " + std::to_string(size) +
-                                        " bytes; at most " + std::to_string(limits::key_bytes) +
-                                        " are allowed");
+  return fail(ErrorCode::too_large,
+              "key and sort key have " + std::to_string(size) + " bytes; at most " +
+                  std::to_string(limits::key_bytes) + " are allowed, and " +
+                  std::to_string(limits::register_key_bytes) + " in a linearizable partition key");
 }
 
 Result<wire::SortKeyRange> sort_keys_of(const Parameters& asked) {
