@@ -191,6 +191,7 @@ Bytes status_line(int status) {
       {412, "Precondition Failed"},
       {413, "Content Too Large"},
       {416, "Range Not Satisfiable"},
+      {429, "Too Many Requests"},
       {431, "Request Header Fields Too Large"},
       {500, "Internal Server Error"},
       {501, "Not Implemented"},

@@ -47,6 +47,8 @@ class LocalClient {
     bool is_patient = false;
     /// If set, this object gets the call if it is too large for one round.
     Fallback* fallback = nullptr;
+    /// If not 0, no attempt of a change begins or goes on after this wall-clock time.
+    std::uint64_t not_after_ms = 0;
   };
   class Fallback {
    public:

@@ -153,7 +153,8 @@ void remove_from_register(LocalClient& requests, const Clock& clock, const wire:
   requests.apply({.bucket = range.bucket,
                   .partition_key = Bytes(range.partition_key),
                   .function = wire::remove_range_function,
-                  .arguments = wire::encode(bounds)},
+                  .arguments = wire::encode(bounds),
+                  .not_after_ms = range.not_after_ms},
                  std::move(on_reply));
 }
 

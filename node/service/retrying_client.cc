@@ -180,6 +180,10 @@ void RetryingClient::try_once(std::uint64_t id) {
     return;
   }
   ++pending.tries;
+  if (pending.call.not_after_ms != 0 && time_left(pending.call) <= Duration()) {
+    const Error late{.code = ErrorCode::expired, .message = "the request's time has run out"};
+    return send({}, id, to_answer(late));
+  }
   if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
     take_number(pending);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
@@ -201,6 +205,13 @@ void RetryingClient::try_after_pause(std::uint64_t id) {
   on_error(id, {.code = ErrorCode::expired, .message = "this node has paused for too long"});
 }
 
+Duration RetryingClient::time_left(const Call& call) const {
+  const auto now_ms =
+      static_cast<std::uint64_t>(parts_.service.wall_now().time_since_epoch().count());
+  const std::uint64_t left_ms = call.not_after_ms - std::min(call.not_after_ms, now_ms);
+  return std::chrono::milliseconds(std::min<std::uint64_t>(left_ms, UINT32_MAX));
+}
+
 Instant& RetryingClient::follower_pause_of(const Call& call) {
   return follower_pauses_[hash64(call.partition_key) % follower_pauses_.size()];
 }
@@ -211,10 +222,11 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
   const Duration age = now - pending.began;
   // The first attempts have short timeouts, so that time is left to retry if an owner hangs.
   const Duration left = stretched(limits::local_retry_time) - age;
-  const Duration patience =
-      call.until_revision != 0 ? limits::local_watch_time
-                               : std::max<Duration>(stretched(limits::local_try_time),
-                                                    pending.runs_once ? left : std::min(age, left));
+  Duration patience = call.until_revision != 0
+                          ? limits::local_watch_time
+                          : std::max<Duration>(stretched(limits::local_try_time),
+                                               pending.runs_once ? left : std::min(age, left));
+  if (call.not_after_ms != 0) patience = std::clamp(time_left(call), Duration(1), patience);
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
   const Service::Call from{
@@ -239,6 +251,8 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       request.age_ms = pending.may_have_run ? std::max(whole_ms(age), 1U) : 0;
       request.not_after_ms =
           pending.window.open(now, parts_.service.wall_now(), patience + extra_time_of(call));
+      if (call.not_after_ms != 0)
+        request.not_after_ms = std::min(request.not_after_ms, call.not_after_ms);
     }
     return parts_.service.serve(from, request);
   }
@@ -322,7 +336,8 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
   if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket_of(pending))) {
     error.message = "the bucket was deleted, or replaced by a restore";
-  } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time)) {
+  } else if (may_pass_soon(error.code) && age + pause < stretched(limits::local_retry_time) &&
+             (pending.call.not_after_ms == 0 || pause < time_left(pending.call))) {
     if (pending.call.essential_bytes != 0 && age >= stretched(limits::local_try_time)) {
       pending.call.arguments.resize(pending.call.essential_bytes);
     }

@@ -101,6 +101,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void try_after_pause(std::uint64_t id);
   void serve(std::uint64_t id, Pending& pending);
   void name_attempt(wire::Put& put, Pending& pending, Duration patience) const;
+  /// Returns the time until Call::not_after_ms.
+  [[nodiscard]] Duration time_left(const Call& call) const;
   [[nodiscard]] Instant& follower_pause_of(const Call& call);
   [[nodiscard]] static BucketId bucket_of(const Pending& pending);
   void deliver();

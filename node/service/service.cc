@@ -13,6 +13,7 @@
 #include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
 #include "node/service/put_checks.h"
+#include "node/service/range_checks.h"
 #include "ring/bucket_kinds.h"
 #include "storage/records/key.h"
 
@@ -51,33 +52,6 @@ Result<Bytes> stored_key(Token token, const wire::Key& key) {
                      .bucket = key.bucket,
                      .partition_key = key.partition_key,
                      .sort_key = key.sort_key});
-}
-
-/// Describes the records that this node must read for one page of a scan.
-std::vector<Wanted> page_wanted(const KeyRange& range, const wire::Scan& scan) {
-  const KeyRange unread = coordinator::unread_range(range, scan).value_or(range);
-  return wanted_by_scan({.from = unread.from,
-                         .to = unread.to,
-                         .limit_records = scan.limit_records,
-                         .descends = scan.descends,
-                         .wants_outlines = scan.shape != wire::RangeShape::records,
-                         .takes_reach = scan.backup.empty() && !scan.for_feed});
-}
-
-/// Any member may come to coordinate a scan, and one of an older release would ignore its shape.
-Result<void> check_shapes_known(const RingView& view, NodeId self) {
-  const auto is_old = [&](const PeerView& peer) {
-    return peer.node != self && peer.meta.shards != 0 &&
-           (peer.meta.features & wire::ranges_feature) == 0 &&
-           view.epoch->member(peer.node) != nullptr;
-  };
-  const auto old = std::ranges::find_if(view.peers, is_old);
-  if (old == view.peers.end()) return {};
-  return fail(
-      ErrorCode::refused,
-      "descending ranges, keys, counts and range deletes need a newer version on all nodes; "
-      "the node " +
-          short_name(old->node) + " still runs " + old->meta.build);
 }
 
 /// Returns how many requests this one counts towards a rate limit. Listing a bucket takes a scan of
@@ -145,6 +119,11 @@ void Service::serve(const Call& call, const wire::Scan& scan) {
 }
 void Service::serve(const Call& call, const wire::Apply& apply,
                     const registers::Function* function) {
+  if (needs_new_ranges(apply)) {
+    if (auto known = check_shapes_known(*view_, options_.node); !known) {
+      return refuse(call, known.error());
+    }
+  }
   if (!is_write(apply)) return execute(from_here(call), apply, function);
   if (function == nullptr) function = &describe(apply);
   Bytes arguments;

@@ -34,6 +34,7 @@ struct Removal final : LocalClient {
   }
   void apply(Call call, Then<wire::ApplyReply> then) override {
     CHECK(call.partition_key == "key");
+    CHECK(call.not_after_ms != 0);
     CHECK(call.arguments == wire::encode(wire::RangeRead{.from = "a", .to = "b"}));
     waiting.push_back(std::move(then));
   }
