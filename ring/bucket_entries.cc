@@ -187,9 +187,23 @@ Result<void> check_size_limit(const Bucket& bucket) {
                size_text(bucket_bytes_most) + ", not " + size_text(bucket.max_bytes));
 }
 
+Result<void> check_max_rate(const Bucket& bucket) {
+  const auto wrong = [&bucket](const std::string& why) {
+    return fail(ErrorCode::invalid_argument, "bucket " + bucket.name + ": " + why);
+  };
+  if (bucket.has_max_rate() && (bucket.is_system() || bucket.name == cursor_bucket_name)) {
+    return wrong("the cluster itself needs this bucket, so it cannot have a rate limit");
+  }
+  if (std::max(bucket.max_requests_per_second, bucket.max_bytes_per_second) > max_rate_most) {
+    return wrong("a rate limit can be at most " + rate_words({max_rate_most, max_rate_most}));
+  }
+  return {};
+}
+
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   if (auto fine = check_bucket(bucket, next.replicas); !fine) return fine;
   if (auto fine = check_size_limit(bucket); !fine) return fine;
+  if (auto fine = check_max_rate(bucket); !fine) return fine;
   if (find_bucket(next, bucket.name) != next.buckets.end()) {
     return fail(ErrorCode::refused, "there is a bucket " + bucket.name + " already");
   }
@@ -223,6 +237,10 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
   changed.eviction =
       settings.eviction.value_or(changed.max_bytes == 0 ? Eviction::none : changed.eviction);
   if (auto fine = check_size_limit(changed); !fine) return fine;
+  changed.max_requests_per_second =
+      settings.max_rate.requests.value_or(changed.max_requests_per_second);
+  changed.max_bytes_per_second = settings.max_rate.bytes.value_or(changed.max_bytes_per_second);
+  if (auto fine = check_max_rate(changed); !fine) return fine;
   if (auto fine = set_site_quorums(next, settings, changed); !fine) return fine;
   if (auto fine = set_database_settings(next, settings, changed); !fine) return fine;
   if (found->holds_files() && !changed.holds_files()) {
@@ -272,8 +290,8 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
   std::vector<std::optional<std::uint32_t>> own_databases;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto replaced = find_bucket(next, names[i]);
-    const auto database = replaced == next.buckets.end() ? std::nullopt : replaced->database_number;
-    const Feed feed = replaced == next.buckets.end() ? Feed{} : replaced->feed;
+    const Bucket former = replaced == next.buckets.end() ? Bucket{} : *replaced;
+    const auto database = former.database_number;
     // Delete the bucket that the restored bucket replaces. Ignore the error, because there may be
     // no bucket with this name.
     (void)delete_bucket(next, names[i]);
@@ -283,7 +301,10 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                                  " is gone; another restore may have begun");
     }
     staging->name = names[i];
-    if (feed.keep.count() != 0) staging->feed.keep = feed.keep;
+    if (former.has_feed()) staging->feed.keep = former.feed.keep;
+    for (const auto limit : {&Bucket::max_requests_per_second, &Bucket::max_bytes_per_second}) {
+      if (former.*limit != 0) (*staging).*limit = former.*limit;
+    }
     own_databases.push_back(std::exchange(staging->database_number,
                                           staging->can_be_database() ? database : std::nullopt));
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;

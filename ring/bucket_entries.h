@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/text/rates.h"
 #include "ring/bucket.h"
 #include "ring/epoch.h"
 
@@ -17,6 +18,12 @@ namespace coterie {
 
 /// Checks Bucket::max_bytes and Bucket::eviction. Errors: `invalid_argument`.
 [[nodiscard]] Result<void> check_size_limit(const Bucket& bucket);
+
+/// The highest limit of requests or bytes per second.
+inline constexpr std::uint64_t max_rate_most = 1'000'000'000'000;
+
+/// Checks that the bucket may have its rate limits. Errors: `invalid_argument`.
+[[nodiscard]] Result<void> check_max_rate(const Bucket& bucket);
 
 /// Adds a bucket and assigns it an id. Errors: `refused` if the name or the database number is
 /// taken, or there are too many buckets; `invalid_argument` if the name or a numeric setting is
@@ -40,6 +47,7 @@ struct BucketSettings {
   SiteQuorum w_sites = SiteQuorum::none;
   std::optional<std::uint64_t> max_bytes = {};  ///< 0 takes the limit and the eviction away
   std::optional<Eviction> eviction = {};
+  StatedRate max_rate = {};
 };
 
 /// Lets the one of R and W that was not stated follow the other. Beside `local` or `each`, a number
@@ -64,8 +72,8 @@ void complete_quorums(Bucket& bucket, bool states_r, bool states_w);
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
 /// restored bucket takes over the database number of the bucket that it replaces. Otherwise it
-/// keeps its own, if that is free. It takes over a feed in the same way. After an error, `next`
-/// must not be used. Errors: `unknown_bucket`, `invalid_argument`.
+/// keeps its own, if that is free. It takes over a feed and each rate limit in the same way.
+/// After an error, `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);
 

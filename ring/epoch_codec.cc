@@ -34,7 +34,9 @@ constexpr std::uint16_t format_sites = 9;
 // The format version for epochs that use the autopilot, or have been balanced.
 constexpr std::uint16_t format_autopilot = 10;
 // The format version for epochs that allow large changes, flushes and size limits.
-constexpr std::uint16_t format = 11;
+constexpr std::uint16_t format_large_changes = 11;
+// The format version for epochs in which a bucket has a rate limit.
+constexpr std::uint16_t format = 12;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -94,7 +96,8 @@ void write(ByteWriter& writer, const autopilot::State& state) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (contents.has_large_changes) return format;
+  if (std::ranges::any_of(contents.buckets, &Bucket::has_max_rate)) return format;
+  if (contents.has_large_changes) return format_large_changes;
   if (contents.uses_autopilot()) return format_autopilot;
   if (uses_sites(contents)) return format_sites;
   if (has_feeds(contents.buckets)) return format_feeds;
@@ -135,7 +138,7 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
   if (version < format_sites) return;
   writer.u8(std::to_underlying(bucket.r_sites));
   writer.u8(std::to_underlying(bucket.w_sites));
-  if (version < format) return;
+  if (version < format_large_changes) return;
   writer.varint(bucket.max_bytes);
   writer.u8(std::to_underlying(bucket.eviction));
   writer.varint(bucket.flushes);
@@ -146,6 +149,9 @@ void write(ByteWriter& writer, const Bucket& bucket, std::uint16_t version) {
     write(writer, missed.node);
     writer.varint(missed.flush);
   }
+  if (version < format) return;
+  writer.varint(bucket.max_requests_per_second);
+  writer.varint(bucket.max_bytes_per_second);
 }
 
 /// Writes node ids in short form, as indexes in the list of members.
@@ -203,6 +209,7 @@ Bytes encode_contents(const EpochContents& contents) {
   }
   if (version >= format_packed) writer.u8(contents.has_transactions ? 1 : 0);
   if (version >= format_feeds) writer.varint(contents.departures);
+  if (version >= format) writer.u8(contents.has_large_changes ? 1 : 0);
   if (version >= format_sites) {
     write(writer, contents.sites);
     write(writer, contents.new_sites);
@@ -272,7 +279,7 @@ class Decoder {
   void read_head() {
     format_ = reader_.u16();
     out_.has_transactions = format_ == format_transactions;
-    out_.has_large_changes = format_ >= format;
+    out_.has_large_changes = format_ == format_large_changes;
     out_.number.lineage = reader_.u32();
     out_.number.number = reader_.u64();
     out_.cluster = read_id<ClusterId>();
@@ -286,6 +293,7 @@ class Decoder {
     out_.next_revision_base = reader_.varint();
     if (format_ >= format_packed) out_.has_transactions = reader_.u8() != 0;
     if (format_ >= format_feeds) out_.departures = reader_.varint();
+    if (format_ >= format) out_.has_large_changes = reader_.u8() != 0;
   }
 
   Result<void> read_sites() {
@@ -386,7 +394,7 @@ class Decoder {
       bucket.r_sites = static_cast<SiteQuorum>(reader_.u8());
       bucket.w_sites = static_cast<SiteQuorum>(reader_.u8());
     }
-    if (format_ >= format) {
+    if (format_ >= format_large_changes) {
       bucket.max_bytes = reader_.varint();
       bucket.eviction = static_cast<Eviction>(reader_.u8());
       bucket.flushes = reader_.varint();
@@ -395,6 +403,10 @@ class Decoder {
       for (std::uint64_t left = reader_.varint(); left > 0 && reader_.ok(); --left) {
         bucket.missed_flushes.push_back({.node = read_id<NodeId>(), .flush = reader_.varint()});
       }
+    }
+    if (format_ >= format) {
+      bucket.max_requests_per_second = reader_.varint();
+      bucket.max_bytes_per_second = reader_.varint();
     }
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
     if (layout > std::to_underlying(KeyLayout::atomic) ||

@@ -19,6 +19,8 @@ namespace coterie {
 /// - Format 8 is needed while a bucket has a feed.
 /// - Format 9 is needed while the epoch uses sites (ring/sites.h).
 /// - Format 10 is needed once the autopilot was set, and while a member has a tilt.
+/// - Format 11 says that large changes, size limits and flushes are allowed.
+/// - Format 12 is needed while a bucket has a rate limit.
 ///
 /// The layout, with little-endian integers:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
@@ -26,6 +28,7 @@ namespace coterie {
 ///   from format 4 on: u8 new replicas; varint highest id of a deleted bucket, next revision base
 ///   from format 7 on: u8 transactions are allowed
 ///   from format 8 on: varint departures
+///   from format 12 on: u8 large changes are allowed
 ///   from format 9 on, the sites and then the new sites of a resize: varint count, then for each:
 ///     text name, u8 copies
 ///   members: varint count, then for each:
@@ -44,6 +47,10 @@ namespace coterie {
 ///     from format 8 on also: varint seconds for which its feed keeps notes; unless that is 0:
 ///       varint since, varint resized in, u8 former w
 ///     from format 9 on also: u8 sites of r, u8 sites of w (0 none, 1 local, 2 each)
+///     from format 11 on also: varint size limit, u8 eviction, varint flushes, varint flush step;
+///       if that step is odd: u64 x 2 flusher; missed flushes: varint count, then for each:
+///       u64 x 2 node, varint flush
+///     from format 12 on also: varint requests per second, varint bytes per second (0: no limit)
 ///   for each partition: u8 stage, varint configuration, a member index for each replica
 ///   changes, from format 2 on: varint count (at least 1 in format 2), then for each:
 ///     varint id, u8 stage, u8 paused,

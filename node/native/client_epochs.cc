@@ -80,6 +80,7 @@ EpochContents as_known_to(std::uint64_t features, EpochContents contents) {
   contents.has_large_changes = false;
   for (Bucket& bucket : contents.buckets) {
     bucket.max_bytes = bucket.flushes = bucket.flush_step = 0;
+    bucket.max_requests_per_second = bucket.max_bytes_per_second = 0;
     bucket.eviction = Eviction::none;
     bucket.flusher = {};
     bucket.missed_flushes.clear();

@@ -43,6 +43,10 @@ std::uint64_t hash_of(const Config& config) {
       writer.u64(bucket.max_bytes);
       writer.u8(std::to_underlying(bucket.eviction));
     }
+    if (bucket.has_max_rate()) {
+      writer.u64(bucket.max_requests_per_second);
+      writer.u64(bucket.max_bytes_per_second);
+    }
     if (!bucket.has_site_quorums()) continue;
     writer.u8(std::to_underlying(bucket.r_sites));
     writer.u8(std::to_underlying(bucket.w_sites));

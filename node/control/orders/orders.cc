@@ -254,6 +254,10 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         bucket.max_bytes = 0;
         bucket.eviction = Eviction::none;
       }
+      if (auto fine = check_if(bucket.has_max_rate(), *view, wire::rate_limits_feature); !fine) {
+        if (!bucket.is_staging()) return fine;
+        bucket.max_requests_per_second = bucket.max_bytes_per_second = 0;
+      }
       return create_with_redis(next, std::move(bucket), *view);
     };
     propose_entry(create, std::move(then));
@@ -277,6 +281,8 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
     if (auto fine = check_if(sites, *view, wire::sites_feature); !fine) return fine;
     const std::uint64_t max_bytes = order.settings.max_bytes.value_or(0);
     if (auto fine = allow_size_limit(next, *view, max_bytes); !fine) return fine;
+    const bool has_rate = order.settings.max_rate.sets_limit();
+    if (auto fine = check_if(has_rate, *view, wire::rate_limits_feature); !fine) return fine;
     return set_with_redis(next, order, *view);
   };
   propose_entry(change, std::move(done));

@@ -148,6 +148,35 @@ TEST_CASE("golden bytes of sites, of a member's site, and of local quorums") {
   CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
 }
 
+TEST_CASE("golden bytes of a size limit, and of rate limits") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.buckets = {{.id = BucketId{1}, .name = "redis"}};
+  const auto has_bytes = [&contents](const char* format, const std::string& end_of_head,
+                                     const std::string& end_of_bucket) {
+    const Epoch epoch = *Epoch::make(contents);
+    CHECK(decode_epoch(encode_epoch(epoch)) == epoch);
+    const std::string bytes = hex_of(encode_epoch(epoch));
+    return bytes.starts_with(format) && bytes.contains("10000000030300000000" + end_of_head) &&
+           bytes.contains("057265646973000202" + std::string(26, '0') + end_of_bucket + "0001");
+  };
+  Bucket& bucket = contents.buckets[0];
+  bucket.max_requests_per_second = 300;
+  CHECK(has_bytes("0c00", "00000003fe", "0000000000ac0200"));
+  contents.has_large_changes = true;
+  bucket.max_bytes = 0x81;
+  bucket.eviction = Eviction::lru;
+  bucket.max_bytes_per_second = 7;
+  CHECK(has_bytes("0c00", "01000003fe", "810101000000ac0207"));
+  const Bytes body = body_of(*Epoch::make(contents));
+  for (std::size_t bit = 0; bit < body.size() * 8; ++bit) {
+    Bytes flipped = body;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << (bit % 8)));
+    REQUIRE(refused_or_canonical(sealed(flipped)));
+  }
+  bucket.max_requests_per_second = bucket.max_bytes_per_second = 0;
+  CHECK(has_bytes("0b00", "000003fe", "810101000000"));
+}
+
 TEST_CASE("golden bytes of the autopilot and of a tilt") {
   using namespace std::chrono_literals;
   EpochContents contents = first_epoch(birth_of(3))->contents();

@@ -45,6 +45,8 @@ TEST_CASE("a newcomer needs exactly the features that the epoch uses") {
   also_needs(wire::feeds_feature);
   next.buckets.push_back({.id = BucketId{90}, .name = "carts", .resolver = Resolver::merge});
   also_needs(wire::merging_feature);
+  next.buckets[0].max_bytes_per_second = 1;
+  also_needs(wire::rate_limits_feature);
   next = epoch_of_two_sites()->contents();
   used = 0;
   also_needs(wire::sites_feature);
@@ -59,6 +61,7 @@ TEST_CASE("one member that holds the upgrade keeps later features from the clust
   CHECK(may_use(wire::merging_feature));
   view.peers.back().meta.features = wire::announced_features("0.3.0");
   CHECK(may_use(wire::file_versions_feature));
+  CHECK(!may_use(wire::rate_limits_feature));
   view.peers.back().meta.features = wire::announced_features("0.2.0");
   CHECK(may_use(wire::sites_feature));
   CHECK(!may_use(wire::file_versions_feature));

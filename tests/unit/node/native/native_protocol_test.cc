@@ -78,6 +78,15 @@ TEST_CASE("clients that do not know merging buckets get the epoch without them")
   CHECK(decode_epoch(epochs.encoded_for(wire::own_features))->buckets().size() == others + 1);
 }
 
+TEST_CASE("no client gets the format of rate limits") {
+  EpochContents contents = sample_epoch()->contents();
+  contents.buckets[0].max_requests_per_second = contents.buckets[1].max_bytes_per_second = 5;
+  ClientEpochs epochs;
+  epochs.set(std::make_shared<const Epoch>(Epoch::make(contents).value()));
+  CHECK(epochs.encoded_for(0) == encode_epoch(*sample_epoch()));
+  CHECK(epochs.encoded_for(wire::own_features) == encode_epoch(*sample_epoch()));
+}
+
 TEST_CASE("clients that do not know sites get at most seven owners, and no local buckets") {
   BirthInput input{.cluster = {.high = 1, .low = 2}, .partitions = 16, .replicas = 3};
   for (std::uint64_t i = 0; i < 9; ++i) {
