@@ -48,7 +48,7 @@ constexpr std::string_view shown_fields[] = {
     "sloppy", "version",        "target",       "time_to_live_s",
     "w",      "weight",         "what",         "zone",
     "site",   "redis_database", "redis_layout", "compression",
-    "feed_s", "max_bytes",      "evict"};
+    "feed_s", "max_bytes",      "evict",        "max_bytes_per_second"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post &&

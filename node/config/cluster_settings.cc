@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/text/rates.h"
 #include "node/config/settings.h"
 
 namespace coterie {
@@ -23,6 +24,11 @@ std::string how_to_set(std::string_view key, const Bucket& wanted, const std::st
   if (key == "feed_s") return set + " --feed " + value;
   if (key == "max_bytes") return set + " --max-size " + value;
   if (key == "evict") return set + " --evict " + value;
+  if (key == "max_requests_per_second" || key == "max_bytes_per_second") {
+    const std::string rate =
+        rate_text({wanted.max_requests_per_second, wanted.max_bytes_per_second});
+    return set + " --max-rate " + (value != "0" ? rate : rate.empty() ? "none" : "none," + rate);
+  }
   return "it cannot be changed after the bucket was created";
 }
 

@@ -122,6 +122,10 @@ void read_buckets(const Statements& statements, std::string_view file_name, Conf
     if (const auto fine = check_size_limit(bucket); !fine) {
       complaints.add(stated.source, "bucket.max_bytes", fine.error().message);
     }
+    if (const auto fine = check_max_rate(bucket); !fine) {
+      complaints.add(stated.source, "bucket.max_requests_per_second, bucket.max_bytes_per_second",
+                     fine.error().message);
+    }
     const std::uint32_t n = config.cluster.replicas;
     const bool counts_sites = bucket.has_site_quorums() || bucket.r_sites != SiteQuorum::none;
     if (bucket.r > n || bucket.w > n || bucket.r + bucket.w <= n) {

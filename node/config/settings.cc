@@ -590,24 +590,23 @@ Result<void> set_feed(Bucket& bucket, const SettingValue& value) {
   return {};
 }
 
-Result<void> set_max_bytes(Bucket& bucket, const SettingValue& value) {
-  std::optional<std::uint64_t> bytes;
-  if (const auto* text = std::get_if<std::string>(&value)) {
-    bytes = *text == "none" ? 0 : size_in(*text);
-  } else if (const auto number = integer(value, 0, INT64_MAX)) {
-    bytes = static_cast<std::uint64_t>(*number);
-  }
-  if (!bytes) return should_be("a number of bytes, a size such as 500MB or 2GiB, or none");
-  bucket.max_bytes = *bytes;
-  return {};
-}
-
-BucketSetting max_bytes_row() {
-  return {
-      "max_bytes", "bytes",
-      "The limit for the size of the bucket's keys and values, as a number or as a text such as "
-      "\"1GB\". With 0, there is none.",
-      set_max_bytes, [](const Bucket& b) { return std::to_string(b.max_bytes); }};
+/// Returns the row of a limit. If `unit` is "bytes", the limit can also be stated as a size.
+BucketSetting limit_row(std::string_view key, std::string_view unit, std::uint64_t Bucket::*member,
+                        std::string_view meaning) {
+  const auto set = [member, is_size = unit == "bytes"](Bucket& bucket, const SettingValue& value) {
+    std::optional<std::uint64_t> limit;
+    if (const auto* text = std::get_if<std::string>(&value)) {
+      if (is_size) limit = size_in(*text);
+      if (*text == "none") limit = 0;
+    } else if (const auto number = integer(value, 0, INT64_MAX)) {
+      limit = static_cast<std::uint64_t>(*number);
+    }
+    if (limit) bucket.*member = *limit;
+    return limit ? Result<void>()
+                 : should_be(is_size ? "a number of bytes, a size such as 500MB or 2GiB, or none"
+                                     : "a whole number, or none");
+  };
+  return {key, unit, meaning, set, [member](const Bucket& b) { return std::to_string(b.*member); }};
 }
 
 BucketSetting evict_row() {
@@ -619,6 +618,23 @@ BucketSetting evict_row() {
           {{"none", Eviction::none}, {"lru", Eviction::lru}, {"volatile", Eviction::expiring}},
           &Bucket::eviction),
       [](const Bucket& b) { return quoted(std::string(name_of(b.eviction))); }};
+}
+
+std::vector<BucketSetting> with_limit_rows(std::vector<BucketSetting> rows) {
+  rows.insert(
+      rows.end(),
+      {limit_row("max_bytes", "bytes", &Bucket::max_bytes,
+                 "The limit for the size of the bucket's keys and values, as a number or as a text "
+                 "such as \"1GB\". With 0, there is none."),
+       evict_row(),
+       limit_row(
+           "max_requests_per_second", "requests", &Bucket::max_requests_per_second,
+           "The limit for the bucket's requests in the whole cluster. With 0, there is none."),
+       limit_row(
+           "max_bytes_per_second", "bytes", &Bucket::max_bytes_per_second,
+           "The same for the bytes of its requests and answers, as a number or as a text such "
+           "as \"10MiB\".")});
+  return rows;
 }
 
 Result<void> set_sloppy(Bucket& bucket, const SettingValue& value) {
@@ -662,7 +678,7 @@ SettingName old_name_of(SettingName name) {
 }
 
 const std::vector<BucketSetting>& bucket_settings() {
-  static const std::vector<BucketSetting> settings = {
+  static const std::vector<BucketSetting> settings = with_limit_rows({
       {"name", "name", "The name by which clients address the bucket. Required.",
        [](Bucket& bucket, const SettingValue& value) -> Result<void> {
          auto name = word(value, limits::bucket_name_bytes);
@@ -726,9 +742,7 @@ const std::vector<BucketSetting>& bucket_settings() {
       {"feed_s", "seconds",
        "How long the bucket's change feed keeps changes. With 0, the bucket has no feed.", set_feed,
        [](const Bucket& b) { return std::to_string(b.feed.keep.count()); }},
-      max_bytes_row(),
-      evict_row(),
-  };
+  });
   return settings;
 }
 

@@ -17,6 +17,7 @@
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/commands/notes.h"
 #include "client/admin_tool/views/fields.h"
+#include "client/admin_tool/views/rate_views.h"
 #include "client/admin_tool/views/table.h"
 #include "client/cli/command_line.h"
 
@@ -145,7 +146,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {"feed keeps", true},
                  {"keys", true},
                  {"size", true},
-                 {"limit"}});
+                 {"limit"},
+                 {"max rate"}});
     for (const auto& bucket : ring.at("buckets")) {
       const std::string compression = bucket.value("compression", "none");
       const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
@@ -164,7 +166,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {feed == 0 ? "" : seconds_text(feed)},
                  {count_cell(bucket, "keys", with_commas)},
                  {count_cell(bucket, "bytes", bytes_text)},
-                 {limit_cell(bucket)}});
+                 {limit_cell(bucket)},
+                 {rate_text(max_rate_of(bucket))}});
     }
     return Rendered{.text = table.text(use_color)};
   });
@@ -187,6 +190,7 @@ struct BucketOptions {
   std::string feed;
   std::string max_size;
   std::string evict;
+  std::vector<std::string> max_rate;
   bool is_sloppy = false;
   bool is_s3 = false;
   bool is_sure = false;
@@ -198,6 +202,34 @@ int tell_buckets(const Options& options, const Json& order, const std::string& d
   if (!answer) return answer.error();
   return show_with_notes(options, *answer, Rendered{done + "\n"},
                          bucket_notes(options, order.dump()));
+}
+
+/// Adds the values of --max-rate to an order. An empty value counts as not given.
+Result<void> add_max_rate(Json& order, const std::vector<std::string>& values) {
+  std::string list;
+  for (const std::string& value : values) {
+    if (!value.empty()) list += (list.empty() ? "" : ",") + value;
+  }
+  const auto rate = rate_in(list);
+  if (!rate) return std::unexpected(rate.error());
+  if (rate->requests) order["max_requests_per_second"] = *rate->requests;
+  if (rate->bytes) order["max_bytes_per_second"] = *rate->bytes;
+  return {};
+}
+
+/// Prints both rate limits of a bucket, because a limit that the user has not stated stays.
+void show_max_rate(const Options& options, const std::string& name) {
+  const auto asked = ask_quietly(options, "/v1/ring?partition=0");
+  if (!asked) return;
+  const auto read = [&name](const Json& ring) -> std::string {
+    for (const auto& bucket : ring.at("buckets")) {
+      const StatedRate rate = max_rate_of(bucket);
+      if (bucket.at("name") != name || !rate.sets_limit()) continue;
+      return "Its rate limit in the whole cluster is " + rate_words(rate) + ".\n";
+    }
+    return {};
+  };
+  std::fputs(read_document<Json>(asked->body, read).value_or("").c_str(), stdout);
 }
 
 /// Creates a bucket or changes its settings.
@@ -218,12 +250,16 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("feed_s", own.feed);
   add("max_bytes", own.max_size);
   add("evict", own.evict);
+  if (const auto fine = add_max_rate(order, own.max_rate); !fine) {
+    return usage_error(options, "--max-rate: " + fine.error().message);
+  }
   if (own.is_sloppy) order["sloppy"] = true;
   if (own.is_s3) order["s3"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
       options, order,
       "bucket " + own.name + " " + what + ". To see all buckets: cluster-admin bucket list");
+  if (code == exit_well && !options.json && !own.max_rate.empty()) show_max_rate(options, own.name);
   if (code == exit_well) wait_for_others(options);
   return code;
 }
@@ -300,7 +336,7 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("ACTION", own.action,
            "list: show all buckets; create: make one; set: change R, W, the time to live, the "
-           "compression, the feed, the size limit or the Redis database of one; delete: erase one "
+           "compression, the feed, the limits or the Redis database of one; delete: erase one "
            "with all its data; "
            "fence: forget that buckets had a lower R, and let refilled copies vote",
            {.choices = {"list", "create", "set", "delete", "fence"}});
@@ -340,6 +376,10 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            "what happens at that limit: none (further data is refused), lru (the keys that were "
            "used longest ago are deleted) or volatile (the same, but only keys that expire)",
            {.choices = {"none", "lru", "volatile"}});
+  list.add(
+      "--max-rate", own.max_rate,
+      "limit for the bucket in the whole cluster: requests per second (1000), bytes per second "
+      "(10MiB), or both (1000,10MiB). A limit that you do not state stays; none removes both");
   list.add("--redis-database", own.database_number,
            "the number with which Redis clients select the bucket, or none");
   list.add("--redis-layout", own.key_layout,
@@ -368,6 +408,8 @@ Command bucket_command() {
                                               programs can follow its changes
   cluster-admin bucket set cache --max-size 1GB --evict lru
                                               keeps the keys that were used last
+  cluster-admin bucket set shop --max-rate 1000,10MiB
+                                              refuses more requests or bytes per second
   cluster-admin bucket delete pages           asks before it erases the data)"},
       declare_bucket, run_bucket);
 }

@@ -74,9 +74,19 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   const auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
   if (field(order, "action") == "create_bucket") return topology::CreateBucket{.bucket = *bucket};
-  constexpr std::array<std::string_view, 11> may_change = {
-      "action",         "name",        "r",      "w",         "time_to_live_s", "redis_layout",
-      "redis_database", "compression", "feed_s", "max_bytes", "evict"};
+  constexpr std::array<std::string_view, 13> may_change = {"action",
+                                                           "name",
+                                                           "r",
+                                                           "w",
+                                                           "time_to_live_s",
+                                                           "redis_layout",
+                                                           "redis_database",
+                                                           "compression",
+                                                           "feed_s",
+                                                           "max_bytes",
+                                                           "evict",
+                                                           "max_requests_per_second",
+                                                           "max_bytes_per_second"};
   for (const auto& [key, text] : order) {
     if (std::ranges::find(may_change, key) != may_change.end()) continue;
     return wrong_order("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
@@ -92,6 +102,9 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   if (order.contains("feed_s")) out.settings.feed_keep = bucket->feed.keep;
   if (order.contains("max_bytes")) out.settings.max_bytes = bucket->max_bytes;
   if (order.contains("evict")) out.settings.eviction = bucket->eviction;
+  StatedRate& rate = out.settings.max_rate;
+  if (order.contains("max_requests_per_second")) rate.requests = bucket->max_requests_per_second;
+  if (order.contains("max_bytes_per_second")) rate.bytes = bucket->max_bytes_per_second;
   out.settings.database_number = bucket->database_number;
   out.settings.drops_database_number = field(order, "redis_database") == "none";
   return out;
@@ -103,8 +116,17 @@ Result<bool> set_s3_bucket(const NodeStatus& status, Order order, const Source& 
   const bool is_asked = order.erase("s3") != 0;
   const bool sets_limit =
       order.size() == 3 && order.contains("max_bytes") && is_s3_bucket_name(name);
-  const bool may_be_meant = sets_limit && epoch.bucket(name) == nullptr && file_store_in(epoch);
+  const bool sets_rate =
+      order.contains("max_requests_per_second") || order.contains("max_bytes_per_second");
+  const bool may_be_meant =
+      (sets_limit || sets_rate) && epoch.bucket(name) == nullptr && file_store_in(epoch);
   if (field(order, "action") != "set_bucket" || (!is_asked && !may_be_meant)) return false;
+  if (sets_rate) {
+    return fail(is_asked ? ErrorCode::invalid_argument : ErrorCode::unknown_bucket,
+                (is_asked ? "" : "there is no bucket " + name + "; ") +
+                    "an S3 bucket has no rate limit of its own; limit the requests of the whole S3 "
+                    "port at the bucket coterie.s3.index, and its bytes at coterie.s3.blocks");
+  }
   if (!sets_limit) return wrong_order("name an S3 bucket, and set only its size limit");
   const auto bucket = bucket_of(order, epoch.replicas());
   if (!bucket) return std::unexpected(bucket.error());

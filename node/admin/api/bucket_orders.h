@@ -10,7 +10,8 @@ namespace coterie::admin {
 /// - "create_bucket" takes the settings of a [[bucket]] in a configuration file. "r" and "w"
 ///   default to a majority of the copies.
 /// - "set_bucket" can change only "r", "w", "time_to_live_s", "compression", "feed_s",
-///   "max_bytes", "evict", "redis_database" and "redis_layout". Errors: invalid_argument.
+///   "max_bytes", "evict", "max_requests_per_second", "max_bytes_per_second", "redis_database" and
+///   "redis_layout". Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
 
 /// Runs a "set_bucket" order for an S3 bucket. Returns false, and does nothing, for other orders.

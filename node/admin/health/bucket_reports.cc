@@ -38,7 +38,9 @@ std::string buckets_document(std::span<const BucketReport> reports) {
                        {"is_complete", count.is_complete},
                        {"max_bytes", bucket.max_bytes},
                        {"evict", name_of(bucket.eviction)},
-                       {"is_full", is_full}});
+                       {"is_full", is_full},
+                       {"max_requests_per_second", bucket.max_requests_per_second},
+                       {"max_bytes_per_second", bucket.max_bytes_per_second}});
   }
   return Json({{"format", 1}, {"buckets", std::move(buckets)}}).dump(2) + "\n";
 }
