@@ -13,6 +13,7 @@
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/commands/restore_accounts.h"
 #include "client/admin_tool/commands/restore_checks.h"
+#include "client/admin_tool/views/rate_views.h"
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
 #include "client/backup/s3_restore.h"
@@ -289,6 +290,11 @@ class RestoreSteps {
         checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
                      " in place of " + present[setting].dump());
       }
+      // A present rate limit stays, so only a new one is a change.
+      for (const char* rate : {"max_requests_per_second", "max_bytes_per_second"}) {
+        if (present.value(rate, Json()) != 0 || restored.value(rate, Json(0)) == 0) continue;
+        checks_.note("the bucket " + *name + " gets " + rate + " = " + restored[rate].dump());
+      }
     }
     return exit_well;
   }
@@ -364,7 +370,8 @@ class RestoreSteps {
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
       // from the restored keys.
       for (const char* setting :
-           {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict"}) {
+           {"redis_database", "redis_layout", "compression", "feed_s", "max_bytes", "evict",
+            "max_requests_per_second", "max_bytes_per_second"}) {
         const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
         if (is_known) order[setting] = buckets_[i].value(setting, Json());
       }
@@ -412,6 +419,9 @@ class RestoreSteps {
         if (bucket.value("max_bytes", std::uint64_t{0}) != max_bytes) {
           warn("size limits", " --max-size " + std::to_string(max_bytes) + " --evict " +
                                   buckets_[i].value("evict", "none"));
+        }
+        if (const StatedRate rate = max_rate_of(buckets_[i]); max_rate_of(bucket) != rate) {
+          warn("rate limits", " --max-rate " + rate_text(rate));
         }
       }
     }
