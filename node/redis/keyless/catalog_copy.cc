@@ -233,7 +233,7 @@ void CatalogCopy::on_read(const Result<BytesView>& result) {
   auto state = result ? decode_catalog_state(*result) : std::nullopt;
   if (!state) {
     failure_ = result ? "ERR the stored functions are malformed; use FUNCTION FLUSH"
-                      : Bytes(retryable(result.error().code) ? "CLUSTERDOWN" : "ERR") +
+                      : error_prefix(result.error()) +
                             " the functions cannot be read: " + result.error().message;
     return;
   }

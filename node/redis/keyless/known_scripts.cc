@@ -123,7 +123,7 @@ void KnownScripts::tell_all(const std::optional<Request>& change, Broadcasts::Me
     const bool goes_on = stored || stored.error().code == ErrorCode::unsupported_version ||
                          stored.error().code == ErrorCode::read_only;
     if (goes_on) return broadcasts_->send(std::move(told), std::move(last));
-    last(std::unexpected(Bytes(retryable(stored.error().code) ? "CLUSTERDOWN" : "ERR") +
+    last(std::unexpected(error_prefix(stored.error()) +
                          " the scripts cannot be stored: " + stored.error().message));
   });
 }

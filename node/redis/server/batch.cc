@@ -195,8 +195,10 @@ bool Batch::was_held_up(const Lane& lane) const {
   return false;
 }
 
-void Batch::give_up(const Lane& lane) {
-  given_up_at_ = std::min(given_up_at_, lane.first);
+void Batch::give_up(const Lane& lane, BytesView reply) {
+  if (lane.first >= given_up_at_) return;
+  given_up_at_ = lane.first;
+  failure_ = reply;
 }
 
 bool Batch::has_failed_write() const {
@@ -224,7 +226,7 @@ void Batch::send(Lane& lane) {
     ByteReader reader(text_of(lane.first));
     return run_eventual(context_, database_.bucket, version_, read_command(reader),
                         [self = shared_from_this(), &lane](const Bytes& reply) {
-                          if (reply.starts_with("-CLUSTERDOWN")) self->give_up(lane);
+                          if (reply.starts_with("-CLUSTERDOWN")) self->give_up(lane, reply);
                           self->note_replies(lane, 1, reply.size());
                           self->answer_first(lane, reply);
                           self->end_request(lane);
@@ -314,7 +316,10 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   }
   // A shared home may end the conflicts, so it is tried before narrower requests.
   const bool tries_sharing = spared_home != 0 && answer && answer->was_contested;
-  if (lane.width > 0 && !tries_sharing && (answer || answer.error().code != ErrorCode::too_large)) {
+  // Narrower requests would only reach a rate limit sooner.
+  const bool tells_width = answer || (answer.error().code != ErrorCode::too_large &&
+                                      answer.error().reason != ErrorReason::rate_limited);
+  if (lane.width > 0 && !tries_sharing && tells_width) {
     context_.pipeline_width.note(lane.width, !answer || answer->was_contested);
   }
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
@@ -341,8 +346,8 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
         answer ? Error{.message = "the owner's answer is malformed"} : answer.error();
     const bool is_at_owners = executed(cause.code) == Executed::unknown || retryable(cause.code) ||
                               cause.code == ErrorCode::expired;
-    if (is_at_owners && !lacks_room) give_up(lane);
     const Bytes error = error_reply(cause);
+    if (is_at_owners && !lacks_room) give_up(lane, error);
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }
@@ -379,7 +384,7 @@ void Batch::end_request(Lane& lane) {
 /// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
 /// Lanes with a request in flight are handled when that request ends.
 void Batch::refuse_ready_lanes() {
-  const Bytes error = error_reply(behind_failure);
+  const Bytes error = error_reply(error_behind(failure_));
   for (Lane* lane : std::exchange(ready_, {})) {
     if (lane->first < given_up_at_) {
       make_ready(*lane);

@@ -53,6 +53,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   [[nodiscard]] bool advance(Bytes& out);
   /// Returns true if a write has failed at the owners, or was held back behind such a failure.
   [[nodiscard]] bool has_failed_write() const;
+  /// Returns the reply of the first command that has failed at the owners.
+  [[nodiscard]] BytesView failure() const { return failure_; }
   [[nodiscard]] std::size_t held_bytes() const;
   /// Returns how many keys have fitted into one reply on this connection.
   [[nodiscard]] std::size_t proven_keys() const;
@@ -96,7 +98,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   void make_ready(Lane& lane);
   [[nodiscard]] bool is_in_reach(const Part& part) const;
   [[nodiscard]] bool was_held_up(const Lane& lane) const;
-  void give_up(const Lane& lane);
+  void give_up(const Lane& lane, BytesView reply);
   void isolate_first(Lane& lane, service::LocalClient::Call& call);
   [[nodiscard]] std::size_t most_in_flight() const;
   void send(Lane& lane);
@@ -133,6 +135,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
   std::size_t reply_bytes_ = 0;
   std::size_t given_up_at_ = none;  // the first Part that has failed despite its retries
+  Bytes failure_;                   // its reply
 };
 
 }  // namespace coterie::redis

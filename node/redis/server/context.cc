@@ -12,6 +12,10 @@
 namespace coterie::redis {
 namespace {
 
+/// After TRYAGAIN, a cluster client asks the same node again. After CLUSTERDOWN, it would search
+/// for other nodes, which have the same limit.
+constexpr BytesView rate_limit_words = "TRYAGAIN rate limit reached, retry in ";
+
 constexpr BytesView still_loading =
     "LOADING this node has yet to find out how the keys of the database are laid out; if this "
     "does not end, see cluster-admin status";
@@ -127,6 +131,21 @@ bool is_outage(BytesView reply) {
          reply.starts_with("LOADING") || reply.starts_with(error_words::in_doubt);
 }
 
+Bytes error_behind(BytesView reply) {
+  const Bytes words = " the command was not executed, because another one of its pipeline ";
+  if (!reply.starts_with('-' + Bytes(rate_limit_words))) {
+    return "CLUSTERDOWN" + words + "failed at the owners";
+  }
+  return Bytes(reply.substr(1, reply.find(':'))) + words + "was refused";
+}
+
+Bytes error_prefix(const Error& error) {
+  if (error.code != ErrorCode::overloaded || error.reason != ErrorReason::rate_limited) {
+    return retryable(error.code) ? "CLUSTERDOWN" : "ERR";
+  }
+  return Bytes(rate_limit_words) + std::to_string(std::max(error.retry_after_ms, 1U)) + " ms:";
+}
+
 Bytes error_reply(const Error& error) {
   // Redis Cluster clients retry a command after CLUSTERDOWN or TRYAGAIN, so use these errors only
   // if the command certainly had no effect.
@@ -135,6 +154,9 @@ Bytes error_reply(const Error& error) {
   }
   if (is_bucket_full(error)) {
     return error_reply("OOM command not allowed when used memory > 'maxmemory': " + error.message);
+  }
+  if (error.reason == ErrorReason::rate_limited) {
+    return error_reply(error_prefix(error) + " " + error.message);
   }
   switch (error.code) {
     case ErrorCode::unavailable:

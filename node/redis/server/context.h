@@ -189,13 +189,15 @@ struct Context {
 
 /// Encodes an error in RESP, with the code that Redis clients expect.
 [[nodiscard]] Bytes error_reply(const Error& error);
+/// Returns how the text of an error begins if only a part of the command's work has failed: with
+/// the code, and for a rate limit also with the time to wait.
+[[nodiscard]] Bytes error_prefix(const Error& error);
 /// Returns true if a reply has one of the codes which say that the cluster could not serve a
 /// command. The reply must not come from a script, which may return any code.
 [[nodiscard]] bool is_outage(BytesView reply);
+/// Returns the error text for the commands of a pipeline behind the one that got this reply.
+[[nodiscard]] Bytes error_behind(BytesView reply);
 
-inline constexpr BytesView behind_failure =
-    "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
-    "owners";
 inline constexpr BytesView ok_reply = "+OK\r\n";
 inline constexpr BytesView wrong_user =
     "WRONGPASS invalid username-password pair or user is disabled.";

@@ -77,9 +77,15 @@ class PipelineStop {
   void begin_command(std::uint64_t position) { is_held_ = position < end_; }
   /// Returns true if the current command lies behind a failed write.
   [[nodiscard]] bool is_held() const { return is_held_; }
+  /// Returns the error text for such a command.
+  [[nodiscard]] BytesView error() const { return error_; }
 
-  /// Says that the current command has failed to write.
-  void note_failure() { is_collecting_ = is_collecting_ || !is_held_; }
+  /// Says that the current command has failed to write. The commands behind it get `error`.
+  void note_failure(Bytes error) {
+    if (is_collecting_ || is_held_) return;
+    is_collecting_ = true;
+    error_ = std::move(error);
+  }
   /// Returns true while the end of the pipeline is unknown. No reply may leave then.
   [[nodiscard]] bool is_collecting() const { return is_collecting_; }
   /// Call this while is_collecting(). If it returns true, call it again after `pause_time`.
@@ -99,6 +105,7 @@ class PipelineStop {
   }
 
  private:
+  Bytes error_;
   std::uint64_t seen_ = 0;
   std::uint64_t end_ = 0;
   unsigned waits_ = 0;

@@ -83,7 +83,7 @@ Session::Step Session::step() {
     if (caller_.is_muted) output_.resize(before);
     if (!has_ended) return Step::busy;
     proven_keys_ = batch_->proven_keys();
-    if (batch_->has_failed_write()) note_failed_write();
+    if (batch_->has_failed_write()) note_failed_write(batch_->failure());
     batch_.reset();
     return Step::advanced;
   }
@@ -99,11 +99,11 @@ Session::Step Session::step() {
                                                                            : begin_next();
 }
 
-void Session::note_failed_write() {
+void Session::note_failed_write(BytesView reply) {
   if (!parts_.context.config.redis.ordered_pipelines) return;
   const auto database = parts_.context.database(caller_.database);
   if (!database || database->may_spread || database->is_atomic || database->is_merging) {
-    pipeline_stop_.note_failure();
+    pipeline_stop_.note_failure(error_behind(reply));
   }
 }
 
@@ -250,7 +250,7 @@ void Session::dispatch(Words words) {
     return reject(command, "ERR Command not allowed inside a transaction");
   }
   if (pipeline_stop_.is_held() && stops_behind_failure(*command)) {
-    return reject(command, behind_failure);
+    return reject(command, pipeline_stop_.error());
   }
   is_writing_ = command->has_any(write | manages_scripts) || control == Control::exec;
   stopwatch_.begin(*command, words);
@@ -374,7 +374,7 @@ void Session::extend_transaction(const Command& command, Words words) {
   if (control == Control::multi) {
     transaction_->begin();
     // The commands of this transaction may arrive after the error has left.
-    if (pipeline_stop_.is_held()) (void)transaction_->refuse(behind_failure);
+    if (pipeline_stop_.is_held()) (void)transaction_->refuse(pipeline_stop_.error());
     return answer(Bytes(ok_reply));
   }
   const auto database = selected_database();
@@ -435,7 +435,7 @@ Done Session::await() {
 }
 
 void Session::answer(Bytes bytes) {
-  if (is_writing_ && is_outage(bytes)) note_failed_write();
+  if (is_writing_ && is_outage(bytes)) note_failed_write(bytes);
   if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
   stopwatch_.end(bytes);
   if (caller_.is_muted && !confirms_subscription(caller_, bytes)) return;

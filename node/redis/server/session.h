@@ -74,7 +74,7 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Pauses the session while the extensions read what the command needs.
   [[nodiscard]] bool waits_for_extension(Words words);
   /// Holds back the rest of the pipeline, if the selected database promises its order.
-  void note_failed_write();
+  void note_failed_write(BytesView reply);
   /// Pauses the session while the rest of a failed pipeline arrives.
   [[nodiscard]] bool waits_for_pipeline_end();
   /// Applies the settings that earlier commands have made for this one. It is null if it is

@@ -1,5 +1,6 @@
 #include "node/s3/formats/fault.h"
 
+#include <algorithm>
 #include <iterator>
 
 namespace coterie::s3 {
@@ -70,6 +71,11 @@ constexpr FaultText fault_texts[] = {
 };
 static_assert(std::size(fault_texts) == std::to_underlying(Fault::no_such_version) + 1);
 
+/// HTTP counts the time to wait in whole seconds.
+std::string retry_after_text(const Error& error) {
+  return std::to_string((std::max(error.retry_after_ms, 1U) - 1) / 1000 + 1);
+}
+
 }  // namespace
 
 const FaultText& text_of(Fault fault) {
@@ -86,7 +92,7 @@ Failure failure_of(const Error& error) {
     case ErrorCode::read_only:
       return {Fault::storage_full, error.message};
     case ErrorCode::overloaded:
-      return {Fault::slow_down, error.message};
+      return {Fault::slow_down, error.message, {{"Retry-After", retry_after_text(error)}}};
     case ErrorCode::unknown_outcome:
       return {Fault::service_unavailable, "the request may have taken effect: " + error.message};
     case ErrorCode::unsupported_version:

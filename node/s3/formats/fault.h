@@ -78,7 +78,7 @@ enum class Fault : std::uint8_t {
 struct Failure {
   Fault fault = Fault::internal_error;
   std::string message = {};  ///< if empty, the client gets the usual message of the fault
-  /// Further elements of the error document. A name that begins with "x-amz-" is a header.
+  /// Further elements of the error document. "Retry-After" and "x-amz-..." are headers.
   Pairs details = {};
 
   static auto fields(auto& self) { return std::tie(self.fault, self.message); }

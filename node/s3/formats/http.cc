@@ -36,8 +36,8 @@ Response error_response(const Failure& failure, std::string_view request_id) {
   xml.add("Code", text_of(failure.fault).code).add("Message", message_of(failure));
   Pairs headers = {{"Content-Type", "application/xml"}};
   for (const auto& [name, value] : failure.details) {
-    name.starts_with("x-amz-") ? (void)headers.emplace_back(name, value)
-                               : (void)xml.add(name, value);
+    const bool is_header = name.starts_with("x-amz-") || name == "Retry-After";
+    is_header ? (void)headers.emplace_back(name, value) : (void)xml.add(name, value);
   }
   return {.status = text_of(failure.fault).status,
           .headers = std::move(headers),

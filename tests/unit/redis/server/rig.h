@@ -46,10 +46,11 @@ class HandRequests final : public service::LocalClient {
     }
     return false;
   }
-  void fail_one(ErrorCode code) {
+  void fail_one(ErrorCode code) { fail_one_with({.code = code, .message = "why"}); }
+  void fail_one_with(const Error& error) {
     auto then = std::move(waiting.front().second);
     waiting.pop_front();
-    then(fail(code, "why"));
+    then(std::unexpected(error));
   }
 
   std::deque<std::pair<Call, Then<wire::ApplyReply>>> waiting;

@@ -103,6 +103,28 @@ TEST_CASE("nothing runs behind a failed write of an ordered pipeline") {
   }
 }
 
+TEST_CASE("a rate limit stops a pipeline with the time to wait, and sends no client elsewhere") {
+  const Bytes refusal = "-TRYAGAIN rate limit reached, retry in 120 ms: ";
+  Bytes many;
+  for (int i = 0; i < 100; ++i) many += "SET " + std::to_string(i) + " 1\n";
+  for (const Bytes& first : {Bytes("SET a 1\n"), Bytes("MULTI\nSET a 1\nEXEC\n"), many}) {
+    CAPTURE(first);
+    Rig rig;
+    CHECK(rig("SELECT 1\n") == "+OK ");
+    rig.write(first + "PING\nSET b 1\nMULTI\nSET c 1\nEXEC\n");
+    rig.requests->fail_one_with({.code = ErrorCode::overloaded,
+                                 .message = "why",
+                                 .retry_after_ms = 120,
+                                 .reason = ErrorReason::rate_limited});
+    const Bytes replies = rig("");
+    CHECK(replies.contains(refusal + "why "));
+    CHECK(replies.contains("+PONG " + refusal + "the command was not executed"));
+    CHECK_FALSE(replies.contains("CLUSTERDOWN"));
+    CHECK_FALSE(rig.clients[1].is_closed);
+    CHECK(rig("SET d 1\nEXISTS a b c d 99\n") == "+OK :1 ");
+  }
+}
+
 TEST_CASE("a pipeline goes on behind a failed read, and behind a command's own error") {
   Rig rig;
   rig.write("SELECT 1\nGET a\nPING\nSET b x\nPING\nINCR b\nPING\nSET c 1\n");
