@@ -4,7 +4,7 @@ subdir('console')
 admin_lib = static_library('coterie_admin',
   'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'file_urls.cc', 'routes.cc', 'shard_reads.cc',
   'api/activity_admin.cc', 'api/autopilot_admin.cc', 'api/bucket_orders.cc', 'api/change_documents.cc',
-  'health/bucket_reports.cc', 'metrics/bucket_metrics.cc',
+  'health/bucket_reports.cc', 'health/tenants.cc', 'metrics/bucket_metrics.cc',
   'api/changes_admin.cc', 'api/compact_admin.cc',
   'api/documents.cc', 'api/explain.cc', 'api/handoff_admin.cc',
   'api/keys_admin.cc', 'api/merging_values.cc', 'api/orders.cc', 'api/repair_admin.cc', 'api/scrub_admin.cc',

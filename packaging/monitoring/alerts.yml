@@ -179,6 +179,16 @@ groups:
           summary: The node {{ $labels.instance }} refuses requests because it is overloaded.
           description: Look for hot keys in the console, or add nodes.
 
+      - alert: CoterieBucketHeldBack
+        expr: max by (job, bucket, reason) (coterie_bucket_held_back) == 1
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: The bucket {{ $labels.bucket }} is held back at its {{ $labels.reason }}.
+          description: >-
+            Its clients wait or are refused, and the other buckets go on. Slow its clients down,
+            raise its `--max-rate`, or add nodes. `cluster-admin status` says more.
+
       - alert: CoterieRequestsSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, bucket, operation, le)

@@ -44,6 +44,7 @@ CAUSES = {
     "RequestsFail": ("coterie_requests_failed_total{}", "0+4", "0+6"),
     "OutcomesUnknown": ("coterie_requests_unknown_total{}", "9+0", "0+1"),
     "Overloaded": ("coterie_requests_refused_total{}", "0+50", "0+70"),
+    "BucketHeldBack": ('coterie_bucket_held_back{bucket="b",reason="rate"}', "0+0", "1+0"),
     "RequestsSlow": (LATENCY + '_bucket{le="0.5"}', "0+100", "0+98"),
     "SiblingsGrow": ("coterie_writes_many_siblings_total{}", "9+0", "0+1"),
     "GarbageStays": ("coterie_s3_collector_failing{}", "0+0", "1+0"),

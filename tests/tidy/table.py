@@ -12,7 +12,7 @@ SHARD = (*NODE, "node/coordinator/*", "node/peers")
 CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
          "node/control/*", "node/process", "node/service/activity", "node/shard",
-         "node/shard/sizes", "node/transfer/*")
+         "node/shard/sizes", "node/service/tenants", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
 S3 = (*NODE, "node/accounts", "node/config", "node/http", "node/s3/*", "node/service")
 REST = (*NODE, "node/accounts", "node/config", "node/http", "node/peers", "node/rest/*",

@@ -20,6 +20,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::uint64_t slack_records = 1000;
+/// The notice on a bucket that is over its share names at most this many nodes.
+constexpr std::size_t held_back_nodes_named = 5;
 
 int rank_of(const std::string& level) {
   constexpr std::array<std::string_view, 4> levels = {"ok", "degraded", "forming", "critical"};
@@ -207,9 +209,33 @@ void drop_known_skews(Json& merged, const Json& asked) {
   problems = std::move(left);
 }
 
-void judge_again(Json& merged, std::size_t problems_before) {
+/// Joins the notices that several nodes have on one bucket, and lists these nodes in the field
+/// `nodes`. Returns true if it has joined any.
+bool join_bucket_notices(Json& merged) {
+  Json left = Json::array();
+  for (const auto& problem : merged.at("problems")) {
+    auto first = std::find_if(left.begin(), left.end(), [&problem](const Json& each) {
+      return problem.contains("bucket") && each.at("code") == problem.at("code") &&
+             each.value("bucket", Json()) == problem.at("bucket");
+    });
+    if (first == left.end()) {
+      left.push_back(problem);
+      if (problem.contains("bucket")) left.back()["nodes"] = Json::array({problem.at("node")});
+      continue;
+    }
+    first->at("nodes").push_back(problem.at("node"));
+    const std::size_t count = first->at("nodes").size();
+    if (problem.at("code") != "bucket_over_share" || count > held_back_nodes_named + 1) continue;
+    first->at("text").get_ref<std::string&>() +=
+        count > held_back_nodes_named
+            ? " and further nodes"
+            : ", node " + problem.at("node").get<std::string>().substr(0, 8);
+  }
+  return std::exchange(merged.at("problems"), left).size() != left.size();
+}
+
+void judge_again(Json& merged) {
   auto& problems = merged["problems"];
-  if (problems.size() == problems_before) return;
   std::ranges::stable_sort(problems.get_ref<Json::array_t&>(), [](const Json& a, const Json& b) {
     return rank_of(a.at("level").get<std::string>()) > rank_of(b.at("level").get<std::string>());
   });
@@ -252,11 +278,12 @@ Json merge(const Fetched& asked, const std::vector<OtherAnswer>& others) {
   }
   find_lagging(merged);
   drop_known_skews(merged, asked_id);
+  const bool has_joined = join_bucket_notices(merged);
   const NodeNames names = names_in(asked.body);
   for (auto& problem : merged.at("problems")) {
     problem["text"] = names.added_to(problem.at("text").get<std::string>());
   }
-  judge_again(merged, problems_before);
+  if (has_joined || merged.at("problems").size() != problems_before) judge_again(merged);
   return merged;
 }
 

@@ -443,6 +443,7 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
                         {"code", problem.code},
                         {"node", problem.node.is_zero() ? Json() : Json(to_hex(problem.node))},
                         {"text", status.names.added_to(problem.text)}});
+    if (!problem.bucket.empty()) problems.back()["bucket"] = problem.bucket;
   }
   out["verdict"] = {{"level", name(verdict.level)}, {"text", status.names.added_to(verdict.text)}};
   out["problems"] = std::move(problems);

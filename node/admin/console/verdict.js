@@ -10,7 +10,23 @@ const LEVELS = {
   forming: {rank: 2, title: "Forming", tone: "warning"},
   critical: {rank: 3, title: "Critical", tone: "bad"},
 };
+const HELD_BACK = {title: "A bucket is held back", tone: "good"};
 const PROBLEMS_SHOWN = 5;
+const NODES_NAMED = 5;
+
+/** Joins the notices that several nodes have on one bucket. */
+function joined(problems, nodes) {
+  return problems.flatMap(problem => {
+    if (!problem.bucket) return [problem];
+    const [first, ...rest] =
+      problems.filter(({code, bucket}) => code === problem.code && bucket === problem.bucket);
+    if (problem !== first) return [];
+    if (problem.code !== "bucket_over_share") return [problem];
+    const names = rest.slice(0, NODES_NAMED - 1).map(({node}) => `, node ${labelOf(nodes, node)}`);
+    if (rest.length >= NODES_NAMED) names.push(" and further nodes");
+    return [{...problem, text: problem.text + names.join("")}];
+  });
+}
 
 /** Returns all problems, worst first. Only a node itself knows of some, such as a full disk. */
 export function problemsOf({status, reports, nodes, self}) {
@@ -18,9 +34,9 @@ export function problemsOf({status, reports, nodes, self}) {
     .filter(report => report.id !== self.id && nodes.get(report.id)?.member)
     .flatMap(report => (report.documents.status?.problems ?? [])
       .filter(problem => problem.node === report.id)
-      .map(({level, text}) =>
-        ({level, text: text.replaceAll("this node", `node ${labelOf(nodes, report.id)}`)})));
-  return [...status.problems, ...ofOthers]
+      .map(({text, ...rest}) =>
+        ({...rest, text: text.replaceAll("this node", `node ${labelOf(nodes, report.id)}`)})));
+  return joined([...status.problems, ...ofOthers], nodes)
     .sort((a, b) => LEVELS[b.level].rank - LEVELS[a.level].rank);
 }
 
@@ -40,8 +56,10 @@ function figures({nodes, partitions, may_fail, cluster}) {
 
 export function showVerdict(view) {
   const {status} = view;
-  const [worst = status.verdict, ...others] = problemsOf(view);
-  const {title, tone} = LEVELS[worst.level];
+  const problems = problemsOf(view);
+  const [worst = status.verdict, ...others] = problems;
+  const isHeldBack = worst.level === "ok" && problems.some(problem => problem.bucket);
+  const {title, tone} = isHeldBack ? HELD_BACK : LEVELS[worst.level];
   const lines = others.slice(0, PROBLEMS_SHOWN).map(problem => problem.text);
   if (others.length > PROBLEMS_SHOWN) {
     lines.push(`\`cluster-admin status\` lists ${others.length - PROBLEMS_SHOWN} more`);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/env/posix/system.h"
+#include "node/admin/health/tenants.h"
 #include "ring/sites.h"
 
 namespace coterie::admin {
@@ -74,6 +75,7 @@ Facts facts_of(const NodeStatus& status) {
   out.accounts = status.accounts;
   out.are_owners_new = std::ranges::any_of(status.shards, &ShardStatus::are_owners_new);
   out.unfinished = unfinished_of(status);
+  out.held_back = held_back_in(status.shards);
   for (const auto& shard : status.shards) {
     out.full_buckets.insert(shard.full_buckets.begin(), shard.full_buckets.end());
   }

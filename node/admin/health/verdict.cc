@@ -12,6 +12,7 @@
 #include "base/text/byte_sizes.h"
 #include "node/admin/health/broken_links.h"
 #include "node/admin/health/settings_facts.h"
+#include "node/admin/health/tenants.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/health/voters.h"
 #include "ring/autopilot/situation.h"
@@ -488,6 +489,7 @@ Verdict judge(const Facts& facts) {
   judge_lagging(facts, out.problems);
   judge_unfinished(facts, out.problems);
   judge_buckets(facts, out.problems);
+  judge_tenants(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
   say_once(impact.text, out.problems);
   if (out.problems.empty()) {

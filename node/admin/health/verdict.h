@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -17,6 +18,7 @@
 #include "node/common/account_status.h"
 #include "node/common/ring_view.h"
 #include "node/control/members/silence.h"
+#include "node/service/tenants/held_back.h"
 #include "ring/epoch.h"
 
 namespace coterie::admin {
@@ -80,6 +82,8 @@ struct ClockFacts {
   std::int64_t disputed_by_ms = 0;
 };
 
+using HeldBackBuckets = std::map<BucketId, tenants::HeldBack>;
+
 struct Facts {
   NodeId self;
   /// The newest epoch; nullptr while the cluster forms.
@@ -107,6 +111,7 @@ struct Facts {
   std::shared_ptr<const RingView> view = {};  // has what the members announce; may be null
   bool are_owners_new = false;                // as in ShardStatus
   std::set<BucketId> full_buckets = {};       // the buckets that refuse data at their size limit
+  HeldBackBuckets held_back = {};
 
   [[nodiscard]] std::set<NodeId> reachable() const;
 };
@@ -123,6 +128,9 @@ struct Problem {
   std::string text;
   /// The node that has the problem. Zero if the problem concerns the whole cluster.
   NodeId node;
+  /// The bucket that is held back; empty for other problems. Several nodes may report it with the
+  /// same code. Tools then show one notice.
+  std::string bucket = {};
 };
 
 struct Verdict {

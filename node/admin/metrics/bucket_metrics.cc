@@ -1,5 +1,9 @@
 #include "node/admin/metrics/bucket_metrics.h"
 
+#include <vector>
+
+#include "node/admin/health/tenants.h"
+
 namespace coterie::admin {
 
 void write_buckets(Page& page, std::span<const BucketReport> buckets) {
@@ -19,6 +23,47 @@ void write_buckets(Page& page, std::span<const BucketReport> buckets) {
               [](const BucketReport& each) { return each.bucket.max_bytes; });
   each_bucket("bucket_full", "1 if a bucket refuses further data at its size limit, otherwise 0.",
               [](const BucketReport& each) -> std::uint64_t { return each.is_full ? 1 : 0; });
+}
+
+void write_tenants(Page& page, const NodeStatus& status) {
+  // A sum without a silent shard would look like a counter that was reset.
+  const bool is_complete = status.view != nullptr && status.shards.size() == status.shards_total;
+  std::vector<const Bucket*> buckets;
+  for (const Bucket& bucket : is_complete ? status.view->epoch->buckets() : std::span<Bucket>()) {
+    if (!bucket.is_system()) buckets.push_back(&bucket);
+  }
+  HeldBackBuckets held = held_back_in(status.shards);
+  const auto each_bucket = [&](std::string_view metric, std::string_view help, auto figure) {
+    page.head(metric, metric.ends_with("_total") ? "counter" : "gauge", help);
+    for (const Bucket* each : buckets)
+      page.line(metric, label("bucket", each->name), figure(*each));
+  };
+  each_bucket("bucket_max_requests_per_second",
+              "Limit for the requests of a bucket in the whole cluster, or 0 if it has none.",
+              [](const Bucket& each) { return each.max_requests_per_second; });
+  each_bucket("bucket_max_bytes_per_second",
+              "Limit for the traffic of a bucket in the whole cluster, or 0 if it has none.",
+              [](const Bucket& each) { return each.max_bytes_per_second; });
+  each_bucket("bucket_requests_rate_limited_total",
+              "Requests that this node refused at the rate limit of their bucket.",
+              [&](const Bucket& each) { return held[each.id].rate_limited; });
+  each_bucket("bucket_requests_delayed_total",
+              "Requests that waited at this node, so that other buckets had their share.",
+              [&](const Bucket& each) { return held[each.id].delayed; });
+  each_bucket("bucket_requests_refused_total",
+              "Requests that this node refused, because too many of their bucket were waiting.",
+              [&](const Bucket& each) { return held[each.id].refused; });
+  page.head("bucket_held_back", "gauge",
+            "1 while this node holds a bucket back, otherwise 0. The reason is its rate limit "
+            "(rate), or its share of a busy shard (share).");
+  for (const Bucket* each : buckets) {
+    const auto line = [&](std::string_view reason, bool is_held) {
+      page.line("bucket_held_back", label("bucket", each->name) + "," + label("reason", reason),
+                is_held ? 1 : 0);
+    };
+    line("rate", held[each->id].is_over_rate && each->has_max_rate());
+    line("share", held[each->id].is_over_share);
+  }
 }
 
 }  // namespace coterie::admin

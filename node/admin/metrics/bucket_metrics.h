@@ -8,5 +8,7 @@
 namespace coterie::admin {
 
 void write_buckets(Page& page, std::span<const BucketReport> buckets);
+/// Writes the rate limits, and how this node has held back each bucket.
+void write_tenants(Page& page, const NodeStatus& status);
 
 }  // namespace coterie::admin

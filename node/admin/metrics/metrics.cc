@@ -225,6 +225,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
   write_files(page, status.files);
   write_feeds(page, feeds);
   write_buckets(page, buckets);
+  write_tenants(page, status);
   write_autopilot(page, status, SystemClock().wall_now());
   return page.take();
 }
