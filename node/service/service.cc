@@ -54,6 +54,15 @@ Result<Bytes> stored_key(Token token, const wire::Key& key) {
                      .sort_key = key.sort_key});
 }
 
+/// Backups and restores are the operator's work, so no tenant's rate limit applies to them.
+template <class Request>
+bool is_for_backups(const Request& request, const Bucket& bucket) {
+  if constexpr (std::is_same_v<Request, wire::Scan>) {
+    if (!request.backup.empty()) return true;
+  }
+  return bucket.is_staging();
+}
+
 /// Returns how many requests this one counts towards a rate limit. Listing a bucket takes a scan of
 /// each partition, so such scans together count as one. Their bytes count in full.
 template <class Request>
@@ -571,7 +580,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
                            .is_resumed = in.client.has_value(),
                            .is_light = parts_.shares.is_light(place.bucket->id)};
   parts_.shares.work_for(place.bucket->id);
-  const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client;
+  const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client &&
+                          !is_for_backups(request, *place.bucket);
   if (is_metered) {
     const double requests = metered_requests(request, *view_->epoch);
     if (auto goes = parts_.rates.admit(*place.bucket, requests, in.call.bytes); !goes) {
@@ -725,7 +735,7 @@ void Service::fail(ClientHandle client, const Error& error) {
 
 void Service::refuse(const Incoming& in, const Error& error) {
   if (in.client) return fail(*in.client, error);
-  ++counters_.failed;
+  if (error.reason != ErrorReason::rate_limited) ++counters_.failed;
   auto& protocol = *protocols_[in.call.protocol.value];
   Answer answer = protocol.to_answer(in.may_have_run ? in_doubt(error) : error);
   if (in.from.shard == options_.shard) {
