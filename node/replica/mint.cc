@@ -157,8 +157,13 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
     check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");
   }
 
-  const auto is_seen = [&](const Sibling& sibling) { return context->seen.covers(sibling.dot); };
-  if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_seen)) {
+  // Under last write wins, an unseen value does not count if it loses against the one that was
+  // read.
+  const auto is_old = [&](const Sibling& sibling) {
+    return context->seen.covers(sibling.dot) ||
+           (request.resolver == Resolver::lww && sibling.timestamp < context->greatest);
+  };
+  if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_old)) {
     return fail(ErrorCode::refused, "the key was written after it was chosen for the delete");
   }
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
@@ -166,7 +171,7 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
                             ? clock.make_above(request.now, floor)
                             : clock.make(request.now);
   if (is_exact(asked) && request.resolver == Resolver::lww) {
-    timestamp = {greatest_timestamp(before).value + 1};
+    timestamp = {floor.value + 1};
   }
   if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
       !in_time && !is_planted("late attempt")) {

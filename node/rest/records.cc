@@ -62,7 +62,8 @@ wire::Step step_of(const RecordRequest& write) {
   return step;
 }
 
-void send_put(const Records& records, const RecordRequest& write, Records::Then then) {
+void send_put(const Records& records, const RecordRequest& write, Records::Then then,
+              bool has_read = false) {
   auto take = [done = std::move(then)](const Result<wire::PutReply>& reply) mutable {
     if (!reply) return done(std::unexpected(reply.error()));
     done(RecordState{.context = reply->context,
@@ -71,7 +72,8 @@ void send_put(const Records& records, const RecordRequest& write, Records::Then 
                      .is_weak = reply->weak,
                      .stand_ins = reply->stand_ins});
   };
-  records.client.put(
+  const auto put = has_read ? &service::LocalClient::put_after_read : &service::LocalClient::put;
+  (records.client.*put)(
       {.id = {},
        .key = {records.bucket.id, write.key, write.sort_key},
        .context = write.context ? BytesView(*write.context) : BytesView(),
@@ -99,7 +101,7 @@ void replace_values(const Records& records, RecordRequest request, Records::Then
                  if (!read || (write.kind == RequestKind::remove && read->values.empty()))
                    return done(read);
                  write.context = Bytes(read->context);
-                 send_put(records, write, std::move(done));
+                 send_put(records, write, std::move(done), true);
                });
 }
 

@@ -101,13 +101,15 @@ Admission::Verdict Admission::on_write(Ticket& ticket, const Bucket& bucket,
 void Admission::delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
                       std::move_only_function<void()> resume) {
   const Instant now = parts_.clock.now();
-  Duration left = deadline - now;
-  if (not_after_ms != 0) {
-    const auto window_ms =
-        std::min<std::uint64_t>(not_after_ms - std::min(not_after_ms, wall_ms()), UINT32_MAX);
-    left = std::min<Duration>(left, std::chrono::milliseconds(window_ms));
-  }
+  const Duration left = std::min(deadline, window_end(not_after_ms)) - now;
   evictions_->delay(ticket.paced, now + left / 2, std::move(resume));
+}
+
+Instant Admission::window_end(std::uint64_t not_after_ms) const {
+  if (not_after_ms == 0) return Instant::max();
+  const auto left_ms =
+      std::min<std::uint64_t>(not_after_ms - std::min(not_after_ms, wall_ms()), UINT32_MAX);
+  return parts_.clock.now() + std::chrono::milliseconds(left_ms);
 }
 
 bool Admission::may_send_large(std::size_t bytes) {

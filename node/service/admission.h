@@ -136,6 +136,13 @@ class Admission {
   void delay(const Ticket& ticket, Instant deadline, std::uint64_t not_after_ms,
              std::move_only_function<void()> resume);
 
+  /// Refuses a write that has missed its window during a wait.
+  [[nodiscard]] Result<void> check_in_window(std::uint64_t not_after_ms) const {
+    return check_window(not_after_ms, wall_ms());
+  }
+  /// Returns the time at which that will be so, or Instant::max() if `not_after_ms` is 0.
+  [[nodiscard]] Instant window_end(std::uint64_t not_after_ms) const;
+
   /// Returns false if the answer to a read is large, and the process has no memory to send it. The
   /// caller must then send MemoryGauge::refusal() instead. admit() cannot check this, because the
   /// answer's size is not known yet. The answer to a write is always sent, because the write has

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <utility>
 
 #include "base/error.h"
 #include "base/wire/messages_registers.h"
@@ -49,6 +50,7 @@ class LocalClient {
     Fallback* fallback = nullptr;
     /// If not 0, no attempt of a change begins or goes on after this wall-clock time.
     std::uint64_t not_after_ms = 0;
+    bool completes_read = false;  ///< see put_after_read()
   };
   class Fallback {
    public:
@@ -62,6 +64,11 @@ class LocalClient {
   // assigns a request id. A change that is not merging::is_repeatable() is executed at most once.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
+  /// Like put(), for the write that completes a read. A rate limit has admitted that read, so it
+  /// does not refuse the write. Otherwise the reads could take all tokens.
+  virtual void put_after_read(const wire::Put& write, Then<wire::PutReply> then) {
+    put(write, std::move(then));
+  }
   virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;
   /// Returns false if too few owners of the register are likely to answer.
   [[nodiscard]] virtual bool is_in_reach(BucketId /*bucket*/, BytesView /*partition_key*/) const {

@@ -24,6 +24,8 @@ inline constexpr auto local_transaction_time = std::chrono::seconds(3);
 inline constexpr auto local_key_time = std::chrono::milliseconds(3);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);
+/// The block of a file waits for a rate limit this often, each time for at most local_try_time.
+inline constexpr unsigned local_block_tries = 100;
 /// How long a shard relies on its list of lost nodes.
 inline constexpr auto quorum_look = std::chrono::milliseconds(50);
 /// A request without a quorum is refused after this pause, so that no loop of retries spins.

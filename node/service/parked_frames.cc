@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "node/coordinator/reads/scan_range.h"
 #include "storage/records/key.h"
 
 namespace coterie {
@@ -36,27 +35,6 @@ Error ParkedFrames::no_room() {
   return {.code = ErrorCode::overloaded,
           .message = "too many requests wait for the disk; try again later",
           .retry_after_ms = 100};
-}
-
-std::vector<Wanted> wanted_by_scan(const wire::ReplicaScan& scan) {
-  const std::size_t most = limits::scan_page_records;
-  const std::size_t asked =
-      scan.limit_records == 0 ? most : std::min<std::size_t>(scan.limit_records, most);
-  // One more record shows whether there is a next page.
-  std::vector<Wanted> out{{.key = Bytes(scan.from),
-                           .to = Bytes(scan.to),
-                           .records = asked + 1,
-                           .bytes = limits::scan_page_bytes,
-                           .detail = scan.wants_outlines ? Detail::outline : Detail::whole,
-                           .descends = scan.descends}};
-  if (const std::size_t steps = coordinator::scan_steps(asked, true);
-      scan.takes_reach && steps > asked + 1) {
-    Wanted passed = out.front();
-    passed.records = steps;
-    passed.detail = Detail::outline;
-    out.push_back(std::move(passed));
-  }
-  return out;
 }
 
 ParkedFrames::~ParkedFrames() {

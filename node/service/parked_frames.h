@@ -17,7 +17,6 @@
 #include "base/instant.h"
 #include "base/lifeline.h"
 #include "base/limits.h"
-#include "base/wire/messages.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -26,9 +25,6 @@ namespace coterie {
 /// `records` + 1 records: the extra one shows whether another page follows.
 [[nodiscard]] Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from,
                              std::size_t records, std::size_t bytes, Detail detail);
-
-/// Describes the records that a copy reads for one page of a scan.
-[[nodiscard]] std::vector<Wanted> wanted_by_scan(const wire::ReplicaScan& scan);
 
 /// Holds requests while other threads read their records from disk. Both the number of requests and
 /// their total size are limited, and part of this capacity is reserved for requests from other

@@ -1,27 +1,30 @@
 #pragma once
 
 #include <algorithm>
-#include <vector>
+#include <cstdint>
 
 #include "base/wire/batch.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_registers.h"
 #include "node/common/ring_view.h"
-#include "node/coordinator/reads/scan_range.h"
-#include "node/service/parked_frames.h"
+#include "storage/records/key.h"
 
 namespace coterie::service {
 
-/// Describes the records that this node must read for one page of a scan.
-[[nodiscard]] inline std::vector<Wanted> page_wanted(const KeyRange& range,
-                                                     const wire::Scan& scan) {
-  const KeyRange unread = coordinator::unread_range(range, scan).value_or(range);
-  return wanted_by_scan({.from = unread.from,
-                         .to = unread.to,
-                         .limit_records = scan.limit_records,
-                         .descends = scan.descends,
-                         .wants_outlines = scan.shape != wire::RangeShape::records,
-                         .takes_reach = scan.backup.empty() && !scan.for_feed});
+/// Returns what the coordinator will ask its own copy for. `unread` must outlive the result.
+[[nodiscard]] inline wire::ReplicaScan own_page_of(const wire::Scan& scan, const KeyRange& unread,
+                                                   WallTime now) {
+  const bool is_for_client = scan.backup.empty() && !scan.for_feed;
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  return {.scope = {.partition = scan.partition},
+          .from = unread.from,
+          .to = unread.to,
+          .limit_records = scan.limit_records,
+          .bucket = scan.bucket,
+          .descends = scan.descends,
+          .dead_at_ms = is_for_client ? now_ms : 0,
+          .wants_outlines = scan.shape != wire::RangeShape::records,
+          .takes_reach = is_for_client};
 }
 
 /// Any member may come to coordinate a scan, and one of an older release would ignore its shape.

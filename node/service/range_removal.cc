@@ -10,6 +10,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/exact_context.h"
 #include "base/wire/write_window.h"
+#include "node/coordinator/reads/scan_range.h"
 
 namespace coterie::service {
 namespace {
@@ -60,25 +61,26 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
       return stop(in_time.error());
     }
     cursor_ = page.cursor;
+    if (!page.entries.empty()) next_ = page.entries.back().sort_key;
+    // The cursor has also passed the dead records behind the last entry.
+    if (const auto last = decode_key(coordinator::key_at(cursor_))) next_ = last->sort_key;
     in_flight_ = page.entries.size();
     if (in_flight_ == 0) return go_on();
-    next_ = page.entries.back().sort_key;
     for (const wire::ScanEntry& entry : page.entries) remove(entry);
   }
 
   /// Under last write wins, a plain delete would also beat a value that was written meanwhile.
   void remove(const wire::ScanEntry& entry) {
     const Bytes context = Bytes(is_exact_ ? wire::exact_context_mark : "").append(entry.context);
-    requests_.put({.key = {range_.bucket, key_, entry.sort_key},
-                   .context = context,
-                   .is_delete = true,
-                   .w = range_.w,
-                   .durability = range_.durability,
-                   .sloppy = range_.sloppy,
-                   .r = range_.r},
-                  [self = shared_from_this(), sort_key = Bytes(entry.sort_key)](const auto& reply) {
-                    self->on_removed(sort_key, reply);
-                  });
+    requests_.put_after_read({.key = {range_.bucket, key_, entry.sort_key},
+                              .context = context,
+                              .is_delete = true,
+                              .w = range_.w,
+                              .durability = range_.durability,
+                              .sloppy = range_.sloppy,
+                              .r = range_.r},
+                             [self = shared_from_this(), sort_key = Bytes(entry.sort_key)](
+                                 const auto& reply) { self->on_removed(sort_key, reply); });
   }
 
   void on_removed(const Bytes& sort_key, const Result<wire::PutReply>& reply) {
@@ -93,7 +95,6 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 
   void go_on() {
     if (cursor_.empty()) return then_(wire::RemoveRangeReply{.removed = removed_});
-    // The next request can only continue at a record that was found.
     if (clock_.now() < until_ || next_ == bounds_.from) return read_page();
     report_progress();
   }

@@ -12,7 +12,8 @@ namespace coterie::service {
 /// of keys, and deletes exactly the versions that it has read. It begins no page after `until`.
 ///
 /// `then` gets an error only if no record is known to be deleted. Otherwise it gets the progress,
-/// and the next request meets the error again. `requests` and `clock` must outlive the work.
+/// and the next request gets the error if it persists. `requests` and `clock` must outlive the
+/// work.
 void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
                   const wire::RemoveRange& range, Instant until,
                   LocalClient::Then<wire::RemoveRangeReply> then);

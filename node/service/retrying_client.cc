@@ -116,6 +116,7 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
   pending.runs_once = pending.plain && runs_only_once(pending.plain->request());
   pending.then.emplace<Then<Reply>>(std::move(then));
   pending.began = parts_.turns.began();
+  pending.is_next_step = is_handing_over_;
   try_once(*id);
 }
 
@@ -133,6 +134,11 @@ void RetryingClient::put(const wire::Put& put, Then<wire::PutReply> then) {
   wire::Put named = put;
   named.id.high = put_names_.next();
   start({}, OwnedRequest(named), std::move(then));
+}
+void RetryingClient::put_after_read(const wire::Put& write, Then<wire::PutReply> then) {
+  wire::Put named = write;
+  named.id.high = put_names_.next();
+  start({.completes_read = true}, OwnedRequest(named), std::move(then));
 }
 void RetryingClient::scan(const wire::Scan& scan, Then<wire::ScanReply> then) {
   start({.only_reads = true}, OwnedRequest(scan), std::move(then));
@@ -239,7 +245,9 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
-      .is_metered = !std::exchange(pending.is_paid, true) && !name_.empty()};
+      // Background work and waiting readers are no load that a user has just asked for.
+      .is_metered = !name_.empty() && !call.is_patient && call.until_revision == 0,
+      .is_admitted = std::exchange(pending.is_admitted, true) || call.completes_read};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,
@@ -298,7 +306,9 @@ void RetryingClient::deliver() {
     // The callback encodes the answer, which may cost more than the request did.
     tenants::FairShares& shares = parts_.service.shares();
     if (shares.is_shared()) shares.work_for(bucket_of(*pending_.find(id)));
+    is_handing_over_ = reply.has_value();
     reply ? finish(id, std::move(reply)) : on_error(id, std::move(reply.error()));
+    is_handing_over_ = false;
     give_back(std::move(answer.bytes));
     shares.end_event();
   }
@@ -311,13 +321,14 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
     return try_once(id);
   }
   if (error.reason == ErrorReason::rate_limited) {
-    pending.is_paid = false;
-    // The transfer of a file only slows down, because a refusal would end it halfway.
-    if (!pending.plain || !parts_.service.holds_files(bucket_of(pending))) {
-      return finish(id, std::unexpected(std::move(error)));
+    pending.is_admitted = false;
+    // Work of several steps only slows down, because a refusal would end it halfway.
+    const bool is_block = pending.plain && parts_.service.holds_files(bucket_of(pending));
+    if (!is_block && !pending.is_next_step) return finish(id, std::unexpected(std::move(error)));
+    if (is_block && pending.tries < limits::local_block_tries) {
+      pending.began = parts_.turns.began();
+      error.retry_after_ms = std::min(error.retry_after_ms, whole_ms(limits::local_try_time));
     }
-    pending.began = parts_.turns.began();
-    error.retry_after_ms = std::min(error.retry_after_ms, whole_ms(limits::local_try_time));
   }
   const Instant now = parts_.clock.now();
   if (pending.window.widen(error, now)) error.retry_after_ms = 0;

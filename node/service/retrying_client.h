@@ -42,6 +42,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void apply(Call call, Then<wire::ApplyReply> then) override;
   void get(const wire::Get& get, Then<wire::GetReply> then) override;
   void put(const wire::Put& put, Then<wire::PutReply> then) override;
+  void put_after_read(const wire::Put& write, Then<wire::PutReply> then) override;
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const override {
     return parts_.service.is_in_reach(bucket, partition_key);
@@ -70,7 +71,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
-    bool is_paid = false;                   // an attempt has passed the bucket's rate limit
+    bool is_admitted = false;   // an attempt was sent, and no rate limit has refused it
+    bool is_next_step = false;  // the callback of a successful request has started this one
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
@@ -126,6 +128,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   // requests, and the coordinator must not be re-entered while it is answering.
   std::vector<Arrived> arrived_;
   std::size_t arrived_bytes_ = 0;
+  bool is_handing_over_ = false;  // true during the callback of a successful request
   Alarm delivery_;
 };
 

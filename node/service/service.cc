@@ -12,6 +12,7 @@
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
+#include "node/service/metering.h"
 #include "node/service/put_checks.h"
 #include "node/service/range_checks.h"
 #include "ring/bucket_kinds.h"
@@ -52,25 +53,6 @@ Result<Bytes> stored_key(Token token, const wire::Key& key) {
                      .bucket = key.bucket,
                      .partition_key = key.partition_key,
                      .sort_key = key.sort_key});
-}
-
-/// Backups and restores are the operator's work, so no tenant's rate limit applies to them.
-template <class Request>
-bool is_for_backups(const Request& request, const Bucket& bucket) {
-  if constexpr (std::is_same_v<Request, wire::Scan>) {
-    if (!request.backup.empty()) return true;
-  }
-  return bucket.is_staging();
-}
-
-/// Returns how many requests this one counts towards a rate limit. Listing a bucket takes a scan of
-/// each partition, so such scans together count as one. Their bytes count in full.
-template <class Request>
-double metered_requests(const Request& request, const Epoch& epoch) {
-  if constexpr (std::is_same_v<Request, wire::Scan>) {
-    if (request.partition_key.empty() && request.cursor.empty()) return 1.0 / epoch.partitions();
-  }
-  return 1;
 }
 
 bool is_reading(activity::Operation operation) {
@@ -234,7 +216,11 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!range) return refuse(in, range.error());
   const auto client = admit(in, *place, scan);
   if (!client) return;
-  if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
+  if (!is_at_hand(in, {})) {
+    const KeyRange unread = coordinator::unread_range(*range, placed).value_or(*range);
+    auto wanted = parts_.wanted_by(own_page_of(placed, unread, wall_now()));
+    if (!wanted.empty()) return park(in, scan, *client, std::move(wanted));
+  }
   if (waits_for_share(in, *place, scan, *client)) return;
   ++counters_.scans;
   if (!scan.backup.empty()) {
@@ -261,9 +247,10 @@ void Service::execute(const Incoming& in, const wire::Apply& apply,
   const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
-  if (waits_for_share(in, *place, apply, *client)) return;
   if (function == nullptr) function = &describe(apply);
   using Pacing = registers::Function::Pacing;
+  // The steps of a transaction must not wait, because others wait for its locks.
+  if (function->pacing == Pacing::paced && waits_for_share(in, *place, apply, *client)) return;
   Evictions* evictions =
       function->pacing == Pacing::unseen ? nullptr : admission_.evictions_of(*place->bucket);
   if (evictions != nullptr && is_write(apply) && function->pacing == Pacing::paced) {
@@ -582,7 +569,9 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   parts_.shares.work_for(place.bucket->id);
   const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client &&
                           !is_for_backups(request, *place.bucket);
-  if (is_metered) {
+  if (is_metered && in.call.is_admitted) {
+    parts_.rates.charge(place.bucket->id, 0, in.call.bytes);
+  } else if (is_metered) {
     const double requests = metered_requests(request, *view_->epoch);
     if (auto goes = parts_.rates.admit(*place.bucket, requests, in.call.bytes); !goes) {
       refuse(in, goes.error());
@@ -659,17 +648,24 @@ template <class Request>
 bool Service::waits_for_share(const Incoming& in, const Place& place, const Request& request,
                               ClientHandle client) {
   const BucketId bucket = place.bucket->id;
-  if (in.has_share || !parts_.shares.must_wait(bucket)) [[likely]] {
-    parts_.shares.begin_request(bucket);
-    return false;
+  std::uint64_t not_after_ms = 0;
+  if constexpr (requires { request.not_after_ms; }) not_after_ms = request.not_after_ms;
+  Result<void> goes;
+  if (in.has_share) [[unlikely]] {
+    goes = admission_.check_in_window(not_after_ms);
+  } else if (parts_.shares.must_wait(bucket)) [[unlikely]] {
+    Incoming next = in;
+    next.has_share = true;
+    goes = parts_.shares.wait(
+        {.bucket = bucket,
+         .bytes = in.call.bytes,
+         .deadline = deadline_of(in.call),
+         .window_end = admission_.window_end(not_after_ms)},
+        [resume = resumption(next, request, client)]() mutable { resume(true); });
+    if (goes) return true;
   }
-  Incoming next = in;
-  next.has_share = true;
-  const auto waits = parts_.shares.wait(
-      {.bucket = bucket, .bytes = in.call.bytes, .deadline = deadline_of(in.call)},
-      [resume = resumption(next, request, client)]() mutable { resume(true); });
-  if (!waits) fail(client, waits.error());
-  return true;
+  goes ? parts_.shares.begin_request(bucket) : fail(client, goes.error());
+  return !goes;
 }
 
 /// Holds a write back while eviction is behind, then restarts it.
@@ -761,7 +757,10 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   admission_.finish(client.ticket, load != nullptr ? *load : elsewhere);
   measure(client, ending);
   parts_.shares.work_for(client.timing.subject.bucket);
-  if (client.is_metered) parts_.rates.charge(client.timing.subject.bucket, 0, answer.bytes.size());
+  if (const activity::Subject& subject = client.timing.subject; client.is_metered) {
+    const bool is_listing = subject.key.empty() && answer.bytes.size() > empty_page_bytes;
+    parts_.rates.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
+  }
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));
   } else {

@@ -61,6 +61,8 @@ class Service {
     std::function<void(FollowerRead)> read_as_follower;
     /// Refuses a put that would make a full bucket grow.
     std::function<Result<void>(BytesView key, const wire::Put& put)> check_room;
+    /// Describes the records that a cold store must fetch for a page of a scan.
+    std::function<std::vector<Wanted>(const wire::ReplicaScan&)> wanted_by;
   };
   struct Options {
     NodeId node;
@@ -100,6 +102,8 @@ class Service {
     bool is_repeatable = false;
     /// True if the request comes straight from a user, so that it counts towards rate limits.
     bool is_metered = false;
+    /// True if a rate limit has admitted an earlier attempt or step. Only the bytes count then.
+    bool is_admitted = false;
   };
 
   Service(const Parts& parts, const Options& options);

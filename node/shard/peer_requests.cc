@@ -62,10 +62,6 @@ WantedRecords wanted_by(const wire::RegisterPrepare& message, std::uint32_t /*pa
 WantedRecords wanted_by(const wire::ReplicaInspect& message, std::uint32_t /*partitions*/) {
   return {{.key = Bytes(message.key)}};
 }
-WantedRecords wanted_by(const wire::ReplicaScan& message, std::uint32_t /*partitions*/) {
-  if (message.stands_in) return {};
-  return wanted_by_scan(message);
-}
 WantedRecords wanted_by(const wire::RangeDigests& message, std::uint32_t /*partitions*/) {
   return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
                        limits::range_scan_bytes, Detail::outline)};
@@ -118,7 +114,8 @@ struct PeerRequests::Row {
   wire::Kind kind;
   Serve serve;
   /// Returns the records that the request reads, so that they can be fetched into memory before it
-  /// is served. This pointer is null if requests of this kind read no records.
+  /// is served. This pointer is null if requests of this kind read no records, or if only the copy
+  /// knows which ones.
   WantedRecords (*wanted)(BytesView body, std::uint32_t partitions) = nullptr;
   ParkedFrames::Whose whose = ParkedFrames::Whose::background;
   /// Extracts the partition and configuration from a request, so that the request can wait until
@@ -162,8 +159,8 @@ struct PeerRequests::Table {
         Row{replica_read, decoded<wire::ReplicaRead>, wanted_of<wire::ReplicaRead>, quorums,
             scope_of<wire::ReplicaRead>, bucket_named_in<wire::ReplicaRead>},
         Row{glance, decoded<wire::Glance>, wanted_of<wire::Glance>, quorums},
-        Row{replica_scan, decoded<wire::ReplicaScan>, wanted_of<wire::ReplicaScan>, quorums,
-            scope_of<wire::ReplicaScan>, bucket_named_in<wire::ReplicaScan>},
+        Row{replica_scan, decoded<wire::ReplicaScan>, nullptr, quorums, scope_of<wire::ReplicaScan>,
+            bucket_named_in<wire::ReplicaScan>},
         Row{register_prepare, decoded<wire::RegisterPrepare>, wanted_of<wire::RegisterPrepare>,
             quorums, scope_of<wire::RegisterPrepare>, bucket_named_in<wire::RegisterPrepare>},
         Row{replica_inspect, decoded<wire::ReplicaInspect>, wanted_of<wire::ReplicaInspect>,
@@ -204,7 +201,7 @@ void PeerRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
   serve_at_once(connection, header, body);
 }
 
-/// Holds back or refuses a request whose bucket takes more than its share of this shard. Returns
+/// Holds back a request whose bucket takes more than its share of this shard. Returns
 /// false if the caller can serve the request now.
 bool PeerRequests::waits_for_share(ConnectionId connection, const wire::FrameHeader& header,
                                    BytesView body) {
@@ -220,11 +217,11 @@ bool PeerRequests::waits_for_share(ConnectionId connection, const wire::FrameHea
     }
     parts_.settle();
   };
-  const auto waits = parts_.shares.wait(
-      {.bucket = bucket, .whose = tenants::FairShares::Whose::peer, .bytes = body.size()},
-      std::move(resume));
-  if (!waits) refuse(connection, header.request_id, waits.error());
-  return true;
+  // If the queue is full, a refusal would cost the write its quorum.
+  return parts_.shares
+      .wait({.bucket = bucket, .whose = tenants::FairShares::Whose::peer, .bytes = body.size()},
+            std::move(resume))
+      .has_value();
 }
 
 void PeerRequests::serve_at_once(ConnectionId connection, const wire::FrameHeader& header,
@@ -248,6 +245,9 @@ bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::Fra
   WantedRecords wanted;
   if (row.wanted != nullptr) {
     wanted = row.wanted(body, view_->epoch->partitions());
+  } else if (row.kind == wire::Kind::replica_scan) {
+    const auto message = wire::decode<wire::ReplicaScan>(body);
+    if (message) wanted = parts_.replicas.copies().wanted_by(*message);
   } else if (row.kind == wire::Kind::purge_list) {
     // The message does not say which records are due.
     const auto message = wire::decode<wire::PurgeList>(body);

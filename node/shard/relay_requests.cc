@@ -50,7 +50,7 @@ bool serve_relay(const RelayParts& parts, ConnectionId connection, const wire::F
       pass_on(parts, connection, to, *write, std::chrono::milliseconds(header.deadline_ms));
       continue;
     }
-    // A hint for another recipient makes this node send its record, so that must be up to date.
+    // This write must not wait: a hint for another recipient is replayed from this node's copy.
     parts.requests.serve_at_once(connection,
                                  {.kind = wire::Kind::replica_write,
                                   .request_id = to.request_id,

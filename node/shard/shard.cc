@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/wire/feature_bits.h"
 #include "node/service/retrying_client.h"
+#include "node/service/tenants/limits.h"
 #include "node/shard/copies/key_bucket.h"
 #include "node/shard/packing_rules.h"
 #include "node/shard/relay_requests.h"
@@ -56,13 +57,15 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           [this](coordinator::Tag tag) {
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
+            tenants_.shares.end_event();
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       shard_calls_(shard_calls_parts()),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
-      tenants_{.shares = {environment.clock, env_.timers, env_.turns},
+      tenants_{.shares = {environment.clock, env_.timers, env_.turns,
+                          options_.admission.bytes_a_shard / limits::share_waiting_part},
                .rates = {clock_, env_.timers, shard_calls_, {options_.node, options_.shard}}},
       service_(service_parts(), service_options()),
       native_{
@@ -141,7 +144,8 @@ service::Service::Parts Shard::service_parts() {
           .read_as_follower =
               [this](service::FollowerRead read) { quorum_reads_.add(std::move(read)); },
           .check_room = [this](BytesView key,
-                               const wire::Put& put) { return sizes().check_put(key, put); }};
+                               const wire::Put& put) { return sizes().check_put(key, put); },
+          .wanted_by = std::bind_front(&LocalCopies::wanted_by, &replicas_.copies())};
 }
 
 service::Service::Options Shard::service_options() const {

@@ -140,7 +140,9 @@ class LoopTurns final : public Turns {
   /// Records the time of the current turn's first event. Call this before the loop handles any
   /// event.
   void note_event() {
-    if (!first_event_) first_event_ = clock_.now();
+    if (first_event_ && !times_events_) return;
+    last_event_ = clock_.now();
+    if (!first_event_) first_event_ = last_event_;
   }
   /// Adds the length of the turn that has just ended to the histogram. Call this when the loop is
   /// about to wait for events.
@@ -150,9 +152,13 @@ class LoopTurns final : public Turns {
     lengths_.add(polls_since_ - *first_event_);
     busy_ += polls_since_ - *first_event_;
     first_event_.reset();
+    if (times_events_ && polls_since_ - asked_ > std::chrono::seconds(1)) times_events_ = false;
   }
   [[nodiscard]] Busy busy() const override {
-    return {.earlier = busy_, .in_turn = first_event_ ? clock_.now() - *first_event_ : Duration()};
+    times_events_ = true;
+    asked_ = clock_.now();
+    if (!first_event_) return {.earlier = busy_};
+    return {.earlier = busy_, .in_turn = asked_ - *first_event_, .in_event = asked_ - last_event_};
   }
   [[nodiscard]] const Histogram* lengths() const override { return &lengths_; }
 
@@ -166,6 +172,10 @@ class LoopTurns final : public Turns {
   std::optional<Instant> first_event_;
   Histogram lengths_;
   Duration busy_{};
+  Instant last_event_;
+  // Reading the clock for each event has a cost, so the loop does it only while busy() is in use.
+  mutable bool times_events_ = false;
+  mutable Instant asked_;
 };
 
 class LoopMailbox final : public Mailbox {

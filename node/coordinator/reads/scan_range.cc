@@ -1,5 +1,6 @@
 #include "node/coordinator/reads/scan_range.h"
 
+#include <algorithm>
 #include <bit>
 #include <utility>
 
@@ -100,10 +101,12 @@ Bytes cursor_at(const KeyRange& range, Token token) {
   return encode_cursor(range, prefix);
 }
 
+BytesView key_at(BytesView cursor) {
+  return cursor.substr(std::min(cursor.size(), sizeof cursor_format + sizeof(std::uint64_t)));
+}
+
 Token token_at(BytesView cursor) {
-  ByteReader reader(cursor);
-  (void)reader.raw(sizeof cursor_format + sizeof(std::uint64_t));
-  return Token{std::byteswap(reader.u64())};
+  return Token{std::byteswap(ByteReader(key_at(cursor)).u64())};
 }
 
 }  // namespace coterie::coordinator

@@ -1,13 +1,10 @@
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
 #include <cstdint>
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/limits.h"
 #include "base/wire/messages.h"
 #include "storage/records/key.h"
 
@@ -31,14 +28,10 @@ namespace coterie::coordinator {
 /// Returns the part of `range` that the scan has not read yet. Errors: those of decode_cursor().
 [[nodiscard]] Result<KeyRange> unread_range(const KeyRange& range, const wire::Scan& scan);
 
-/// Returns how many records an owner looks at for a page of `records` living ones. A store that is
-/// cold takes smaller steps, because it fetches them from the disk before it needs them.
-[[nodiscard]] constexpr std::size_t scan_steps(std::size_t records, bool is_cold) {
-  return is_cold ? std::max<std::size_t>(records + 1, 256) : records + limits::range_scan_records;
-}
-
 /// Returns a cursor that starts the scan of a partition at `token`.
 [[nodiscard]] Bytes cursor_at(const KeyRange& range, Token token);
+/// Returns the last key that the scan has covered. It is empty if `cursor` is.
+[[nodiscard]] BytesView key_at(BytesView cursor);
 /// Returns how far along the ring a scan has come: the token of the key stored in `cursor`.
 [[nodiscard]] Token token_at(BytesView cursor);
 

@@ -34,6 +34,9 @@ void hide_foreign_key(Bytes& key, BucketId own) {
   key += '\xff';
 }
 
+/// A scan whose owners differ asks each of them for at least this many records.
+constexpr std::uint32_t differing_page_records = 256;
+
 BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entries) {
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
 }
@@ -152,7 +155,7 @@ void Scans::start(const Start& start, const Now& now) {
   const bool is_for_client = start.scan.backup.empty() && !start.scan.for_feed;
   if (start.scan.is_shaped() && !is_for_client) {
     return refuse({.code = ErrorCode::invalid_argument,
-                   .message = "a scan for a backup or a feed reads whole records upwards"});
+                   .message = "a scan for a backup or a feed cannot descend, or leave values out"});
   }
   if (start.deadline <= now.time) {
     return refuse(
@@ -298,10 +301,14 @@ bool Scans::ask_next(std::uint64_t id, Operation& operation) {
 }
 
 wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t owner) {
+  const bool is_for_client = operation.backup.empty() && !operation.is_for_feed;
+  // If the owners differ, many of the records may turn out to be deleted.
+  const std::uint32_t least =
+      is_for_client && operation.dead_at_ms == 0 ? differing_page_records : 0;
   return {.scope = {.partition = operation.partition, .configuration = operation.configuration},
           .from = operation.unread.from,
           .to = operation.unread.to,
-          .limit_records = operation.limit_records,
+          .limit_records = std::max(operation.limit_records, least),
           .stands_in = operation.owners.is_fallback(owner),
           .bucket = operation.backup.empty() ? operation.bucket : BucketId{},
           .known_hash = operation.pages[owner].known_hash,
@@ -309,7 +316,7 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .descends = operation.descends,
           .dead_at_ms = operation.dead_at_ms,
           .wants_outlines = operation.shape != wire::RangeShape::records,
-          .takes_reach = operation.backup.empty() && !operation.is_for_feed};
+          .takes_reach = is_for_client};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
@@ -381,7 +388,8 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   take(*operation, page);
   if (reply.descends != operation->descends) {
     drop(*operation, tag.owner,
-         {.code = ErrorCode::refused, .message = "an owner's release has no descending ranges"});
+         {.code = ErrorCode::refused,
+          .message = "an owner runs an older version that cannot read in descending order"});
   } else if (!operation->is_well_formed(page) || (page.lacks_dead && operation->dead_at_ms == 0)) {
     ++parts_.counters.bad_answers;
     drop(*operation, tag.owner,
@@ -473,7 +481,7 @@ void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesVie
   static_cast<ReadPlan&>(again) = operation;
   again.dead_at_ms = 0;
   again.descends ? again.unread.to = Bytes(first) + '\0' : again.unread.from = first;
-  // Ask the owners first that have just answered.
+  // First ask the owners that have just answered.
   const transition::Places answered = operation.answered();
   std::stable_partition(again.order.begin(), again.order.begin() + again.owners.readable,
                         [answered](std::uint8_t place) { return (answered >> place & 1) != 0; });

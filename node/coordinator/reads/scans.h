@@ -128,7 +128,7 @@ class Scans {
     std::size_t bytes = 0;
     BytesView last;  // the last key that the page covers
     bool has_more = false;
-    /// The first key, if an owner may have left its record out. The page is then empty.
+    /// Set if an owner may have left out its record of the first key. The scan must then ask again.
     std::optional<BytesView> doubtful;
   };
 

@@ -26,8 +26,12 @@ Duration scaled(Duration time, double factor) {
 
 }  // namespace
 
-FairShares::FairShares(const Clock& clock, Timers& timers, const Turns& turns)
-    : clock_(clock), turns_(turns), alarm_(clock, timers, [this] { release(); }) {}
+FairShares::FairShares(const Clock& clock, Timers& timers, const Turns& turns,
+                       std::size_t waiting_bytes)
+    : clock_(clock),
+      turns_(turns),
+      waiting_bytes_most_(waiting_bytes),
+      alarm_(clock, timers, [this] { release(); }) {}
 
 Duration FairShares::Tenant::cost() const {
   return scaled(recent_time, 1 / std::max(recent_requests, 1.0));
@@ -44,7 +48,7 @@ void FairShares::set_epoch(const Epoch& epoch) {
   std::erase_if(counts_, [&epoch](const auto& each) { return epoch.was_deleted(each.first); });
 }
 
-/// The two buckets of the file store are one tenant. The accounts are none, and get the id zero.
+/// The two buckets of the file store are one tenant. The system bucket is no tenant: its id is 0.
 BucketId FairShares::tenant_of(BucketId bucket) const {
   if (bucket == system_) return {};
   return bucket == file_blocks_ ? file_index_ : bucket;
@@ -78,7 +82,7 @@ void FairShares::meet(BucketId bucket) {
 void FairShares::charge() {
   const Turns::Busy busy = turns_.busy();
   const Duration total = busy.earlier + busy.in_turn;
-  const Duration work = std::min(total - std::exchange(charged_, total), busy.in_turn);
+  const Duration work = std::min(total - std::exchange(charged_, total), busy.in_event);
   const Instant now = clock_.now();
   const auto found = tenants_.find(tenant_of(std::exchange(noted_, {})));
   const auto begun = static_cast<double>(std::exchange(begun_, 0));
@@ -108,7 +112,7 @@ void FairShares::review(Instant now, Duration busy) {
     used += tenant.used;
     demands.push_back(tenant.has_waited ? 1 : part_of(tenant.used, period));
   }
-  // Work that nobody is charged for may take half of the capacity. The rest is background work.
+  // Uncharged work reduces the capacity, but by at most half.
   level_ = fair_level(std::move(demands),
                       limits::share_capacity * std::clamp(part_of(used, worked), 0.5, 1.0));
   const bool is_busy = tenants_.size() > 1 && part_of(worked, period) >= limits::share_busy_least;
@@ -150,8 +154,16 @@ Instant FairShares::next_start(const Tenant& tenant) const {
   if (tenants_.size() == 1) return {};
   const Instant paid =
       std::max(tenant.measured.paid_until, tenant.expected.paid_until) - limits::share_burst;
-  const auto& peers = tenant.waiting[of_peers];
-  return peers.empty() ? paid : std::min(paid, peers.front().since + limits::share_peer_wait);
+  // Work that cannot wait is charged, too. It may use up the share, so neither queue relies on it.
+  Instant due = paid;
+  if (const auto& peers = tenant.waiting[of_peers]; !peers.empty()) {
+    due = std::min(due, peers.front().since + limits::share_wait_most);
+  }
+  if (const auto& clients = tenant.waiting[of_clients]; !clients.empty()) {
+    due = std::min(due,
+                   std::max(clients.front().since, tenant.client_began) + limits::share_wait_most);
+  }
+  return due;
 }
 
 bool FairShares::has_slice(const Tenant& tenant) const {
@@ -175,10 +187,11 @@ Result<void> FairShares::wait(const Request& request, std::move_only_function<vo
   Counts& counts = counts_[request.bucket];
   const Instant now = clock_.now();
   const Duration wait = paced(tenant.cost()) * static_cast<std::int64_t>(tenant.queued());
-  const bool is_full = tenant.queued() >= limits::share_waiting_requests ||
-                       tenant.waiting_bytes >= limits::share_waiting_bytes;
+  const auto whose = static_cast<std::size_t>(request.whose);
+  const bool is_full = tenant.waiting.at(whose).size() >= limits::share_waiting_requests ||
+                       tenant.waiting_bytes.at(whose) >= waiting_bytes_most_;
   if (is_full || request.deadline - now < wait) {
-    ++counts.refused;
+    if (whose == of_clients) ++counts.refused;
     counts.held_until = now + limits::held_back_memory;
     const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
         std::clamp<Duration>(wait / 2, limits::queue_delay_target, std::chrono::seconds(1)));
@@ -190,9 +203,9 @@ Result<void> FairShares::wait(const Request& request, std::move_only_function<vo
   }
   ++counts.delayed;
   tenant.has_waited = true;
-  tenant.waiting_bytes += request.bytes;
-  tenant.waiting.at(static_cast<std::size_t>(request.whose))
-      .push_back({.since = now, .bytes = request.bytes, .begin = std::move(begin)});
+  tenant.waiting_bytes.at(whose) += request.bytes;
+  tenant.waiting.at(whose).push_back(
+      {now, std::min(request.deadline, request.window_end), request.bytes, std::move(begin)});
   alarm_.set(next_start(tenant));
   return {};
 }
@@ -208,6 +221,11 @@ void FairShares::release() {
          found = tenants_.find(id)) {
       Tenant& tenant = found->second;
       const Instant now = clock_.now();
+      const auto& clients = tenant.waiting[of_clients];
+      if (!clients.empty() && clients.front().deadline < now - limits::share_burst) {
+        take_first(tenant, of_clients).begin();  // this only refuses the request
+        continue;
+      }
       if (next_start(tenant) > now || !has_slice(tenant)) {
         alarm_.set(next_start(tenant));
         break;
@@ -217,16 +235,21 @@ void FairShares::release() {
   }
 }
 
+FairShares::Waiting FairShares::take_first(Tenant& tenant, std::size_t whose) {
+  Waiting first = std::move(tenant.waiting.at(whose).front());
+  tenant.waiting.at(whose).pop_front();
+  tenant.waiting_bytes.at(whose) -= first.bytes;
+  return first;
+}
+
 /// The requests of other nodes go first, because their work has begun already.
 void FairShares::begin_next(BucketId bucket, Tenant& tenant, Instant now) {
   const bool is_peer =
       tenant.waiting[of_clients].empty() ||
       (!tenant.waiting[of_peers].empty() && tenant.peers_in_a_row < limits::share_peers_in_a_row);
   tenant.peers_in_a_row = is_peer ? tenant.peers_in_a_row + 1 : 0;
-  auto& queue = tenant.waiting.at(is_peer ? of_peers : of_clients);
-  Waiting next = std::move(queue.front());
-  queue.pop_front();
-  tenant.waiting_bytes -= next.bytes;
+  if (!is_peer) tenant.client_began = now;
+  Waiting next = take_first(tenant, is_peer ? of_peers : of_clients);
   if (now - next.since >= limits::held_back_wait) {
     counts_[bucket].held_until = now + limits::held_back_memory;
   }

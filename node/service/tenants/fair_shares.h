@@ -19,8 +19,8 @@ namespace coterie::tenants {
 ///
 /// Each event of the loop is charged to the bucket that it has worked for. A tenant that takes much
 /// of the time is *heavy*. Its requests begin only at the pace of its share, and in short slices,
-/// so the requests of light tenants find the loop free. A shard with one tenant reads no clock for
-/// this. Used by one thread.
+/// so the requests of light tenants find the loop free. A shard with one tenant measures nothing.
+/// Used by one thread.
 class FairShares {
  public:
   enum class Whose : std::uint8_t { client, peer };
@@ -29,10 +29,13 @@ class FairShares {
     Whose whose = Whose::client;
     std::size_t bytes = 0;
     Instant deadline = Instant::max();
+    /// A write leaves the queue after this time, too. Its sender repeats it with a longer window.
+    Instant window_end = Instant::max();
   };
 
-  /// `clock` must run during an event.
-  FairShares(const Clock& clock, Timers& timers, const Turns& turns);
+  /// `clock` must run during an event. The waiting requests of one bucket's clients may have
+  /// `waiting_bytes` together, and so may those of other nodes.
+  FairShares(const Clock& clock, Timers& timers, const Turns& turns, std::size_t waiting_bytes);
 
   void set_epoch(const Epoch& epoch);
 
@@ -59,8 +62,8 @@ class FairShares {
   [[nodiscard]] bool is_light(BucketId bucket) { return is_pacing_ && heavy(bucket) == nullptr; }
   /// Returns false if the request may begin now. Otherwise, give it to wait().
   [[nodiscard]] bool must_wait(BucketId bucket) { return is_pacing_ && is_ahead(bucket); }
-  /// Calls `begin` in a later event. Errors: overloaded, if too many requests of the bucket wait,
-  /// or if this one would miss its deadline.
+  /// Calls `begin` in a later event, soon after the deadline at the latest. Errors: overloaded, if
+  /// too many requests of the bucket wait, or if this one would miss its deadline.
   [[nodiscard]] Result<void> wait(const Request& request, std::move_only_function<void()> begin);
 
   [[nodiscard]] bool has_waiting() const;
@@ -70,12 +73,13 @@ class FairShares {
  private:
   struct Waiting {
     Instant since;
+    Instant deadline;
     std::size_t bytes = 0;
     std::move_only_function<void()> begin;
   };
   struct Account {
     Instant paid_until;  // at this time, the tenant's share has paid for the work
-    Duration turn{};     // the loop's busy time before the turn to which `in_turn` belongs
+    Duration turn{};     // identifies the turn that `in_turn` counts
     Duration in_turn{};
   };
   struct Tenant {
@@ -90,7 +94,8 @@ class FairShares {
     Account measured;
     Account expected;
     std::array<std::deque<Waiting>, 2> waiting;  // indexed by Whose
-    std::size_t waiting_bytes = 0;
+    std::array<std::size_t, 2> waiting_bytes = {};
+    Instant client_began;  // the last time that a request of a client has left the queue
     unsigned peers_in_a_row = 0;
 
     [[nodiscard]] std::size_t queued() const { return waiting[0].size() + waiting[1].size(); }
@@ -115,10 +120,12 @@ class FairShares {
   [[nodiscard]] bool has_slice(const Tenant& tenant) const;
   [[nodiscard]] bool is_ahead(BucketId bucket);
   void release();
+  static Waiting take_first(Tenant& tenant, std::size_t whose);
   void begin_next(BucketId bucket, Tenant& tenant, Instant now);
 
   const Clock& clock_;
   const Turns& turns_;
+  std::size_t waiting_bytes_most_;
   BucketId noted_;       // by the current event; zero if it has named no bucket
   BucketId last_noted_;  // by any event
   std::uint64_t begun_ = 0;

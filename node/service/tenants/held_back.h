@@ -10,9 +10,9 @@ namespace coterie::tenants {
 struct HeldBack {
   BucketId bucket;
   std::uint64_t delayed = 0;       ///< requests that waited, so that other buckets had their share
-  std::uint64_t refused = 0;       ///< requests that were refused, because too many were waiting
+  std::uint64_t refused = 0;       ///< requests that were refused, because the wait was too long
   std::uint64_t rate_limited = 0;  ///< requests that were refused at the bucket's rate limit
-  // The next two fields are true if the shard has held back many requests in the last seconds.
+  // The next two fields are true if the shard has held back a request in the last seconds.
   bool is_over_share = false;
   bool is_over_rate = false;
 };

@@ -19,14 +19,15 @@ inline constexpr auto share_slice = std::chrono::microseconds(300);
 inline constexpr auto share_burst = std::chrono::milliseconds(2);
 /// A bucket pays for at most this much work in the past.
 inline constexpr auto share_debt_most = std::chrono::milliseconds(200);
-/// After this time, the request of another node no longer waits for its bucket's share. A longer
-/// wait would make this copy miss writes.
-inline constexpr auto share_peer_wait = std::chrono::milliseconds(200);
+/// After this time, the request of another node waits only for its slice of a turn, so that this
+/// copy misses no write. At least one request of a client begins in this time, too.
+inline constexpr auto share_wait_most = std::chrono::milliseconds(200);
 /// The requests of other nodes go first, but at most this many for each request of a client.
 inline constexpr unsigned share_peers_in_a_row = 8;
-/// The limits for the waiting requests of one bucket. They leave room for the other buckets.
+/// This many requests of one bucket's clients may wait, and as many of other nodes.
 inline constexpr std::size_t share_waiting_requests = 8192;
-inline constexpr std::size_t share_waiting_bytes = 16U << 20;
+/// They may hold one of this many parts of the bytes that a shard admits.
+inline constexpr std::size_t share_waiting_part = 4;
 
 /// A shard asks for its part of the rate limits this often. Large clusters ask less often, so that
 /// the shard that answers gets about `rate_reports_per_period` requests in this time.

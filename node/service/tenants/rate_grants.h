@@ -24,7 +24,7 @@ using Rates = std::map<BucketId, Rate>;
 [[nodiscard]] std::optional<Rates> decode_rates(BytesView bytes);
 
 /// Divides the rate limits among the shards that use them. One shard of the cluster does this for
-/// all others. It keeps nothing that the next reports do not bring again.
+/// all others. It stores only the latest reports, so another shard can take over.
 class RateGrants {
  public:
   struct Report {

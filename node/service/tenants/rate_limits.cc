@@ -82,7 +82,7 @@ Result<void> RateLimits::admit(const Bucket& bucket, double requests, std::size_
     limited.is_short.at(kind) = 1;
     ++limited.refused;
     limited.held_until = now + limits::held_back_memory;
-    // The next grant will be at least an equal part of the limit.
+    // A small grant is about to grow, so estimate the wait from at least the idle grant.
     const double grant = std::max(limited.grant.at(kind), idle_grant(limited.limit).at(kind));
     return std::unexpected(
         over_the_rate(bucket, kind, (tokens_awaited.at(kind) - limited.tokens.at(kind)) / grant));

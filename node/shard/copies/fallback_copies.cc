@@ -32,7 +32,8 @@ bool names_later_dot(const replica::PartitionCopy& copy, BytesView key, BytesVie
   return decoded && highest_of_aliases(decoded->context, copy.actor()) > copy.last_sequence();
 }
 
-/// Returns the keys of one page, in the order of the scan. Hints can only be listed upwards.
+/// Returns the keys of one page, in the order of the scan. Hints can only be listed in ascending
+/// order.
 auto first_hinted_keys(transfer::RecordHints& hints, const wire::ReplicaScan& scan) {
   const std::size_t most = page_records(scan.limit_records);
   auto found = hints.keys(scan.scope.partition, scan.from, scan.to,

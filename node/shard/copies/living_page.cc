@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "node/coordinator/reads/scan_range.h"
 #include "node/replica/read.h"
 #include "storage/counts/shard_counts.h"
 #include "storage/records/key.h"
@@ -22,6 +21,8 @@ constexpr std::size_t stretch_records_least = 16;
 constexpr std::uint64_t stretch_margin_ms = 1000;
 /// A larger register is not decoded to see whether it is empty.
 constexpr std::size_t empty_register_bytes_most = 4096;
+
+constexpr std::size_t cold_scan_steps = 256;
 
 /// What a record means to a client.
 struct Life {
@@ -69,13 +70,27 @@ Result<Life> life_of(const Bucket& bucket, BytesView key, BytesView value, std::
   return Life{.state = is_empty ? Life::State::dead : Life::State::living};
 }
 
-/// Returns true if the store's counts show that the bucket has no value in the partition.
-bool is_barren(const LivingScan& scan) {
-  const ShardCounts* counts = scan.store.counts();
-  const PartitionId partition = scan.message.scope.partition;
-  return counts != nullptr && counts->is_counted(partition) &&
-         std::ranges::count(counts->rows(partition), scan.bucket.id, &ShardCounts::Row::bucket) ==
+/// Returns true if the scan may pass dead records, and the store's counts show that the bucket has
+/// no others in the partition.
+bool is_barren(Store& store, const wire::ReplicaScan& message) {
+  const ShardCounts* counts = store.counts();
+  const PartitionId partition = message.scope.partition;
+  return message.dead_at_ms != 0 && counts != nullptr && counts->is_counted(partition) &&
+         std::ranges::count(counts->rows(partition), message.bucket, &ShardCounts::Row::bucket) ==
              0;
+}
+
+/// A stretch says nothing about the bucket, so the scan's keys must have one token and one bucket.
+bool may_use_stretches(const wire::ReplicaScan& message) {
+  const BytesView head = message.from.substr(0, key_overhead_bytes - sizeof(std::uint16_t));
+  return message.dead_at_ms != 0 && message.from.size() > key_overhead_bytes &&
+         message.to.starts_with(head);
+}
+
+/// Returns how many records a copy looks at for a page of `records` living ones. A cold store takes
+/// smaller steps, because it fetches them from the disk before it knows whether it needs them.
+std::size_t scan_steps(std::size_t records, bool is_cold) {
+  return is_cold ? std::max(records + 1, cold_scan_steps) : records + limits::range_scan_records;
 }
 
 /// The walk through the range. An *edge* is the bound between the read and the unread keys.
@@ -85,14 +100,10 @@ class LivingWalk {
       : scan_(scan),
         asked_(scan.message),
         wanted_(page_records(asked_.limit_records)),
-        steps_(coordinator::scan_steps(wanted_, !scan.store.is_at_hand(Space::records, {}))),
+        steps_(scan_steps(wanted_, !scan.store.is_at_hand(Space::records, {}))),
         edge_(asked_.descends ? asked_.to : asked_.from),
-        run_{.begin = edge_} {
-    // A stretch says nothing about the bucket, so its keys must have one token and one bucket.
-    const BytesView head = asked_.from.substr(0, key_overhead_bytes - sizeof(std::uint16_t));
-    uses_stretches_ = asked_.dead_at_ms != 0 && asked_.from.size() > key_overhead_bytes &&
-                      asked_.to.starts_with(head);
-  }
+        run_{.begin = edge_},
+        uses_stretches_(may_use_stretches(asked_)) {}
 
   Result<CopyPage> read() {
     (void)jump();
@@ -224,7 +235,7 @@ class LivingWalk {
   std::size_t steps_;   // the records that the walk may still look at
   Bytes edge_;
   Run run_;
-  bool uses_stretches_ = false;
+  bool uses_stretches_;
   bool has_jumped_ = false;
   CopyPage page_;
   std::vector<bool> lacks_values_;  // for each entry of the page
@@ -236,8 +247,32 @@ class LivingWalk {
 }  // namespace
 
 Result<CopyPage> read_living_page(const LivingScan& scan) {
-  if (scan.message.dead_at_ms != 0 && is_barren(scan)) return CopyPage{.lacks_dead = true};
+  if (is_barren(scan.store, scan.message)) return CopyPage{.lacks_dead = true};
   return LivingWalk(scan).read();
+}
+
+std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
+                                    const wire::ReplicaScan& message) {
+  if (message.stands_in || is_barren(store, message)) return {};
+  const std::size_t records = page_records(message.limit_records);
+  // One more record shows whether there is a next page.
+  Wanted page{.key = Bytes(message.from),
+              .to = Bytes(message.to),
+              .records = records + 1,
+              .bytes = limits::scan_page_bytes,
+              .detail = message.wants_outlines ? Detail::outline : Detail::whole,
+              .descends = message.descends};
+  Bytes& edge = page.descends ? page.to : page.key;
+  const auto* dead = may_use_stretches(message)
+                         ? stretches.find(edge, page.descends, message.dead_at_ms)
+                         : nullptr;
+  if (dead != nullptr) edge = page.descends ? dead->from : dead->to;
+  if (!page.to.empty() && page.key >= page.to) return {};
+  Wanted passed = page;
+  passed.records = scan_steps(records, true);
+  passed.detail = Detail::outline;
+  if (!message.takes_reach || passed.records == page.records) return {page};
+  return {page, passed};
 }
 
 }  // namespace coterie

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include "base/wire/messages.h"
 #include "node/shard/copies/copy_answers.h"
@@ -23,5 +24,10 @@ struct LivingScan {
 /// passes the records of other buckets, and with ReplicaScan::dead_at_ms also those without a
 /// value. It passes a limited number, so a page may have only a `reach`. The caller sets `rests`.
 [[nodiscard]] Result<CopyPage> read_living_page(const LivingScan& scan);
+
+/// Describes the records that a cold store must fetch for this page. The result is empty if the
+/// page needs none.
+[[nodiscard]] std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
+                                                  const wire::ReplicaScan& message);
 
 }  // namespace coterie

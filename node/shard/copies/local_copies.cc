@@ -254,6 +254,11 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
   return page(**copy, message, bucket);
 }
 
+std::vector<Wanted> LocalCopies::wanted_by(const wire::ReplicaScan& message) {
+  if (held_.copy(message.scope.partition) == nullptr) return {};
+  return wanted_for_page(store_, held_.writer().dead_stretches(), message);
+}
+
 /// `bucket` is null if the scan names none, or if this node has not heard of it yet.
 Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, const wire::ReplicaScan& message,
                                    const Bucket* bucket) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/hlc.h"
 #include "base/limits.h"
@@ -59,6 +60,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
+  /// Describes the records that a cold store must fetch before scan().
+  [[nodiscard]] std::vector<Wanted> wanted_by(const wire::ReplicaScan& message);
   /// A key's stored record and its Merkle tree leaf. This is for diagnostics only, and does not
   /// count towards any quorum.
   struct Inspected {

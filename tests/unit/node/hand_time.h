@@ -26,6 +26,12 @@ class HandTurns final : public Turns {
   explicit HandTurns(const HandClock& clock) : clock_(clock) {}
   [[nodiscard]] Instant began() const override { return clock_.now() - waited; }
   [[nodiscard]] Instant waits_since() const override { return clock_.now() - waited_at_most; }
+  /// Pretends that each event takes `event_time`. The clock does not move for that.
+  [[nodiscard]] Busy busy() const override {
+    return {worked += event_time, event_time, event_time};
+  }
+  Duration event_time{0};
+  mutable Duration worked{0};
   Duration waited{0};
   Duration waited_at_most{0};
 

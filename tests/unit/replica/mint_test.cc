@@ -113,6 +113,22 @@ TEST_CASE("a delete with an exact context spares a newer value, here or at anoth
   }
 }
 
+TEST_CASE("under last write wins, an exact delete beats all that is older than the value read") {
+  const MintRequest stale{.value = "stale", .resolver = Resolver::lww, .now = now};
+  Copy reader;
+  const Bytes exact =
+      Bytes(wire::exact_context_mark) +
+      reader.put({.value = "v", .resolver = Resolver::lww, .now = now + 1s})->context;
+  Copy behind(8);
+  Copy empty(9);
+  REQUIRE(behind.put(stale));
+  for (Copy* copy : {&empty, &behind}) {
+    REQUIRE(
+        copy->put({.context = exact, .is_delete = true, .resolver = Resolver::lww, .now = now}));
+    CHECK(sync(copy->record(), behind.record(), Resolver::lww).siblings.front().is_delete);
+  }
+}
+
 TEST_CASE("sequences rise over all keys of a copy and begin anew with another actor") {
   PartitionCopy copy = new_copy();
   HybridClock clock;

@@ -33,7 +33,7 @@ class SharedLoop final : public Turns, public Timers {
   [[nodiscard]] Instant waits_since() const override { return turn_began_; }
   [[nodiscard]] Busy busy() const override {
     ++readings;
-    return {.earlier = busy_, .in_turn = clock.time - turn_began_};
+    return {busy_, clock.time - turn_began_, clock.time - turn_began_};
   }
   TimerId start(Duration after, std::move_only_function<void()> callback) override {
     const TimerId id{++last_timer_};
@@ -104,7 +104,7 @@ class SharedLoop final : public Turns, public Timers {
   std::map<std::pair<Instant, TimerId>, std::move_only_function<void()>> events_;
 
  public:
-  FairShares shares{clock, *this, *this};
+  FairShares shares{clock, *this, *this, SIZE_MAX};
 };
 
 std::map<BucketId, tenants::HeldBack> held_back_in(const SharedLoop& loop) {

@@ -165,3 +165,29 @@ TEST_CASE("a range delete that comes too late deletes nothing") {
   CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::expired);
   CHECK(world.read() == "a=old ");
 }
+
+TEST_CASE("a range delete makes progress although its read uses up the bucket's rate limit") {
+  RangeWorld world(1);
+  for (int i = 0; i < 100; ++i) world.write(std::to_string(i));
+  EpochContents contents = world.epoch->contents();
+  contents.buckets[0].max_requests_per_second = 1;
+  contents.buckets[0].max_bytes_per_second = 100;
+  world.epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+  world.shard.set_view(world.view());
+  world.hear(world.client, wire::RemoveRange{.bucket = BucketId{1}, .partition_key = "k"});
+  world.run();
+  CHECK(world.only<wire::RemoveRangeReply>(world.client).removed == 100);
+}
+
+TEST_CASE("a cold store fetches the records behind a dead stretch, not the stretch") {
+  RangeWorld world(1);
+  for (int i = 10; i < 60; ++i) world.write(std::to_string(i));
+  world.hear(world.client,
+             wire::RemoveRange{.bucket = BucketId{1}, .partition_key = "k", .sort_key_to = "59"});
+  world.run();
+  world.take(world.client);
+  CHECK(world.read() == "59=old ");
+  world.store.set_cold(true);
+  world.hear(world.client, RangeWorld::scan());
+  CHECK(decode_key(world.store.wanted().at(0).key)->sort_key.starts_with("58"));
+}
