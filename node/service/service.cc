@@ -758,7 +758,7 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   measure(client, ending);
   parts_.shares.work_for(client.timing.subject.bucket);
   if (const activity::Subject& subject = client.timing.subject; client.is_metered) {
-    const bool is_listing = subject.key.empty() && answer.bytes.size() > empty_page_bytes;
+    const bool is_listing = subject.key.view().empty() && answer.bytes.size() > empty_page_bytes;
     parts_.rates.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
   }
   if (is_here) {

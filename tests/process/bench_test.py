@@ -280,6 +280,11 @@ class SideBySide(unittest.TestCase):
         for name in ("series, minute 1", "queue, minute 1", "interval", "ordered"):
             self.assertGreater(float(rows[name][0]), 0, name)
 
+    def test_tenants_measures_all_loads(self):
+        rows = self.rows("tenants", "--duration", "0.5", "--members", "20")
+        for name in ("800 small puts at once", "48 writers of a set of 20"):
+            self.assertGreater(float(rows[name][1]), 0, name)
+
     def test_python_client_measures_both_clients(self):
         rows = self.rows("python_client", "--duration", "0.2")
         for name in ("get", "put"):
