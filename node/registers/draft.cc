@@ -209,6 +209,12 @@ void Draft::remove_range(BytesView from, BytesView to) {
   if (first < position(to)) erase(from, to);
 }
 
+void Draft::remove_range(const SortKeyRange& keys) {
+  check(home_ == nullptr && !is_large_, "a journal cannot describe a range with an open end");
+  tree_.remove(keys);
+  note_write();
+}
+
 void Draft::clear() {
   if (size() == 0) return;
   tree_.clear();

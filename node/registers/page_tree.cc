@@ -233,6 +233,13 @@ void PageTree::remove(BytesView from, BytesView to) {
   lower_root();
 }
 
+void PageTree::remove(const SortKeyRange& keys) {
+  if (pages_.is_stuck() || (keys.to && keys.from >= *keys.to)) return;
+  last_leaf_ = nullptr;
+  remove(pages_.change(0), keys.from.empty() ? Bound() : Bound(keys.from), keys.to);
+  lower_root();
+}
+
 void PageTree::lower_root() {
   Page& root = pages_.change(0);
   while (root.links.size() == 1) {

@@ -54,6 +54,8 @@ class PageTree {
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
+  /// This overload reads no page for an open end.
+  void remove(const SortKeyRange& keys);
   /// Removes all expired records from the leaf in which this sort key belongs, and returns them.
   std::vector<RegisterEntry> remove_expired(BytesView sort_key, std::uint64_t now_ms);
   void clear();

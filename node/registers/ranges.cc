@@ -63,15 +63,15 @@ class RangeWalk {
 
   wire::RangeReply remove() {
     if (remove_expired()) return {.has_more = true};
-    // A page that all owners have lost must not block its own removal. Its records count as living.
-    (void)draft_.pages().forgive_lost_page();
+    // A page that all owners have lost does not block the removal, unless `from` or `to` leads to
+    // it or it is the only page left. The expired records of the range then count as living.
+    // The error may have interrupted an expiry, so the expiries of this call are undone.
+    if (draft_.pages().forgive_lost_page()) draft_.undo();
     const std::size_t count = size_of(keys_);
     if (count == draft_.size()) {
       draft_.clear();
     } else if (count > 0) {
-      const Bytes to =
-          keys_.to ? Bytes(*keys_.to) : Bytes(draft_.at(draft_.size() - 1).sort_key) + '\0';
-      draft_.remove_range(keys_.from, to);
+      draft_.remove_range(keys_);
     }
     return {.count = count};
   }

@@ -230,6 +230,40 @@ TEST_CASE("ranges can be removed without room, and although pages are lost") {
   CHECK(records_in(series.contents()) == 0);
 }
 
+TEST_CASE("ranges leave no half of an expiry behind when they meet a lost page") {
+  Series series;
+  series.page_bytes = limits::register_page_bytes;
+  series.write(2000, none_is_dead);
+  series.round([](Draft& draft) {
+    draft.put("0a", "head", 10, "1019");
+    draft.put("0b", "value", 10);
+  });
+  series.now += 5ms;
+  series.lost.insert(series.contents().links.back().page.number);
+  CHECK(series.call("remove_range", {.from = "0b", .to = "0c"}).count == 1);
+  CHECK(records_in(series.contents()) == 2001);
+}
+
+TEST_CASE("ranges with an open end are removed although the page at that end is lost") {
+  for (const bool is_first : {false, true}) {
+    Series series;
+    series.write(500, none_is_dead);
+    Register page = series.contents();
+    std::uint64_t leaf = 0;
+    while (page.height > 0) {
+      leaf = (is_first ? page.links.front() : page.links.back()).page.number;
+      page = decode_register(page_key("key", leaf), series.pages.at(leaf)).value();
+    }
+    series.lost.insert(leaf);
+    const Bytes middle = key_of(250);
+    wire::RangeRead range;
+    (is_first ? range.to : range.from) = middle;
+    CHECK(series.call("remove_range", range).count == 250);
+    const auto half = series.living.begin() + (is_first ? 250 : 0);
+    CHECK(series.read_all({}) == Keys(half, half + 250));
+  }
+}
+
 TEST_CASE("ranges are removed once, and not while the register is locked") {
   const auto run = [](Draft& draft) {
     Calls calls("key", 1);
