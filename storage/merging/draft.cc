@@ -37,8 +37,9 @@ void Draft::take(const Sibling& sibling) {
   size.bytes += sibling.value.size();
 }
 
-/// Drops the shares that are cancelled. A delete drops those that it sees, but it can also cancel
-/// the share of a concurrent fold. Then drops the cancels of the author's chains without a share.
+/// This method drops the shares that are cancelled. A delete drops those that it sees, but it can
+/// also cancel the share of a concurrent fold. The method then drops the cancels of the author's
+/// chains that have no share left.
 void Draft::drop_spent_tallies() {
   const auto is_cancel = [](const Entry& entry) {
     return entry.element.kind == ElementKind::cancel;

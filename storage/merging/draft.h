@@ -22,8 +22,8 @@ struct Author {
   RequestId request = {};
   /// If true, the draft replaces the earlier attempts of `request` (Put::repeats_after_ms).
   bool is_repetition = false;
-  /// If true, the draft keeps no cancel for a chain of this actor that has ceased to count, and the
-  /// actor never goes on with such a chain. The record must reflect all earlier dots of the actor.
+  /// If this is true, the draft drops the cancels of the actor's chains that have no share left.
+  /// The actor never continues such a chain. The record must reflect all earlier dots of the actor.
   bool ends_own_chains = false;
 };
 

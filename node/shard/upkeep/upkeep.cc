@@ -32,10 +32,6 @@ sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, Shar
           .calls = parts.shard_calls};
 }
 
-void report_urgent_keys(PurgeSchedule& schedule, transfer::Purge& purge) {
-  schedule.set_on_urgent([&purge](PartitionId partition) { purge.hurry(partition); });
-}
-
 }  // namespace
 
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
@@ -44,6 +40,7 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
       clock_(parts.clock),
       store_(parts.store),
       admission_(parts.admission),
+      schedule_(parts.replicas.held().writer().purge_schedule()),
       handoff_performer_({clock_, parts.replicas.copies(), parts.links, parts.calls, admission_}),
       handoff_({.clock = parts.clock,
                 .timers = parts.timers,
@@ -106,7 +103,11 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
       tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
       sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
       sizes_(survey_parts(parts, self, shard, shards)) {
-  report_urgent_keys(parts.replicas.held().writer().purge_schedule(), purge_);
+  schedule_.set_on_urgent([this](PartitionId partition) { purge_.hurry(partition); });
+}
+
+Upkeep::~Upkeep() {
+  schedule_.set_on_urgent(nullptr);
 }
 
 void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {

@@ -64,6 +64,7 @@ class Upkeep {
          const Options& options, Random random);
   Upkeep(const Upkeep&) = delete;
   Upkeep& operator=(const Upkeep&) = delete;
+  ~Upkeep();
 
   /// Passes a new view of the cluster to the background tasks handoff, purge, sweep and sizes.
   /// Parts::replicas must already have the view's epoch.
@@ -93,6 +94,7 @@ class Upkeep {
   const Clock& clock_;
   Store& store_;
   const service::Admission& admission_;
+  PurgeSchedule& schedule_;
   std::shared_ptr<const RingView> view_;
   HandoffPerformer handoff_performer_;
   transfer::Handoff handoff_;

@@ -12,10 +12,21 @@ constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
 /// time. So a shard spends at most about a tenth of its time on such pages.
 constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 
-/// The pause before an urgent round. It doubles after each round that folds nothing, because the
-/// owners of a busy key may disagree for long.
+/// A round may raise the generation, which refuses the writes in flight and uses up revisions of
+/// registers. So a partition gets a burst of urgent rounds, and regains one with each refill.
+/// Without other writes, 10,000 removed counters need six rounds.
+constexpr int urgent_burst = 32;
+constexpr Duration urgent_refill = std::chrono::minutes(1);
+/// The pause before an urgent round doubles after each round that seals and folds nothing. The
+/// longest pause exceeds a refill, so the burst comes back even if a key stays urgent for ever.
 constexpr Duration urgent_pause_least = std::chrono::milliseconds(20);
-constexpr Duration urgent_pause_most = std::chrono::seconds(10);
+constexpr int urgent_doublings_most = 12;
+static_assert(urgent_pause_least * (1 << urgent_doublings_most) > urgent_refill);
+
+bool seals_or_folds(const PurgeRound& round) {
+  if (round.step() != PurgeRound::Step::apply) return round.step() == PurgeRound::Step::fold;
+  return std::ranges::count(round.batch(), wire::Purging::seal, &PurgeEntry::what) > 0;
+}
 
 /// In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
 /// fallback. So the purge must ask every member, and cannot run while one is down.
@@ -39,7 +50,8 @@ Purge::Purge(Timers& timers, PurgePort& port, const Options& options)
 Purge::~Purge() {
   timers_.cancel(timer_);
   timers_.cancel(pass_timer_);
-  timers_.cancel(hurry_.timer);
+  timers_.cancel(refill_timer_);
+  for (const auto& [partition, hurry] : hurries_) timers_.cancel(hurry.timer);
 }
 
 /// Schedules the next purge pass over all partitions.
@@ -72,34 +84,51 @@ void Purge::start_now() {
 
 void Purge::hurry(PartitionId partition) {
   if (!options_.is_enabled || status_.is_paused || epoch_ == nullptr) return;
-  hurry_.partitions.insert(partition);
-  if (hurry_.state != Hurry::State::idle) return;
-  hurry_.pause = urgent_pause_least;
-  arm_hurry();
+  hurries_[partition].is_asked = true;
+  arm_hurry(partition);
 }
 
-void Purge::arm_hurry() {
-  hurry_.state = Hurry::State::pausing;
-  hurry_.timer = timers_.start(hurry_.pause, [this] {
-    hurry_.state = Hurry::State::ready;
+/// Begins the pause before an urgent round, if one was asked for and the budget allows it.
+void Purge::arm_hurry(PartitionId partition) {
+  Hurry& own = hurries_[partition];
+  if (!own.is_asked || own.is_waiting || hurried_ == partition || own.spent >= urgent_burst) return;
+  own.is_waiting = true;
+  own.timer = timers_.start(urgent_pause_least * (1 << own.doublings), [this, partition] {
+    ready_.push_back(partition);
     if (!is_busy_) next_partition();
   });
-  hurry_.pause = std::min(2 * hurry_.pause, urgent_pause_most);
+}
+
+void Purge::arm_refill() {
+  if (std::exchange(is_refilling_, true)) return;
+  refill_timer_ = timers_.start(urgent_refill, [this] { refill(); });
+}
+
+void Purge::refill() {
+  is_refilling_ = false;
+  for (auto& [partition, own] : hurries_) {
+    if (own.spent == 0) continue;
+    if (--own.spent > 0) arm_refill();
+    if (own.spent == 0 && !own.is_asked) own.doublings = 0;
+    arm_hurry(partition);
+  }
 }
 
 /// Returns true if a round has begun.
 bool Purge::begin_urgent_partition() {
-  if (hurry_.state == Hurry::State::running) arm_hurry();
-  if (hurry_.state != Hurry::State::ready) return false;
-  hurry_.state = Hurry::State::running;
-  if (status_.is_paused) hurry_.partitions.clear();
-  while (!hurry_.partitions.empty()) {
-    auto next = hurry_.partitions.upper_bound(hurry_.last);
-    if (next == hurry_.partitions.end()) next = hurry_.partitions.begin();
-    hurry_.last = hurry_.partitions.extract(next).value();
-    if (begin_partition(hurry_.last)) return true;
+  while (!ready_.empty()) {
+    hurried_ = ready_.front();
+    ready_.pop_front();
+    Hurry& own = hurries_[*hurried_];
+    own.is_asked = false;
+    own.is_waiting = false;
+    if (status_.is_paused || !begin_partition(*hurried_)) continue;
+    ++own.spent;
+    own.doublings = std::min(own.doublings + 1, urgent_doublings_most);
+    arm_refill();
+    return true;
   }
-  hurry_.state = Hurry::State::idle;
+  hurried_.reset();
   return false;
 }
 
@@ -122,7 +151,7 @@ void Purge::arm_next_pass() {
 }
 
 void Purge::count_page(const PurgeListing& listing) {
-  const bool is_full = !listing.reach.empty() && hurry_.state != Hurry::State::running;
+  const bool is_full = !listing.reach.empty() && !hurried_;
   if (is_full && listing.entries.size() < limits::scan_page_records / 100) ++empty_pages_;
 }
 
@@ -144,14 +173,22 @@ void Purge::begin_pass() {
 
 void Purge::next_partition() {
   is_busy_ = true;
-  if (begin_urgent_partition()) return;
+  // Urgent rounds take turns with the rounds of a pass.
+  if (const auto ended = std::exchange(hurried_, std::nullopt)) {
+    arm_hurry(*ended);
+  } else if (begin_urgent_partition()) {
+    return;
+  }
   while (!left_.empty() && !status_.is_paused) {
     const auto partition = left_.back();
     left_.pop_back();
     if (begin_partition(partition)) return;
   }
-  is_busy_ = false;
-  if (!std::exchange(status_.is_running, false)) return;
+  if (std::exchange(status_.is_running, false)) end_pass();
+  is_busy_ = begin_urgent_partition();
+}
+
+void Purge::end_pass() {
   left_.clear();
   ++status_.passes;
   end_count();
@@ -190,7 +227,7 @@ bool Purge::begin_partition(PartitionId partition) {
   for (const NodeId bystander : bystanders_) {
     if (!away && !port_.is_alive(bystander)) away = bystander;
   }
-  if (away && hurry_.state == Hurry::State::running) return false;
+  if (away && hurried_) return false;
   ++serial_;
   partition_ = partition;
   if (away && !is_planted("purge away")) {
@@ -280,10 +317,9 @@ void Purge::ask(const PurgeRound::Question& question) {
 /// on to the next partition.
 void Purge::end_round() {
   const auto step = round_->step();
-  const bool is_urgent = hurry_.state == Hurry::State::running;
-  if (is_urgent && step == PurgeRound::Step::fold) hurry_.pause = urgent_pause_least;
+  if (hurried_ && seals_or_folds(*round_)) hurries_[*hurried_].doublings = 0;
   if (step != PurgeRound::Step::done && step != PurgeRound::Step::abandoned) return ask();
-  if (!is_urgent) differing_ += round_->unequal();
+  if (!hurried_) differing_ += round_->unequal();
   if (step == PurgeRound::Step::done) {
     ++status_.rounds;
   } else {

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -100,6 +100,7 @@ class Purge {
   void start_now();
   /// Purges this partition soon, outside the passes, if this node leads its purge and all owners
   /// are up. Does nothing if periodic purges are disabled or paused. Never calls the port itself.
+  /// Each partition has a budget of such rounds: a burst, and then one a minute.
   void hurry(PartitionId partition);
   /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
@@ -113,7 +114,10 @@ class Purge {
   void arm(Duration after);
   void arm_next_pass();
   void begin_pass();
-  void arm_hurry();
+  void end_pass();
+  void arm_hurry(PartitionId partition);
+  void arm_refill();
+  void refill();
   [[nodiscard]] bool begin_urgent_partition();
   void next_partition();
   [[nodiscard]] bool begin_partition(PartitionId partition);
@@ -144,18 +148,20 @@ class Purge {
   std::uint64_t serial_ = 0;
   TimerId timer_;  // for the next step
   TimerId pass_timer_;
-  bool is_busy_ = false;  // with a partition, in a pass or outside
-  /// The rounds that hurry() asks for. They run one at a time, with a pause before each.
+  bool is_busy_ = false;  // The shard is working on a partition, in a pass or outside one.
+  /// Each partition for which hurry() was called has its own pause and its own budget.
   struct Hurry {
-    enum class State : std::uint8_t { idle, pausing, ready, running };
-
-    State state = State::idle;
-    std::set<PartitionId> partitions;
-    PartitionId last;  // the partitions take turns
-    Duration pause{};
+    bool is_asked = false;    // hurry() was called after the last urgent round began.
+    bool is_waiting = false;  // The timer runs, or the partition is in `ready_`.
+    int spent = 0;            // Each urgent round adds one, and each minute takes one away.
+    int doublings = 0;        // The pause has doubled this many times.
     TimerId timer;
   };
-  Hurry hurry_;
+  std::map<PartitionId, Hurry> hurries_;
+  std::deque<PartitionId> ready_;       // The pauses of these partitions are over.
+  std::optional<PartitionId> hurried_;  // An urgent round is running for this partition.
+  TimerId refill_timer_;
+  bool is_refilling_ = false;
   PurgeStatus status_;
   bool is_disk_full_ = false;
   bool is_armed_early_ = false;  // the next pass was scheduled while the disk was full

@@ -108,6 +108,65 @@ TEST_CASE("an urgent partition is purged between the passes, with growing pauses
   CHECK(purge.status().passes == 1);
 }
 
+TEST_CASE("each partition has its own budget and pause for urgent rounds") {
+  using namespace std::chrono_literals;
+  struct Owners final : PurgePort {
+    void list(NodeId owner, PartitionId partition, BytesView, Done<PurgeListing> done) override {
+      if (owner == node_id(1)) ++rounds[partition.value];
+      PurgeListing listing;
+      if (partition.value == folding) {
+        listing.entries = {{.key = "k", .digest = 1, .what = wire::Purging::fold}};
+      }
+      done(std::move(listing));
+    }
+    void raise(NodeId, PartitionId, const Raise& to, Done<Generation> done) override {
+      done(to.generation);
+    }
+    void apply(NodeId, PartitionId, Generation, std::span<const PurgeEntry>, bool,
+               Done<PurgeCompared> done) override {
+      done(PurgeCompared{.foldable = {0}});
+    }
+    bool is_alive(NodeId) const override { return true; }
+    WallTime wall_now() const override { return {}; }
+
+    std::map<std::uint32_t, int> rounds;
+    std::optional<std::uint32_t> folding;
+  } owners;
+  HandClock clock;
+  HandTimers timers(clock);
+  Purge purge(timers, owners, {.self = node_id(1), .interval = 24h});
+  purge.set_epoch(sample_epoch(3));
+  const auto write_for = [&](Duration time, std::initializer_list<std::uint32_t> partitions) {
+    owners.rounds.clear();
+    for (; time > 0ms; time -= 20ms) {
+      for (const auto partition : partitions) purge.hurry(PartitionId{partition});
+      timers.advance(20ms);
+    }
+  };
+  SUBCASE("a burst is followed by one round a minute") {
+    owners.folding = 3;
+    write_for(30s, {3});
+    CHECK(owners.rounds[3] == 32);
+    write_for(10min, {3});
+    CHECK(owners.rounds[3] == 10);
+  }
+  SUBCASE("a hopeless partition neither delays another nor profits from it") {
+    owners.folding = 2;
+    write_for(100s, {3});
+    write_for(20s, {2, 3});
+    CHECK(owners.rounds[2] >= 32);
+    CHECK(owners.rounds[3] <= 1);
+  }
+  SUBCASE("a key with nothing to tidy gives the burst back") {
+    write_for(10min, {3});
+    write_for(50min, {3});
+    CHECK(owners.rounds[3] < 50);
+    owners.folding = 3;
+    write_for(2min, {3});
+    CHECK(owners.rounds[3] >= 30);
+  }
+}
+
 TEST_CASE("a round ends when there are fallbacks that it would not ask") {
   HandClock clock;
   HandTimers timers(clock);
