@@ -218,6 +218,7 @@ struct Counters {
 
 /// Returns true if the same call may succeed later. Unlike retryable(), it is false for an unknown
 /// bucket, because the client has already given the nodes time to learn about a new one.
+/// Check in_doubt() before you repeat a write.
 [[nodiscard]] inline bool may_retry(const Error& error) {
   if (error.code == ErrorCode::unknown_bucket) return false;
   return retryable(error.code) || error.code == ErrorCode::expired;

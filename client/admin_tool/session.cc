@@ -209,13 +209,20 @@ int show(const Options& options, const std::string& document, const Result<Rende
 std::expected<Members, int> members_of(const Options& options, bool with_others) {
   const auto asked = ask(options, "/v1/status");
   if (!asked) return std::unexpected(asked.error());
-  const auto others = other_doors(asked->body);
-  if (!others) return std::unexpected(not_understood(options, others.error().message));
-  Members out{.status = asked->body,
+  auto members = members_in_status(options, asked->body, with_others);
+  if (!members) return std::unexpected(not_understood(options, members.error().message));
+  return *std::move(members);
+}
+
+Result<Members> members_in_status(const Options& options, const std::string& status,
+                                  bool with_others) {
+  const auto others = other_doors(status);
+  if (!others) return std::unexpected(others.error());
+  Members out{.status = status,
               .ids = {},
               .doors = {},
-              .access = with_advertised_nodes(options.access, options.node, asked->body)};
-  const auto document = Json::parse(asked->body);
+              .access = with_advertised_nodes(options.access, options.node, status)};
+  const auto document = Json::parse(status);
   bool is_member = true;
   for (const auto& node : document.at("nodes")) {
     if (!node.at("self").get<bool>()) continue;

@@ -96,6 +96,9 @@ struct Members {
 };
 [[nodiscard]] std::expected<Members, int> members_of(const Options& options,
                                                      bool with_others = false);
+/// Like members_of(), but reads a /v1/status document, and prints nothing.
+[[nodiscard]] Result<Members> members_in_status(const Options& options, const std::string& status,
+                                                bool with_others = false);
 /// Sends GET `path` to all members. Returns their answers, merged into one document by
 /// merge_answers().
 [[nodiscard]] std::string answers_of(const Members& members, const std::string& path);

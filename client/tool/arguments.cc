@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -90,20 +91,25 @@ Result<void> interpret_cluster(const Raw& raw, Arguments& out) {
 }
 
 /// Checks the bounds of a `delete`. A bound that is missing by mistake would delete too much.
-Result<void> interpret_removal(const CLI::App& command, Arguments& out) {
+Result<void> interpret_removal(const CLI::App& command, const std::vector<std::string>& words,
+                               Arguments& out) {
   for (const auto& [name, value] :
        {std::pair("--from", out.sort_key), std::pair("--to", out.sort_key_to),
         std::pair("--prefix", out.sort_key_prefix)}) {
     if (command.count(name) == 0) continue;
     out.removes_range = true;
     // After an unset variable without quotation marks, the next option becomes the value.
-    const std::string option = value.substr(0, value.find('='));
-    if (value.empty() ||
-        (value.starts_with('-') && command.get_option_no_throw(option) != nullptr)) {
-      return fail(ErrorCode::invalid_argument,
-                  std::string(name) +
-                      " has no value; is a variable of the shell unset? To delete "
-                      "all records of the key, use --all");
+    const bool is_like_option =
+        value.starts_with("--") ||
+        (value.starts_with('-') && command.get_option_no_throw(value.substr(0, 2)) != nullptr);
+    const std::string joined = std::string(name) + "=";
+    if (value.empty() || (is_like_option && std::ranges::count(words, joined + value) == 0)) {
+      return fail(
+          ErrorCode::invalid_argument,
+          std::string(name) +
+              " has no value; is a variable of the shell unset? To delete "
+              "all records of the key, use --all. For a bound that looks like an option, write " +
+              joined + "VALUE");
     }
   }
   if (out.sort_key_to.empty() || out.sort_key < out.sort_key_to) return {};
@@ -549,8 +555,9 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
     if (subcommand->parsed()) out.command = command;
   }
   out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
-  auto good = out.command == Command::remove ? interpret_removal(*app.get_subcommand("delete"), out)
-                                             : interpret_export(raw, out);
+  auto good = out.command == Command::remove
+                  ? interpret_removal(*app.get_subcommand("delete"), words, out)
+                  : interpret_export(raw, out);
   if (good) good = interpret(raw, out);
   if (!good) {
     std::fprintf(stderr, "coterie: %s\n", good.error().message.c_str());

@@ -29,10 +29,16 @@ client::Quorum quorum_for_hint(const Arguments& arguments) {
   return arguments.r == client::Quorum{} ? arguments.w : arguments.r;
 }
 
-/// Returns true if the user has named no sort key, but the key has records with one.
-bool misses_sort_keys(const Arguments& arguments, client::Client& client) {
+enum class Missed { nothing, sort_keys, unknown };
+
+constexpr const char* failed_check =
+    "the check for records with sort keys has failed. To see them, run coterie export KEY";
+
+/// Finds out whether the user has named no sort key, although the key has records with one.
+Missed missed_records(const Arguments& arguments, client::Client& client) {
   // In a Redis database, the sort keys belong to Redis keys.
-  if (!arguments.sort_key.empty() || redis_database_of(arguments.bucket, client)) return false;
+  if (!arguments.sort_key.empty() || redis_database_of(arguments.bucket, client))
+    return Missed::nothing;
   const client::Range range{
       .bucket = arguments.bucket, .partition_key = arguments.key, .sort_key_from = Bytes(1, '\0')};
   const auto time = time_for_hint(arguments);
@@ -43,7 +49,8 @@ bool misses_sort_keys(const Arguments& arguments, client::Client& client) {
   do {
     page = client.scan(range, page->next, options);
   } while (page && page->records.empty() && !page->is_last && SystemClock().now() < end);
-  return page && !page->records.empty();
+  if (page && !page->records.empty()) return Missed::sort_keys;
+  return page && page->is_last ? Missed::nothing : Missed::unknown;
 }
 
 /// Says what the command leaves out if the key has sort keys, and what to run instead.
@@ -59,7 +66,12 @@ std::string sort_key_advice(const Arguments& arguments) {
 }
 
 Error missing_record(const Arguments& arguments, client::Client& client) {
-  if (!misses_sort_keys(arguments, client)) return {ErrorCode::not_found, "not found"};
+  const Missed missed = missed_records(arguments, client);
+  if (missed == Missed::nothing) return {ErrorCode::not_found, "not found"};
+  if (missed == Missed::unknown) {
+    return {ErrorCode::not_found,
+            std::string("the record without a sort key was not found, but ") + failed_check};
+  }
   return {ErrorCode::not_found,
           "the key has no record without a sort key, but " + sort_key_advice(arguments)};
 }
@@ -75,8 +87,10 @@ void tell_of_survivors(const Arguments& arguments, client::Client& client) {
 }
 
 void tell_of_sort_keys(const Arguments& arguments, client::Client& client) {
-  if (!misses_sort_keys(arguments, client)) return;
-  tell("this has changed only the key's record without a sort key; " + sort_key_advice(arguments));
+  const Missed missed = missed_records(arguments, client);
+  if (missed == Missed::nothing) return;
+  tell("this has changed only the key's record without a sort key; " +
+       (missed == Missed::unknown ? failed_check : sort_key_advice(arguments)));
 }
 
 client::PutOptions put_options(const Arguments& arguments) {

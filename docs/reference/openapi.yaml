@@ -199,7 +199,7 @@ paths:
       summary: Deletes the records of a partition key, or a range of them. Repeat it until it is `done`.
       description: |
         In an eventual bucket, it deletes the values that it reads, so concurrent writes survive.
-        In a linearizable bucket, it deletes the whole range at once, or nothing.
+        In a linearizable bucket, it deletes the whole range at once, or nothing. A linearizable Redis database refuses it.
         Empty bounds, conditions and contexts are refused, so that it never deletes more than was meant.
       parameters:
         - {name: key, in: query, required: true, description: The partition key., schema: {type: string, minLength: 1}}

@@ -19,5 +19,7 @@ inline constexpr std::size_t http_progress_bytes = 16U << 10;
 /// A node that stops keeps idle connections open for this long, because requests may be on their
 /// way. The rest of drain_most is left for these requests.
 inline constexpr std::chrono::seconds http_stop_grace{1};
+/// After that, it looks for idle connections at this interval.
+inline constexpr std::chrono::milliseconds http_stop_check{100};
 
 }  // namespace coterie::limits

@@ -36,6 +36,8 @@ void Server::drain() {
 
 void Server::end_grace() {
   for (const auto& [id, connection] : connections_) connection->close_if_idle();
+  // A connection that is still sending an answer may become idle later.
+  if (!connections_.empty()) grace_.set(clock_.now() + limits::http_stop_check);
 }
 
 bool Server::is_drained() const {

@@ -60,7 +60,7 @@ void Connection::close_request() {
 Bytes Connection::last_words_for(const http::BadInput& input) const {
   Rejection rejection = rejection_of(input);
   if (is_stopping() && input.kind == http::BadInput::Kind::too_slow) {
-    rejection.error.message = "this node stops; send the request on a new connection";
+    rejection.error.message = "this node is shutting down; send the request to another node";
   }
   return last_words(rejection);
 }

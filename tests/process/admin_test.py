@@ -83,7 +83,8 @@ class ClusterAdmin(unittest.TestCase):
         for peer in (asked, self.peers[1]):
             code, out, errors = shown(peer, "transfers", "--wait")
             self.assertEqual(code, 0, errors)
-            self.assertRegex(out, f"note: this is only staged .*west.* {asked.address('admin')}\n")
+            self.assertRegex(out, "note: this is only staged .*west.* commit HASH .*"
+                                  f"{asked.address('admin')}`.\n")
         self.assertIn("only staged", ask(self.peers[1], "clear")[0]["notes"][0])
         self.assertEqual(shown(asked, "unstage", self.peers[2].address("peer"))[0], 0)
         self.assertEqual(shown(asked, "commit", "0" * 16)[0], 1)
@@ -125,7 +126,7 @@ class ClusterAdmin(unittest.TestCase):
                                ("--time-to-live=0", "keep their expiry"),
                                ("--compression=lz4", "Existing records stay"),
                                ("--feed=1h", "lacks the changes"), ("--feed=0", None),
-                               ("--w=3", "no further copies"), ("--max-size=1GB", "deletes no"),
+                               ("--w=3", "not add replicas"), ("--max-size=1GB", "deletes no"),
                                ("--evict=volatile", "only keys that expire"), ("--evict=lru", None),
                                ("--max-size=none", None)):
             document, code = ask(first, "bucket", "set", "default", setting)

@@ -74,6 +74,7 @@ class RangeCommands(unittest.TestCase):
     def test_a_doubtful_range_is_refused(self):
         self.fill("plain", "kept")
         for words in (["--to", ""], ["--from", ""], ["--prefix="], ["--from", "--json"],
+                      *(["--from", word] for word in ("-bplain", "--w=3", "--", "--jsno")),
                       ["--from", "2026", "--to", ""], ["--from", "b", "--to", "a"],
                       ["--all", "--to", "a"], ["--all", "--sort-key", "a"],
                       ["--to", "a", "--context", ""]):
@@ -83,6 +84,11 @@ class RangeCommands(unittest.TestCase):
                       ["--count", "--format", "rdb"], ["--limit", "0"]):
             self.ends(USAGE, "plain", "export", *words)
         self.assertEqual(self.sort_keys("plain", "kept"), DAYS)
+
+    def test_a_bound_may_begin_with_a_dash(self):
+        self.fill("plain", "dashes", ["--a", "-5", "-b", "z"])
+        for words in (["--prefix", "-5"], ["--prefix=--a"], ["--prefix=-b"]):
+            self.assertEqual(self.out("plain", "delete", "dashes", *words), "1\n")
 
     def test_commands_say_that_sort_keys_remain(self):
         for bucket in KINDS:

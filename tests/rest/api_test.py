@@ -85,7 +85,8 @@ class Api(WithCluster):
                        self.http.send("POST", "/v1/buckets/cache/batch",
                                       {"requests": [read | {"op": "get"}]}),
                        self.http.send("GET", "/v1/buckets/cache/keys"),
-                       self.http.delete_range("cache", **read)):
+                       self.gives("invalid_argument", self.http.delete_range("cache", **read),
+                                  "coterie delete --raw")):
             self.assertIn("Redis database 3", answer.headers["Coterie-Warning"])
         self.assertNotIn("Coterie-Warning", self.http.get("ordered", self.key).headers)
 
@@ -533,6 +534,21 @@ class Api(WithCluster):
         self.assertTrue(is_limited(answer.error))
         self.assertEqual(int(answer.headers["Retry-After"]),
                          math.ceil(answer.error["retry_after_ms"] / 1000))
+        # The limit never allows the scans of all partitions at once, so the count needs a cursor.
+        wait_until(lambda: self.http.send("GET", "/v1/buckets/metered/keys", only="count").status
+                   == 200, "a page of the empty bucket")
+
+    def test_a_batch_begins_nothing_after_a_rate_limit(self):
+        def refusals():
+            metrics = "".join(peer.get_text("/metrics") for peer in self.cluster.peers)
+            return sum(map(int, re.findall(r'rate_limited_total{bucket="slow"} (\d+)', metrics)))
+
+        self.cluster.create("slow", "--max-rate", "2")
+        gets = [{"op": "get", "key": str(i)} for i in range(1000)]
+        wait_until(lambda: self.http.batch("slow", gets)[-1].get("error", {}).get("reason")
+                   == "rate_limited", "a refusal")
+        wait_until(refusals, "the metric")
+        self.assertLess(refusals(), 500)
 
     def test_the_node_has_only_the_methods_and_parameters_of_the_file(self):
         for operation in contract.OPERATIONS:

@@ -88,7 +88,7 @@ class Faults(unittest.TestCase):
         self.assertEqual((answer.outcome, answer.headers["Connection"]), (200, "close"))
         self.assertIn(b" 200 ", begun.recv(100))
         last_words = silent.connection.sock.recv(1000)
-        self.assertRegex(last_words, b'(?s)^HTTP/1.1 408 .*node stops.*"executed":"no"')
+        self.assertRegex(last_words, b'(?s)^HTTP/1.1 408 .*shutting down.*"executed":"no"')
         self.assertEqual(peer.process.wait(), 0)
 
     def test_large_answers_are_bounded(self):

@@ -59,6 +59,11 @@ int show_with_notes(const Options& options, const std::string& document, View vi
                          notes);
 }
 
+std::string commit_advice(const Options& options) {
+  return "To commit it, run `cluster-admin plan" + again(options) +
+         "`, and then `cluster-admin commit HASH" + again(options) + "`.";
+}
+
 Notes staged_notes(const Options& options, const Members& members) {
   const NodeNames names = names_in(members.status);
   const auto answers = fetch_all(members.access, members.doors, changes_path);
@@ -77,8 +82,7 @@ Notes staged_notes(const Options& options, const Members& members) {
     Options there = options;
     there.node = members.doors[i].text();
     out.push_back("this is only staged at node " + names.label(members.ids[i]) +
-                  ", and does not begin by itself: " + staged +
-                  ". To commit it, first run: cluster-admin plan" + again(there));
+                  ", and does not begin by itself: " + staged + ". " + commit_advice(there));
   }
   return out;
 }
@@ -118,12 +122,12 @@ Notes bucket_notes(const Options& options, const std::string& order_text) {
   if (order.contains("max_bytes") || order.contains("evict"))
     out = size_limit_notes(options, order);
   if (order.contains("time_to_live_s")) {
-    out.emplace_back(order.at("time_to_live_s") == "0"
-                         ? "values that were written before keep their expiry. Only new ones get "
-                           "none from the bucket"
-                         : "the time to live applies only to values that are written from now on. "
-                           "Existing values keep their expiry, and those without one stay until "
-                           "they are written again");
+    out.emplace_back(
+        order.at("time_to_live_s") == "0"
+            ? "Existing values keep their expiry. New values no longer expire by default."
+            : "the time to live applies only to values that are written from now on. "
+              "Existing values keep their expiry, and those without one stay until "
+              "they are written again");
   }
   if (order.contains("compression")) {
     out.emplace_back(
@@ -137,8 +141,8 @@ Notes bucket_notes(const Options& options, const std::string& order_text) {
   }
   if (order.contains("r") || order.contains("w")) {
     out.emplace_back(
-        "R and W apply to requests from now on, unless a request states its own. Existing records "
-        "get no further copies by this");
+        "R and W apply to requests from now on, unless a request states its own. This does not add "
+        "replicas of existing records.");
   }
   return out;
 }

@@ -16,6 +16,8 @@ int show_with_notes(const Options& options, const std::string& document, Result<
 int show_with_notes(const Options& options, const std::string& document, View view,
                     const Notes& notes);
 
+/// Says how to commit a change that is staged at the node of `options`.
+[[nodiscard]] std::string commit_advice(const Options& options);
 /// Names the changes that are staged at any of the members.
 [[nodiscard]] Notes staged_notes(const Options& options, const Members& members);
 /// Names the changes in progress in a /v1/changes document, and says that they go on.

@@ -65,13 +65,19 @@ int run_unstage(const Options& options, const UnstageOptions& own) {
                          running_change_notes(options, *answer));
 }
 
+/// Returns no notes if the node does not name the members.
+Notes staged_elsewhere(const Options& options) {
+  const auto status = ask_quietly(options, "/v1/status");
+  if (!status || status->status != 200) return {};
+  const auto members = members_in_status(options, status->body);
+  return members ? staged_notes(options, *members) : Notes();
+}
+
 int run_clear(const Options& options) {
-  const auto members = members_of(options);
-  if (!members) return members.error();
   const auto answer = tell_changes(options, R"({"action":"clear"})");
   if (!answer) return answer.error();
   Notes notes = running_change_notes(options, *answer);
-  for (std::string& note : staged_notes(options, *members)) notes.push_back(std::move(note));
+  for (std::string& note : staged_elsewhere(options)) notes.push_back(std::move(note));
   return show_with_notes(options, *answer,
                          staged_view(for_people(options, *answer), look_of(options)), notes);
 }

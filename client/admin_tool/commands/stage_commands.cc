@@ -91,8 +91,7 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
 int show_staged(const Options& options, const std::string& document, const Result<Rendered>& view) {
   Notes notes;
   if (options.json && !Json::parse(document).at("staged").empty()) {
-    notes.push_back("the change is only staged. To commit it, first run: cluster-admin plan" +
-                    again(options));
+    notes.push_back("the change is only staged. " + commit_advice(options));
   }
   return show_with_notes(options, document, view, notes);
 }

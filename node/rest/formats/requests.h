@@ -35,7 +35,7 @@ struct RecordRequest {
 /// client means less than that.
 [[nodiscard]] Result<wire::SortKeyRange> range_to_delete(const http::Request& request,
                                                          const Parameters& asked);
-/// Weighs If-Match and If-None-Match for the read of a record that has one value (RFC 9110, 13.2).
+/// Evaluates If-Match and If-None-Match for a read of a record with one value (RFC 9110, 13.2).
 /// Returns 200, 304 or 412. A record without a revision has no ETag, so only `*` matches it.
 [[nodiscard]] int status_of_read(const http::Request& request,
                                  std::optional<std::uint64_t> revision);

@@ -69,7 +69,7 @@ class BatchJob final : public Job {
 
   [[nodiscard]] Result<void> check(std::size_t index) const {
     if (!requests_[index]) return std::unexpected(requests_[index].error());
-    if (must_wait_[index]) {
+    if (must_wait_[index] && !rate_error_) {
       return fail(ErrorCode::unavailable,
                   "an earlier request for this record has failed; send this one again after it");
     }
@@ -85,7 +85,8 @@ class BatchJob final : public Job {
                                             std::to_string(exchange_.context().value_bytes) +
                                             " bytes");
     }
-    return records_.check(request);
+    if (auto fine = records_.check(request); !fine || !rate_error_) return fine;
+    return std::unexpected(*rate_error_);
   }
 
   /// Each batch may have some results, so that all clients make progress.
@@ -105,6 +106,7 @@ class BatchJob final : public Job {
     ++in_flight_;
     auto then = [this, index](const Result<RecordState>& state) {
       --in_flight_;
+      if (!state && state.error().reason == ErrorReason::rate_limited) rate_error_ = state.error();
       end(index, requests_[index]->kind == Kind::get && is_full() ? too_much() : state);
       go_on();
     };
@@ -140,6 +142,7 @@ class BatchJob final : public Job {
   std::vector<std::optional<std::size_t>> followers_;  // the next request for the same record
   std::vector<bool> must_wait_;  // true if the request before it for the same record may run later
   std::vector<Bytes> results_;
+  std::optional<Error> rate_error_;  // once this is set, no further request begins
   Instant until_;
   std::deque<std::size_t> ready_;
   std::size_t in_flight_ = 0;

@@ -72,6 +72,7 @@ class RangeJob final : public Job {
       : exchange_(exchange),
         asked_(exchange.parameters()),
         sort_keys_(std::move(sort_keys)),
+        first_place_(place),
         place_(std::move(place)),
         until_(exchange.context().loop.clock.now() + limits::rest_page_time) {}
 
@@ -106,8 +107,10 @@ class RangeJob final : public Job {
     exchange_.respond(std::move(body_));
   }
 
-  /// The client gets the records so far, and meets the error again with the next page.
-  void on_error(const Error& error) { records_ > 0 ? answer() : exchange_.refuse(error); }
+  /// The client gets the progress so far, and meets the error again with the next page.
+  void on_error(const Error& error) {
+    records_ > 0 || place_ != first_place_ ? answer() : exchange_.refuse(error);
+  }
 
   void add(BytesView key, BytesView sort_key, RecordState state) {
     ++records_;
@@ -217,6 +220,7 @@ class RangeJob final : public Job {
   Exchange& exchange_;
   const Parameters& asked_;
   wire::SortKeyRange sort_keys_;
+  RangePlace first_place_;
   RangePlace place_;
   Instant until_;
   std::uint64_t records_ = 0;
@@ -275,6 +279,13 @@ void delete_range(Exchange& exchange) {
   const Parameters& asked = exchange.parameters();
   const auto sort_keys = range_to_delete(exchange.request(), asked);
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
+  // A partition key of a Redis database may hold many Redis keys, and a range only a part of one.
+  if (exchange.bucket().database_number && exchange.bucket().is_linearizable()) {
+    return exchange.refuse(
+        {ErrorCode::invalid_argument,
+         "the bucket is a Redis database; delete its keys with DEL at the Redis port. `coterie "
+         "delete --raw` deletes a range of stored records, which can damage Redis keys"});
+  }
   const Clock& clock = exchange.context().loop.clock;
   const Records records{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
                         asked.quorums};
