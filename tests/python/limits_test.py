@@ -18,7 +18,7 @@ from local_nodes import SOURCE, LocalNodes, async_client, coterie, on_loop
 from cluster import PATIENCE
 from coterie import Request
 
-CLUSTER = LocalNodes("--nodes 1", ["locks --kind linearizable"])
+CLUSTER = LocalNodes("--nodes 1", ["locks --kind linearizable", "metered"])
 
 
 def setUpModule():
@@ -144,9 +144,8 @@ class Blocking(unittest.TestCase):
         self.assertEqual([type(result) for result in results], [coterie.Written] * 30)
 
     def test_bad_requests_of_a_batch_fail_alone(self):
-        bad = [Request.get(""), Request.get("k" * 500), Request.put("k", "v", ttl=0),
-               Request.put("k", "v", context="?"), Request.put("k", "v", context="A"),
-               Request.put("\ud800", "v"), Request.put("k", "v" * (17 << 20))]
+        bad = [Request.get(""), Request.get("k" * 500), Request.put("k", "v", context="A"),
+               Request.put("k", "v" * (17 << 20))]
         first, *errors, last = self.plain.batch([Request.put(self.key, "good"), *bad,
                                                  Request.get(self.key)])
         self.assertEqual((type(first), last.text), (coterie.Written, "good"))
@@ -213,6 +212,20 @@ class Asyncio(Blocking):
 
         with self.fails_soon(coterie.Unavailable):
             on_loop(behind_others())
+
+
+class RealRateLimit(unittest.TestCase):
+    def test_a_batch_completes_and_a_short_timeout_raises(self):
+        client = self.enterContext(coterie.Client(CLUSTER.address(1), timeout=PATIENCE))
+        CLUSTER.admin("bucket set metered --max-rate 50")
+        results = client.bucket("metered").batch(Request.put(str(at), "v") for at in range(200))
+        self.assertEqual([type(result) for result in results], [coterie.Written] * 200)
+        # At 50 per second, only a timeout too short for a busy machine would miss the next token.
+        CLUSTER.admin("bucket set metered --max-rate 1")
+        hasty = client.bucket("metered", timeout=0.6)
+        with self.assertRaises(coterie.RateLimited):
+            for _ in range(200):
+                hasty.get("0")
 
 
 class Package(unittest.TestCase):

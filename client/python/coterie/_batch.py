@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ._encoding import to_body
-from ._session import Attempts, Call, Deadline, Session, may_pass
-from .errors import Error, InvalidArgument, UnknownOutcome, error_from, unavailable
+from ._encoding import checked_context, to_body
+from ._session import Attempts, Call, Deadline, Session, may_retry
+from .errors import Error, InvalidArgument, RateLimited, UnknownOutcome, error_from, unavailable
 from .records import Changed, Record, Written, changed_from, record_from, written_from
 from .requests import Request
 
@@ -20,6 +20,9 @@ _BYTES_MOST = (16 << 20) - len('{"requests":[]}')
 _VALUES_MOST = 250_000 - 2
 #: A part of several requests has at most this many bytes, so that it ends within the timeout.
 _PART_BYTES = 4 << 20
+#: Under a rate limit, a round sends twice as many requests as the last one got through, but at
+#: least this many.
+_ROUND_LEAST = 16
 #: A node's message names a request by its index in the part.
 _PLACE = re.compile(r"^requests\[(\d+)\]")
 
@@ -34,12 +37,17 @@ class Batch:
         self._deadline = Deadline(timeout)
         self._has_answer = False
         self._unsent = unavailable("the request was not sent, because no node has answered in time")
+        # Set once a node has asked for a wait that does not fit. No further part is sent.
+        self._refusal: Error | None = None
         self._results: dict[int, BatchResult] = {}
         # The records with a failed request that may still run, or that the caller may repeat.
         self._blocked: set[tuple[bytes, bytes]] = set()
 
     async def run(self) -> list[BatchResult]:
         for part in self._parts():
+            if self._refusal is not None:
+                self._results.update(dict.fromkeys(part, self._refusal))
+                continue
             for at in list(part):
                 if self._record(at) in self._blocked:
                     del part[at]
@@ -63,12 +71,8 @@ class Batch:
             body = to_body(request.document)
             # These are the most JSON values that a request and an operation can have.
             values = 10 + 6 * len(request.document.get("operations", ()))
-            if request.fault is not None:
-                self._results[at] = request.fault
-            elif len(body) > _BYTES_MOST:
-                self._results[at] = InvalidArgument(
-                    "too_large", f"the request has {len(body)} bytes as JSON, but a batch takes at "
-                                 f"most {_BYTES_MOST}; use a call of its own")
+            if fault := _fault_in(request, body):
+                self._results[at] = fault
             else:
                 if part and (len(part) == _REQUESTS_MOST or part_bytes + len(body) > _PART_BYTES or
                              part_values + values > _VALUES_MOST):
@@ -79,29 +83,41 @@ class Batch:
         yield part
 
     async def _run_part(self, part: dict[int, bytes]) -> None:
-        """The next part gets a new timeout only if this one is answered. So an outage costs one
-        timeout, however many parts there are."""
-        attempts, pending = Attempts(self._deadline), list(part)
+        """The next part gets a new timeout only if a request of this one succeeds. So an outage
+        costs one timeout, however many parts there are."""
+        attempts, pending, most = Attempts(self._deadline), list(part), len(part)
         if self._has_answer and attempts.is_late():
             return self._results.update(dict.fromkeys(pending, self._unsent))
-        while pending:
+        while sent := pending[:most]:
             try:
-                await self._send({at: part[at] for at in pending})
+                await self._send({at: part[at] for at in sent})
             except Error as failure:
                 if not self._has_answer:
                     raise
-                return self._results.update((at, failure) for at in pending
+                if isinstance(failure, RateLimited):
+                    self._refusal = failure
+                return self._results.update((at, failure) for at in sent
                                             if not self._is_refused(at))
             errors = self._repeatable_errors(list(part))
             if not errors:
                 break
-            pause = attempts.next_pause(max(errors.values(), key=lambda one: one.retry_after))
-            if pause is None:
+            fresh = [errors[at] for at in sent if at in errors]
+            worst = max(fresh or errors.values(), key=lambda one: one.retry_after)
+            pause = attempts.next_pause(worst) if fresh else 0.0
+            if pause is None or attempts.is_late():
+                if isinstance(worst, RateLimited) or (worst.retry_after and not self._gained(part)):
+                    self._refusal = worst
                 break
+            is_limited = any(isinstance(error, RateLimited) for error in fresh)
+            most = max(2 * (len(sent) - len(fresh) if is_limited else len(sent)), _ROUND_LEAST)
             pending = sorted(errors)
             await self._session.io.sleep(pause)
-        if part:
+        if self._gained(part):
             self._deadline = Deadline(self._timeout)
+
+    def _gained(self, part: dict[int, bytes]) -> bool:
+        """Returns True if a request of the part has succeeded."""
+        return any(not isinstance(self._results[at], Error) for at in part)
 
     def _is_refused(self, at: int) -> bool:
         return isinstance(self._results.get(at), InvalidArgument)
@@ -135,19 +151,35 @@ class Batch:
 
     def _repeatable_errors(self, part: list[int]) -> dict[int, Error]:
         """Returns the errors of the requests that may be sent again. A request must not run after a
-        later one for the same record."""
-        errors, overtaken = {}, set()
+        later one for the same record, or after an earlier one that may still run."""
+        errors: dict[int, Error] = {}
+        overtaken = set()
         for at in reversed(part):
             result = self._results[at]
-            if isinstance(result, Error) and may_pass(result) and self._record(at) not in overtaken:
+            if (isinstance(result, Error) and may_retry(result) and
+                    self._record(at) not in overtaken):
                 errors[at] = result
             elif not self._is_refused(at):
                 overtaken.add(self._record(at))
-        return errors
+        in_doubt = {self._record(at) for at in part
+                    if isinstance(self._results[at], UnknownOutcome)}
+        return {at: error for at, error in errors.items() if self._record(at) not in in_doubt}
+
+
+def _fault_in(request: Request, body: bytes) -> InvalidArgument | None:
+    if len(body) > _BYTES_MOST:
+        return InvalidArgument("too_large", f"the request has {len(body)} bytes as JSON, but a "
+                               f"batch takes at most {_BYTES_MOST}; use a call of its own")
+    try:
+        if "context" in request.document:
+            checked_context(request.document["context"])
+    except InvalidArgument as error:
+        return error
+    return None
 
 
 def _may_be_repeated(result: BatchResult) -> bool:
-    return isinstance(result, Error) and may_pass(result)
+    return isinstance(result, Error) and may_retry(result)
 
 
 def _result_from(document: Any) -> BatchResult:

@@ -16,6 +16,8 @@ Data = str | bytes
 #: A time span. A number counts seconds.
 Seconds = float | datetime.timedelta
 
+_DAMAGED_CONTEXT = "the context is damaged; pass the one that a read has returned"
+
 
 def to_bytes(data: Data) -> bytes:
     if isinstance(data, str):
@@ -65,10 +67,17 @@ def to_ms(ttl: Seconds) -> int:
     return max(1, round(seconds * 1000))
 
 
+def plausible_context(context: str) -> str:
+    """Checks only the characters. A Request raises no more than this; batch() checks the rest."""
+    if not re.fullmatch(r"[A-Za-z0-9+/_=-]+", context):
+        raise invalid(_DAMAGED_CONTEXT)
+    return context
+
+
 def checked_context(context: str) -> str:
     # The node's Base64 never has a single digit left over, and has padding only at its end.
     if not re.fullmatch(r"[A-Za-z0-9+/_-]+={0,2}", context) or len(context.rstrip("=")) % 4 == 1:
-        raise invalid("the context is damaged; pass the one that a read has returned")
+        raise invalid(_DAMAGED_CONTEXT)
     return context
 
 

@@ -59,7 +59,11 @@ class _Resolution:
     def __init__(self, host: str, port: int) -> None:
         self.addresses: concurrent.futures.Future[list[Any]] = concurrent.futures.Future()
         self.expires = math.inf
-        threading.Thread(target=self._run, args=(host, port), name="coterie", daemon=True).start()
+        thread = threading.Thread(target=self._run, args=(host, port), name="coterie", daemon=True)
+        try:
+            thread.start()
+        except RuntimeError:  # the process has too many threads, or is shutting down
+            self._run(host, port)
 
     def _run(self, host: str, port: int) -> None:
         try:
@@ -137,7 +141,9 @@ def _errors_of_httpx() -> Iterator[None]:
     except TimeoutError as error:
         raise httpx.ReadTimeout("timed out") from error
     except http.client.HTTPException as error:
-        raise httpx.RemoteProtocolError(f"no whole HTTP answer has come: {error!r:.200}") from error
+        raise httpx.RemoteProtocolError(f"the HTTP answer is incomplete: {error!r:.200}") from error
+    except OSError as error:
+        raise httpx.ReadError(str(error)) from error
 
 
 class Link:
@@ -218,5 +224,5 @@ class Link:
             return self._socket
         except TimeoutError as error:
             raise httpx.ConnectTimeout(str(error)) from error
-        except (OSError, ValueError) as error:
+        except Exception as error:  # whatever has failed, the request was not sent
             raise httpx.ConnectError(str(error)) from error

@@ -49,6 +49,9 @@ class Call:
     is_repeatable: bool = False
     #: How many seconds the node may be silent on purpose.
     waits: float = 0.0
+    #: How many seconds a healthy node may work on the answer. The last attempt gets them on top of
+    #: the timeout.
+    works: float = 0.0
     patience: float = PATIENCE
     #: If true, the answer is short. A node that sends it slowly then counts as silent.
     is_short: bool = False
@@ -92,7 +95,7 @@ class Deadline:
         self.began += seconds
 
 
-def may_pass(error: Error) -> bool:
+def may_retry(error: Error) -> bool:
     """Returns True if another attempt is safe, and may succeed. An unknown bucket may be new."""
     return error.retryable or (error.code == "unknown_bucket" and
                                not isinstance(error, UnknownOutcome))
@@ -101,9 +104,10 @@ def may_pass(error: Error) -> bool:
 class Attempts:
     """The timeouts of the attempts of one request, and the pauses between them."""
 
-    def __init__(self, deadline: Deadline, patience: float = PATIENCE, waits: float = 0.0) -> None:
+    def __init__(self, deadline: Deadline, patience: float = PATIENCE, waits: float = 0.0,
+                 works: float = 0.0) -> None:
         self._deadline, self._timeout = deadline, deadline.timeout + waits
-        self._pause = PAUSE_LEAST
+        self._pause, self._works = PAUSE_LEAST, works
         self._patience = min(patience, self._timeout / 3)
 
     @property
@@ -112,7 +116,7 @@ class Attempts:
         return self._deadline.began + self._timeout - min(PATIENCE, self._timeout / 4)
 
     def left(self) -> float:
-        return max(self._deadline.began + self._timeout - now(), 0.001)
+        return max(self._deadline.began + self._timeout + self._works - now(), 0.001)
 
     def is_late(self) -> bool:
         return now() > self._last_start
@@ -175,7 +179,7 @@ class Session:
             return answer
 
     async def _repeat(self, call: Call, deadline: Deadline) -> Answer:
-        attempts, url = Attempts(deadline, call.patience, call.waits), None
+        attempts, url = Attempts(deadline, call.patience, call.waits, call.works), None
         while True:
             try:
                 url = url or await self._choose(call, attempts)
@@ -184,7 +188,7 @@ class Session:
                     warnings.warn(answer.headers["Coterie-Warning"], CoterieWarning)
                 return answer
             except Error as error:
-                pause = attempts.next_pause(error) if may_pass(error) else None
+                pause = attempts.next_pause(error) if may_retry(error) else None
                 if pause is None:
                     raise
                 if not isinstance(error, RateLimited):  # that limit holds at all nodes
@@ -276,7 +280,8 @@ class Session:
             self.avoid(url)
             what = f"{url}: {str(cause) or type(cause).__name__}"
             if isinstance(cause, httpx.RemoteProtocolError) and not self._nodes.are_known():
-                what += " Is this the node's `http.listen`, and does it need TLS?"
+                what = what.rstrip(".")
+                what += ". Is this the node's `http.listen`, and does it need TLS?"
             if call.is_repeatable or isinstance(cause, _NOT_SENT):
                 raise unavailable(what) from cause
             raise _in_doubt(what) from cause
@@ -294,7 +299,7 @@ class Session:
         query = urllib.parse.urlencode({name: str(value).lower() if isinstance(value, bool)
                                         else value for name, value in call.query.items()})
         connect, total = attempts.patience(), attempts.left()
-        silence = connect + call.waits if call.is_repeatable else total
+        silence = connect + call.waits + call.works if call.is_repeatable else total
         if call.is_short:
             total = min(total, connect + silence)
         headers = {**self._headers, **call.headers}

@@ -6,7 +6,7 @@ import contextlib
 import dataclasses
 import os
 import socket
-from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
 from typing import Any, Literal, TypeVar
 
 from ._batch import Batch, BatchResult as BatchResult
@@ -14,7 +14,8 @@ from ._encoding import (Data, Seconds, checked_context, from_json, stated, to_bo
                         to_int64, to_ms, to_seconds, to_segment, to_url)
 from ._io import now
 from ._session import Attempts, Call, Deadline, Session
-from .errors import ConditionFailed, Error, InvalidArgument, PartlyDeleted, invalid
+from .errors import (ConditionFailed, Error, InvalidArgument, PartlyDeleted, RateLimited,
+                     Unavailable, invalid)
 from .feed import ChangePage, Event, Feed
 from .lock import AsyncLock
 from .records import (Changed, Deletion, Record, Resolver, Value, Written, changed_from, new_value,
@@ -27,6 +28,9 @@ Quorum = int | Literal["quorum", "all", "local", "each"]
 Field = TypeVar("Field", bound=Data)
 Text = TypeVar("Text", bound=Data)
 T = TypeVar("T")
+
+#: A node works on a page for this many seconds (rest_page_time in node/rest/formats/limits.h).
+_PAGE_TIME = 1.0
 
 
 class AsyncBucket:
@@ -81,8 +85,10 @@ class AsyncBucket:
         If somebody else writes meanwhile, a linearizable bucket calls `function` again with the new
         value. A bucket with siblings keeps both values, and the next `resolver` merges them."""
         conflicts, deadline = Attempts(Deadline(self._timeout)), Deadline(self._timeout)
+        conflict = None
         while True:
-            record, ends = await self._read(key, sort_key, deadline)
+            with _blaming(conflict, deadline):
+                record, ends = await self._read(key, sort_key, deadline)
             called = now()
             if resolver is None or len(record.values) < 2:
                 value = new_value(function(record.value))
@@ -90,10 +96,11 @@ class AsyncBucket:
                 value = new_value(function(new_value(resolver(record.siblings))))
             deadline.postpone(now() - called)  # a slow function must not lose its result
             try:
-                await self._replace(record, value, ends, deadline, ttl)
+                with _blaming(conflict, deadline):
+                    await self._replace(record, value, ends, deadline, ttl)
                 return value
-            except ConditionFailed as conflict:
-                pause = conflicts.next_pause(conflict)
+            except ConditionFailed as error:
+                conflict, pause = error, conflicts.next_pause(error)
                 if pause is None:
                     raise
             await self._session.io.sleep(pause)
@@ -156,7 +163,8 @@ class AsyncBucket:
         """Runs requests, and returns the result or the Error of each. The requests for one record
         run in their order. A large batch is sent in parts, and the timeout holds for each part.
 
-        The call raises an Error only if its first part fails as a whole. It sends no more then."""
+        The call raises an Error only if its first part fails as a whole. In that case it sends no
+        further parts."""
         return await Batch(self._session, self._path, self._write_options, self._timeout,
                            list(requests)).run()
 
@@ -234,8 +242,8 @@ class AsyncBucket:
             except Error as error:
                 if not deleted:
                     raise
-                partly = PartlyDeleted(error.code, f"{deleted} records are deleted, but the rest "
-                                       f"has failed: {error.message}", False, error.retry_after)
+                partly = PartlyDeleted(error.code, f"{deleted} records were deleted before this "
+                                       f"error: {error.message}", False, error.retry_after)
                 partly.deleted, partly.next = deleted, reached
                 raise partly from error
             deleted += int(answer["deleted"])
@@ -337,6 +345,7 @@ class AsyncBucket:
                                       context=context)).outcomes)
 
     async def _send_range(self, call: Call) -> Any:
+        call = dataclasses.replace(call, works=_PAGE_TIME)
         try:
             return (await self._session.send(call, self._timeout)).json()
         except InvalidArgument as error:
@@ -359,6 +368,18 @@ class AsyncBucket:
             async for page in pages:
                 for record in page["records"]:
                     yield convert(record)
+
+
+@contextlib.contextmanager
+def _blaming(conflict: ConditionFailed | None, deadline: Deadline) -> Iterator[None]:
+    """Raises the last conflict in place of Unavailable, if conflicts have used most of the time."""
+    is_late = now() > deadline.began + deadline.timeout / 2
+    try:
+        yield
+    except Unavailable as error:
+        if conflict is None or not is_late or isinstance(error, RateLimited):
+            raise
+        raise conflict from error
 
 
 def _range_query(key: Data | None, start: Data | None, end: Data | None,

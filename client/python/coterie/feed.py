@@ -11,7 +11,7 @@ from typing import Any
 
 from ._encoding import from_json, stated, to_body, to_segment
 from ._io import now
-from ._session import Answer, Call, Session, may_pass
+from ._session import Answer, Call, Session, may_retry
 from .errors import ConditionFailed, Error, RateLimited, error_from, unavailable
 from .records import Record, record_from
 
@@ -125,7 +125,7 @@ class _StoredCursor:
         try:
             await self.store(cursor)
         except Error as error:
-            if not may_pass(error):
+            if not may_retry(error):
                 raise
             # The nodes are away or full. Reading gets as much time as this attempt may have taken.
             self._due_at = now() + self._timeout
@@ -183,12 +183,13 @@ class Feed:
 
     async def _pages_of_any_node(self) -> AsyncGenerator[ChangePage, None]:
         has_begun, last_good = False, now()
+        allowance = _SILENCE_MOST + self.timeout
         while True:
             answer, pause = None, _PAUSE_AFTER_ERROR
             try:
                 answer = await self.session.send(self._call(), self.timeout)
                 opened = now()
-                async with contextlib.aclosing(_lines(answer, self.timeout)) as lines:
+                async with contextlib.aclosing(_lines(answer, allowance)) as lines:
                     async for line in lines:
                         page, has_begun = _page_from(line), True
                         yield page
@@ -197,6 +198,8 @@ class Feed:
                         elif now() > max(last_good, opened) + self.timeout:
                             raise unavailable(page.trouble.message)  # this node may be cut off
             except Error as error:
+                if isinstance(error.__cause__, _SlowPage):
+                    allowance *= 2  # the link may be slow, and the same page will come again
                 is_patient = (self.follow and has_begun) or now() < last_good + 2 * self.timeout
                 if not error.retryable or not is_patient:
                     raise
@@ -218,7 +221,11 @@ class Feed:
                     waits=_SILENCE_MOST)
 
 
-async def _lines(answer: Answer, timeout: float) -> AsyncGenerator[bytes, None]:
+class _SlowPage(TimeoutError):
+    """A page has kept arriving, but was not complete within its allowance."""
+
+
+async def _lines(answer: Answer, allowance: float) -> AsyncGenerator[bytes, None]:
     """Yields whole lines. httpx would also end a line at other characters than the line feed."""
     if answer.stream is None:
         raise unavailable(f"{answer.url} has answered with status {answer.status}, not with a feed")
@@ -232,8 +239,8 @@ async def _lines(answer: Answer, timeout: float) -> AsyncGenerator[bytes, None]:
                     yield b"".join([*begun, end])
                     begun, asked = [], now()
                 begun.append(rest)
-                if now() > asked + _SILENCE_MOST + timeout:
-                    raise TimeoutError("a page of the feed has not come in time")
+                if now() > asked + allowance:
+                    raise _SlowPage("a page of the feed has not come in time")
         except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
             raise unavailable(f"{answer.url}: {str(cause) or type(cause).__name__}") from cause
     raise unavailable(f"{answer.url} has ended the feed's stream")

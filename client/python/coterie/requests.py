@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from ._encoding import Data, Seconds, checked_context, stated, to_bytes, to_int64, to_json, to_ms
-from .errors import InvalidArgument, invalid
+from ._encoding import Data, Seconds, plausible_context, stated, to_bytes, to_int64, to_json, to_ms
 
 
 @dataclass(frozen=True)
@@ -69,8 +68,6 @@ class Request:
     key: bytes
     sort_key: bytes
     document: dict[str, Any]
-    #: Set if an argument is wrong. The batch returns it as the result of this request.
-    fault: InvalidArgument | None = None
 
     @staticmethod
     def get(key: Data, *, sort_key: Data = b"") -> Request:
@@ -79,8 +76,8 @@ class Request:
     @staticmethod
     def put(key: Data, value: Data, *, sort_key: Data = b"", context: str | None = None,
             ttl: Seconds | None = None) -> Request:
-        return _request("put", key, sort_key, context, lambda: stated(
-            value=to_json(value), ttl_ms=None if ttl is None else to_ms(ttl)))
+        return _request("put", key, sort_key, context, value=to_json(value),
+                        ttl_ms=None if ttl is None else to_ms(ttl))
 
     @staticmethod
     def delete(key: Data, *, sort_key: Data = b"", context: str | None = None) -> Request:
@@ -90,16 +87,10 @@ class Request:
     def change(key: Data, operations: Iterable[Operation], *, sort_key: Data = b"",
                context: str | None = None) -> Request:
         return _request("change", key, sort_key, context,
-                        lambda: {"operations": [operation.document for operation in operations]})
+                        operations=[operation.document for operation in operations])
 
 
-def _request(op: str, key: Data, sort_key: Data, context: str | None,
-             more: Callable[[], dict[str, Any]] = dict) -> Request:
-    try:
-        return Request(to_bytes(key), to_bytes(sort_key),
-                       stated(op=op, key=to_json(key), sort_key=to_json(sort_key), **more(),
-                              context=None if context is None else checked_context(context)))
-    except InvalidArgument as error:
-        return Request(b"", b"", {"op": op}, error)
-    except UnicodeEncodeError as error:
-        return Request(b"", b"", {"op": op}, invalid(f"a str is not valid Unicode: {error}"))
+def _request(op: str, key: Data, sort_key: Data, context: str | None, **more: object) -> Request:
+    return Request(to_bytes(key), to_bytes(sort_key),
+                   stated(op=op, key=to_json(key), sort_key=to_json(sort_key),
+                          context=None if context is None else plausible_context(context), **more))

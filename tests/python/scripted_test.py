@@ -1,0 +1,151 @@
+"""The blocking Python client before a scripted server. These tests need no node."""
+
+import errno
+import http.server
+import json
+import threading
+import time
+import unittest
+from unittest import mock
+
+import httpx
+from local_nodes import coterie
+
+from coterie import Request
+
+WRITTEN = {"written": {"context": "none", "siblings": 1}}
+
+
+def refusal(code, **more):
+    return {"error": {"code": code, "message": "", "executed": "no", "retryable": True, **more}}
+
+
+def limited(ms):
+    return refusal("overloaded", reason="rate_limited", retry_after_ms=ms)
+
+
+def puts(count):
+    return [Request.put(str(at), "value") for at in range(count)]
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    """The script returns a status and a document. A list holds the pieces of a slow answer."""
+
+    def serve(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        status, answer = self.server.script(self.command, body)
+        self.send_response_only(status)
+        self.send_header("Coterie-Context", "none")
+        self.end_headers()
+        for piece in answer if isinstance(answer, list) else [json.dumps(answer).encode()]:
+            self.wfile.write(piece)
+            time.sleep(0.05 if isinstance(answer, list) else 0)
+
+    do_GET = do_PUT = do_POST = do_DELETE = serve
+
+
+class Scripted(unittest.TestCase):
+    def bucket(self, script, timeout=10, host="127.0.0.1"):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        server.script, server.handle_error = script, lambda *_: None
+        threading.Thread(target=server.serve_forever, args=[0.02]).start()
+        self.addCleanup(server.shutdown)
+        return self.enterContext(coterie.Client(f"{host}:{server.server_port}", discover=False,
+                                                timeout=timeout)).bucket()
+
+    def batch(self, requests, results_for, timeout=10):
+        """Returns the results, and the number of requests in each round."""
+        rounds = []
+
+        def script(_, body):
+            rounds.append(len(json.loads(body)["requests"]))
+            return 200, {"results": results_for(rounds[-1])}
+
+        return self.bucket(script, timeout).batch(requests), rounds
+
+    def test_a_node_may_work_on_a_page_for_a_second(self):
+        def script(*_):
+            time.sleep(1.05)
+            return 200, {"count": 3, "cursor": None, "deleted": 4, "done": True}
+
+        bucket = self.bucket(script, timeout=1)
+        self.assertEqual((bucket.count(), bucket.delete_range("k")), (3, 4))
+
+    def test_a_request_after_one_in_doubt_is_not_sent_again(self):
+        answer = [refusal("unknown_outcome", executed="unknown"), refusal("unavailable")]
+        results, rounds = self.batch([Request.put("k", "A"), Request.put("k", "B")],
+                                     lambda count: answer if count == 2 else [WRITTEN])
+        self.assertEqual((list(map(type, results)), rounds),
+                         ([coterie.UnknownOutcome, coterie.Unavailable], [2]))
+
+    def test_a_wait_that_does_not_fit_ends_a_batch(self):
+        results, rounds = self.batch(puts(3000), lambda count: [limited(60_000)] * count)
+        self.assertEqual(({type(one) for one in results}, rounds), ({coterie.RateLimited}, [1000]))
+
+    def test_a_part_without_success_does_not_renew_the_timeout(self):
+        def results_for(count):
+            time.sleep(0.4)
+            return [refusal("unavailable")] * count
+
+        self.assertEqual(self.batch(puts(3000), results_for, timeout=0.5)[1], [1000])
+
+    def test_rounds_under_a_rate_limit_are_small(self):
+        results, rounds = self.batch(
+            puts(200), lambda count: ([WRITTEN] * 40 + [limited(1)] * count)[:count])
+        self.assertEqual(({type(one) for one in results}, rounds),
+                         ({coterie.Written}, [200, 80, 80, 80, 40]))
+
+    def test_a_name_is_resolved_if_no_thread_can_start(self):
+        start = threading.Thread.start
+
+        def refuse(thread):
+            if thread.name == "coterie":
+                raise RuntimeError("can't start new thread")
+            start(thread)
+
+        bucket = self.bucket(lambda *_: (200, {"results": [WRITTEN]}), host="localhost")
+        with mock.patch("threading.Thread.start", refuse):
+            self.assertIsInstance(bucket.batch(puts(1))[0], coterie.Written)
+
+    def test_a_write_without_a_connection_is_not_in_doubt(self):
+        with mock.patch("socket.getaddrinfo", side_effect=RuntimeError("broken")):
+            self.assertRaises(coterie.Unavailable, self.bucket(None, 0.1).put, "k", "v")
+
+    def test_a_failed_read_is_an_error_of_httpx(self):
+        bucket = self.bucket(lambda *_: (200, {}))
+        with mock.patch("coterie._link._Timed.readinto", side_effect=OSError(errno.EIO, "broken")):
+            with self.assertRaises(coterie.UnknownOutcome) as caught:
+                bucket.put("k", "v")
+        self.assertIsInstance(caught.exception.__cause__, httpx.ReadError)
+
+    def test_a_request_raises_what_the_last_release_did(self):
+        self.assertRaises(coterie.InvalidArgument, Request.put, "k", "v", ttl=0)
+        self.assertRaises(coterie.InvalidArgument, Request.put, "k", "v", context="?")
+        self.assertRaises(UnicodeEncodeError, Request.put, "\ud800", "v")
+        late = Request.put("k", "v", context="A")
+        results, rounds = self.batch([late, *puts(1)], lambda count: [WRITTEN] * count)
+        self.assertEqual((late.key, list(map(type, results)), rounds),
+                         (b"k", [coterie.InvalidArgument, coterie.Written], [1]))
+
+    def test_steady_conflicts_end_with_a_conflict(self):
+        def script(method, _):
+            if method == "PUT":
+                return 412, refusal("condition_failed", retryable=False)
+            time.sleep(0.21)  # the fourth read ends too late for a write
+            return 404, refusal("not_found", retryable=False)
+
+        self.assertRaises(coterie.ConditionFailed, self.bucket(script, 1.1).update, "k",
+                          lambda _: "v")
+
+    def test_a_slow_page_of_a_feed_gets_more_time(self):
+        page = b'{"events":[],"cursor":"c","pass":"1","caught_up":true}\n'
+        answers = iter([[page], *[[b" "] * 10 + [page]] * 4])
+        bucket = self.bucket(lambda *_: (200, next(answers, [b"not a page\n"])), timeout=0.2)
+        with mock.patch("coterie.feed._SILENCE_MOST", 0.15):
+            pages = bucket.change_pages()
+            self.addCleanup(pages.close)
+            self.assertEqual([next(pages).cursor, next(pages).cursor], ["c", "c"])
+
+
+if __name__ == "__main__":
+    unittest.main()
