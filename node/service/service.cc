@@ -82,7 +82,9 @@ Service::Service(const Parts& parts, const Options& options)
           },
           parts.settle),
       meter_(parts.log, options.slow),
-      quorums_(options.node, parts.clock, parts.links) {}
+      quorums_(options.node, parts.clock, parts.links),
+      shares_(parts.own_clock, parts.timers, parts.turns, options.admission.bytes_a_shard),
+      rates_(parts.clock, parts.timers, parts.shard_calls, {options.node, options.shard}) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -565,15 +567,15 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
                            .deadline = deadline_of(in.call),
                            .only_reads = !is_write(request),
                            .is_resumed = in.client.has_value(),
-                           .is_light = parts_.shares.is_light(place.bucket->id)};
-  parts_.shares.work_for(place.bucket->id);
+                           .is_light = shares_.is_light(place.bucket->id)};
+  shares_.work_for(place.bucket->id);
   const bool is_metered = place.bucket->has_max_rate() && in.call.is_metered && !in.client &&
                           !is_for_backups(request, *place.bucket);
   if (is_metered && in.call.is_admitted) {
-    parts_.rates.charge(place.bucket->id, 0, in.call.bytes);
+    rates_.charge(place.bucket->id, 0, in.call.bytes);
   } else if (is_metered) {
     const double requests = metered_requests(request, *view_->epoch);
-    if (auto goes = parts_.rates.admit(*place.bucket, requests, in.call.bytes); !goes) {
+    if (auto goes = rates_.admit(*place.bucket, requests, in.call.bytes); !goes) {
       refuse(in, goes.error());
       return std::nullopt;
     }
@@ -653,18 +655,17 @@ bool Service::waits_for_share(const Incoming& in, const Place& place, const Requ
   Result<void> goes;
   if (in.has_share) [[unlikely]] {
     goes = admission_.check_in_window(not_after_ms);
-  } else if (parts_.shares.must_wait(bucket)) [[unlikely]] {
+  } else if (shares_.must_wait(bucket)) [[unlikely]] {
     Incoming next = in;
     next.has_share = true;
-    goes = parts_.shares.wait(
-        {.bucket = bucket,
-         .bytes = in.call.bytes,
-         .deadline = deadline_of(in.call),
-         .window_end = admission_.window_end(not_after_ms)},
-        [resume = resumption(next, request, client)]() mutable { resume(true); });
+    goes = shares_.wait({.bucket = bucket,
+                         .bytes = in.call.bytes,
+                         .deadline = deadline_of(in.call),
+                         .window_end = admission_.window_end(not_after_ms)},
+                        [resume = resumption(next, request, client)]() mutable { resume(true); });
     if (goes) return true;
   }
-  goes ? parts_.shares.begin_request(bucket) : fail(client, goes.error());
+  goes ? shares_.begin_request(bucket) : fail(client, goes.error());
   return !goes;
 }
 
@@ -756,10 +757,10 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
   admission_.finish(client.ticket, load != nullptr ? *load : elsewhere);
   measure(client, ending);
-  parts_.shares.work_for(client.timing.subject.bucket);
+  shares_.work_for(client.timing.subject.bucket);
   if (const activity::Subject& subject = client.timing.subject; client.is_metered) {
     const bool is_listing = subject.key.view().empty() && answer.bytes.size() > empty_page_bytes;
-    parts_.rates.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
+    rates_.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
   }
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));

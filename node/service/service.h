@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <vector>
 
@@ -50,8 +52,9 @@ class Service {
     ParkedFrames& parked;
     Placements& placements;
     coordinator::Coordinator& coordinator;
-    tenants::FairShares& shares;
-    tenants::RateLimits& rates;
+    const Clock& own_clock;  ///< unlike `clock`, it never stands still during an event
+    const Turns& turns;
+    ShardCalls& shard_calls;
     Log& log;
     /// Calls Shard::settle(), which must run after each event to report lost links and set the
     /// shard's timer. The service uses it after handling a request that had to wait or came from
@@ -120,6 +123,8 @@ class Service {
   void set_view(std::shared_ptr<const RingView> view) {
     meter_.set_epoch(view->epoch);
     quorums_.set_view(view);
+    shares_.set_epoch(*view->epoch);
+    rates_.set_view(view);
     view_ = std::move(view);
   }
   [[nodiscard]] bool was_deleted(BucketId bucket) const {
@@ -190,7 +195,14 @@ class Service {
   /// Call this about once a second (see Admission).
   void note_running() { admission_.note_running(policy()); }
 
-  [[nodiscard]] tenants::FairShares& shares() const { return parts_.shares; }
+  [[nodiscard]] tenants::FairShares& shares() { return shares_; }
+  [[nodiscard]] const tenants::FairShares& shares() const { return shares_; }
+  [[nodiscard]] std::vector<tenants::HeldBack> held_back() const {
+    std::map<BucketId, tenants::HeldBack> all;
+    shares_.report(all);
+    rates_.report(all);
+    return {std::views::values(all).begin(), std::views::values(all).end()};
+  }
   [[nodiscard]] const Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
@@ -333,6 +345,8 @@ class Service {
   Counters counters_;
   activity::RequestMeter meter_;
   QuorumWatch quorums_;
+  tenants::FairShares shares_;
+  tenants::RateLimits rates_;
 };
 
 }  // namespace coterie::service

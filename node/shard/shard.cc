@@ -1,14 +1,11 @@
 #include "node/shard/shard.h"
 
 #include <algorithm>
-#include <map>
-#include <ranges>
 #include <utility>
 
 #include "base/hash.h"
 #include "base/wire/feature_bits.h"
 #include "node/service/retrying_client.h"
-#include "node/service/tenants/limits.h"
 #include "node/shard/copies/key_bucket.h"
 #include "node/shard/packing_rules.h"
 #include "node/shard/relay_requests.h"
@@ -57,17 +54,14 @@ Shard::Shard(const Environment& environment, Options options, Random random,
           [this](coordinator::Tag tag) {
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
-            tenants_.shares.end_event();
+            service_.shares().end_event();
           }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock, options_.memory.parked_bytes),
       calls_({env_.clock, env_.timers, links_, options_.node}, options_.upkeep.far_bytes_a_second),
       shard_calls_(shard_calls_parts()),
       placements_(options_.node, env_.clock, links_, replicas_.hints()),
-      tenants_{.shares = {environment.clock, env_.timers, env_.turns,
-                          options_.admission.bytes_a_shard / limits::share_waiting_part},
-               .rates = {clock_, env_.timers, shard_calls_, {options_.node, options_.shard}}},
-      service_(service_parts(), service_options()),
+      service_(service_parts(environment.clock), service_options()),
       native_{
           .protocol = NativeProtocol({.self = options_.node,
                                       .turns = env_.turns,
@@ -127,7 +121,7 @@ ShardCalls::Parts Shard::shard_calls_parts() {
           .settle = [this] { settle(); }};
 }
 
-service::Service::Parts Shard::service_parts() {
+service::Service::Parts Shard::service_parts(const Clock& own_clock) {
   return {.roles = env_.roles,
           .clock = clock_,
           .timers = env_.timers,
@@ -137,8 +131,9 @@ service::Service::Parts Shard::service_parts() {
           .parked = parked_,
           .placements = placements_,
           .coordinator = coordinator_,
-          .shares = tenants_.shares,
-          .rates = tenants_.rates,
+          .own_clock = own_clock,
+          .turns = env_.turns,
+          .shard_calls = shard_calls_,
           .log = env_.log,
           .settle = [this] { settle(); },
           .read_as_follower =
@@ -254,7 +249,7 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .streams = upkeep_.streams().source(),
           .gate = gate_,
           .parked = parked_,
-          .shares = tenants_.shares,
+          .shares = service_.shares(),
           .connections = connections_,
           .mesh = env_.mesh,
           .settle = [this] { settle(); },
@@ -306,13 +301,11 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   calls_.relays().set_view(view_);
   placements_.set_view(view_);
   service_.set_view(view_);
-  tenants_.rates.set_view(view_);
   native_.protocol.set_view(view_);
   port_.set_view(view_);
   quorum_reads_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
-    tenants_.shares.set_epoch(*view_->epoch);
     feeds_.set_epoch(view_->epoch);
     snapshots_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
@@ -465,7 +458,7 @@ void Shard::settle() {
   const Instant next =
       std::min(coordinator_.next_wakeup().value_or(Instant::max()), links_.next_look());
   if (next != Instant::max()) wakeup_.set(next);
-  tenants_.shares.end_event();
+  service_.shares().end_event();
 }
 
 std::vector<Unreached> Shard::check_links() {
@@ -559,7 +552,7 @@ coordinator::Now Shard::now() const {
 
 bool Shard::is_idle() const {
   return !connections_.has_clients() && service_.in_progress() == 0 && gate_.waiting() == 0 &&
-         parked_.size() == 0 && !tenants_.shares.has_waiting() && native_.removals.is_idle() &&
+         parked_.size() == 0 && !service_.shares().has_waiting() && native_.removals.is_idle() &&
          std::ranges::all_of(hosted_.servers, &PortServer::is_drained);
 }
 
@@ -585,14 +578,6 @@ std::vector<PartitionBytes> Shard::partition_bytes() const {
     return !view_->epoch->holds(options_.node, each.partition);
   });
   return out;
-}
-
-std::vector<tenants::HeldBack> Shard::held_back() const {
-  std::map<BucketId, tenants::HeldBack> all;
-  tenants_.shares.report(all);
-  tenants_.rates.report(all);
-  const auto values = std::views::values(all);
-  return {values.begin(), values.end()};
 }
 
 ShardStatus Shard::status() const {
@@ -650,7 +635,7 @@ ShardStatus Shard::status() const {
   out.are_owners_new = upkeep_.repair().anti_entropy().unchecked().are_owners_new(clock_.now());
   out.unreached = links_.unreached();
   out.full_buckets = upkeep_.sizes().full_buckets();
-  out.held_back = held_back();
+  out.held_back = service_.held_back();
   return out;
 }
 

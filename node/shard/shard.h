@@ -189,10 +189,6 @@ class Shard final : public TransportHandler {
     std::vector<std::unique_ptr<PortServer>> servers = {};
   };
 
-  struct Tenants {
-    tenants::FairShares shares;
-    tenants::RateLimits rates;
-  };
   /// The parts that serve the client port.
   struct Native {
     NativeProtocol protocol;
@@ -200,7 +196,6 @@ class Shard final : public TransportHandler {
   };
 
   [[nodiscard]] bool is_idle() const;
-  [[nodiscard]] std::vector<tenants::HeldBack> held_back() const;
   /// Handles the frames inside a bundle or a compressed frame.
   void on_wrapped_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
@@ -223,7 +218,7 @@ class Shard final : public TransportHandler {
 
   // These functions build the constructor arguments for the shard's components.
   [[nodiscard]] ShardCalls::Parts shard_calls_parts();
-  [[nodiscard]] service::Service::Parts service_parts();
+  [[nodiscard]] service::Service::Parts service_parts(const Clock& own_clock);
   [[nodiscard]] service::Service::Options service_options() const;
   [[nodiscard]] CoordinatorPort::Parts port_parts();
   [[nodiscard]] quorum_reads::QuorumReads::Parts quorum_reads_parts();
@@ -248,7 +243,6 @@ class Shard final : public TransportHandler {
   PeerCalls calls_;
   ShardCalls shard_calls_;
   service::Placements placements_;
-  Tenants tenants_;
   service::Service service_;
   Native native_;
   CoordinatorPort port_;

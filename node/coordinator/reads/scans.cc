@@ -130,6 +130,22 @@ void Scans::Operation::note_silence(Instant now) {
   owners.waited_in_vain(is_awaited, waits, now);
 }
 
+void Scans::Asked::set_range(const Start& start, KeyRange rest, WallTime dead_at) {
+  const wire::Scan& scan = start.scan;
+  const auto most = static_cast<std::uint32_t>(limits::scan_page_records);
+  range = start.range;
+  unread = std::move(rest);
+  descends = scan.descends;
+  shape = scan.shape;
+  dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
+  limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
+  // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
+  // could forge cursors and discover that bucket's keys by binary search.
+  if (start.hides_other_buckets && scan.backup.empty() && !scan.cursor.empty()) {
+    hide_foreign_key(unread.from, start.bucket.id);
+  }
+}
+
 void Scans::start(const Start& start, const Now& now) {
   ++parts_.counters.scans;
   const auto refuse = [&](const Error& error) {
@@ -168,19 +184,8 @@ void Scans::start(const Start& start, const Now& now) {
                    .message = "too many reads are in progress",
                    .retry_after_ms = unavailable_retry_ms});
   }
-  const auto most = static_cast<std::uint32_t>(limits::scan_page_records);
   Operation& operation = *operations_.find(*id);
-  operation.range = start.range;
-  operation.unread = *std::move(unread);
-  operation.descends = start.scan.descends;
-  operation.shape = start.scan.shape;
-  operation.dead_at_ms =
-      is_for_client ? static_cast<std::uint64_t>(now.wall.time_since_epoch().count()) : 0;
-  // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
-  // could forge cursors and discover that bucket's keys by binary search.
-  if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
-    hide_foreign_key(operation.unread.from, start.bucket.id);
-  }
+  operation.set_range(start, *std::move(unread), is_for_client ? now.wall : WallTime());
   operation.backup = start.scan.backup;
   operation.client = start.client;
   operation.deadline = start.deadline;
@@ -196,8 +201,6 @@ void Scans::start(const Start& start, const Now& now) {
     operation.renew_r(parts_.outbox, owners);
   }
   operation.plan(start.placement, owners, operation, parts_.load);
-  operation.limit_records =
-      start.scan.limit_records == 0 ? most : std::min(start.scan.limit_records, most);
   operation.is_sloppy = start.placement.is_sloppy;
   operation.resolver = start.bucket.resolver;
   operation.hides_other_buckets = start.hides_other_buckets;

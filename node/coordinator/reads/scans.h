@@ -90,6 +90,8 @@ class Scans {
     bool is_linearizable = false;
     bool hides_other_buckets = false;
     Bytes backup;  // an encoded wire::BackupScan, or empty if the scan is not for a backup
+
+    void set_range(const Start& start, KeyRange rest, WallTime dead_at);
   };
 
   struct Operation : Asked, ReadPlan {

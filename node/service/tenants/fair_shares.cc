@@ -27,10 +27,10 @@ Duration scaled(Duration time, double factor) {
 }  // namespace
 
 FairShares::FairShares(const Clock& clock, Timers& timers, const Turns& turns,
-                       std::size_t waiting_bytes)
+                       std::size_t shard_bytes)
     : clock_(clock),
       turns_(turns),
-      waiting_bytes_most_(waiting_bytes),
+      waiting_bytes_most_(shard_bytes / limits::share_waiting_part),
       alarm_(clock, timers, [this] { release(); }) {}
 
 Duration FairShares::Tenant::cost() const {

@@ -33,9 +33,9 @@ class FairShares {
     Instant window_end = Instant::max();
   };
 
-  /// `clock` must run during an event. The waiting requests of one bucket's clients may have
-  /// `waiting_bytes` together, and so may those of other nodes.
-  FairShares(const Clock& clock, Timers& timers, const Turns& turns, std::size_t waiting_bytes);
+  /// `clock` must run during an event. `shard_bytes` is the size of all requests that the shard
+  /// admits.
+  FairShares(const Clock& clock, Timers& timers, const Turns& turns, std::size_t shard_bytes);
 
   void set_epoch(const Epoch& epoch);
 

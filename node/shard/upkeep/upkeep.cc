@@ -20,6 +20,16 @@ BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& ha
           .handoff = handoff};
 }
 
+transfer::Purge::Options purge_options(const Upkeep::PurgeOptions& options, NodeId self,
+                                       ShardIndex shard, std::uint16_t shards) {
+  return {.self = self,
+          .shard = shard,
+          .shards = shards,
+          .is_enabled = options.is_enabled,
+          .interval = options.interval,
+          .longest_interval = options.longest_interval};
+}
+
 sizes::Surveys::Parts survey_parts(const Upkeep::Parts& parts, NodeId self, ShardIndex shard,
                                    std::uint16_t shards) {
   return {.self = self,
@@ -57,13 +67,7 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                         .calls = parts.calls,
                         .parked = parts.parked,
                         .settle = parts.settle}),
-      purge_(parts.timers, purge_performer_,
-             {.self = self,
-              .shard = shard,
-              .shards = shards,
-              .is_enabled = options.purge.is_enabled,
-              .interval = options.purge.interval,
-              .longest_interval = options.purge.longest_interval}),
+      purge_(parts.timers, purge_performer_, purge_options(options.purge, self, shard, shards)),
       repair_({.clock = parts.clock,
                .timers = parts.timers,
                .store = parts.store,
