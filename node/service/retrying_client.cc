@@ -116,7 +116,7 @@ void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Re
   pending.runs_once = pending.plain && runs_only_once(pending.plain->request());
   pending.then.emplace<Then<Reply>>(std::move(then));
   pending.began = parts_.turns.began();
-  pending.is_next_step = is_handing_over_;
+  pending.steps_began = steps_began_;
   try_once(*id);
 }
 
@@ -305,10 +305,11 @@ void RetryingClient::deliver() {
     Result<AnyReply>& reply = *answer.typed;
     // The callback encodes the answer, which may cost more than the request did.
     tenants::FairShares& shares = parts_.service.shares();
-    if (shares.is_shared()) shares.work_for(bucket_of(*pending_.find(id)));
-    is_handing_over_ = reply.has_value();
+    const Pending& pending = *pending_.find(id);
+    if (shares.is_shared()) shares.work_for(bucket_of(pending));
+    if (reply) steps_began_ = pending.steps_began.value_or(pending.began);
     reply ? finish(id, std::move(reply)) : on_error(id, std::move(reply.error()));
-    is_handing_over_ = false;
+    steps_began_.reset();
     give_back(std::move(answer.bytes));
     shares.end_event();
   }
@@ -322,9 +323,12 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   }
   if (error.reason == ErrorReason::rate_limited) {
     pending.is_admitted = false;
-    // Work of several steps only slows down, because a refusal would end it halfway.
+    // Work of several steps slows down at first, because a refusal would end it halfway.
     const bool is_block = pending.plain && parts_.service.holds_files(bucket_of(pending));
-    if (!is_block && !pending.is_next_step) return finish(id, std::unexpected(std::move(error)));
+    const bool is_step = pending.steps_began &&
+                         parts_.turns.began() + std::chrono::milliseconds(error.retry_after_ms) <
+                             *pending.steps_began + limits::local_steps_time;
+    if (!is_block && !is_step) return finish(id, std::unexpected(std::move(error)));
     if (is_block && pending.tries < limits::local_block_tries) {
       pending.began = parts_.turns.began();
       error.retry_after_ms = std::min(error.retry_after_ms, whole_ms(limits::local_try_time));

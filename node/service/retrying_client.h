@@ -71,8 +71,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     ChangeNumbers* numbers = nullptr;
     unsigned tries = 0;
     bool may_have_run = false;
-    bool is_admitted = false;   // an attempt was sent, and no rate limit has refused it
-    bool is_next_step = false;  // the callback of a successful request has started this one
+    bool is_admitted = false;  // an attempt was sent, and no rate limit has refused it
+    // If the callback of a successful request has started this one: when the first step began.
+    std::optional<Instant> steps_began;
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;
     TimerId pause;
@@ -128,7 +129,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   // requests, and the coordinator must not be re-entered while it is answering.
   std::vector<Arrived> arrived_;
   std::size_t arrived_bytes_ = 0;
-  bool is_handing_over_ = false;  // true during the callback of a successful request
+  std::optional<Instant> steps_began_;  // set during the callback of a successful request
   Alarm delivery_;
 };
 

@@ -1,17 +1,19 @@
-"""The rate limits of buckets: the setting, each port's refusal, and what `status` says."""
+"""Rate limits and fair shares: the setting, each port's refusal, and what `status` says."""
 
 import concurrent.futures
 import contextlib
 import http.client
 import json
 import pathlib
+import re
+import subprocess
 import sys
 import time
 import unittest
 
 import redis
 
-from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
+from cluster import ADMIN, BENCH, COTERIE, PATIENCE, run, wait_until
 from ports import free_ports
 from redis_cluster import ATOMIC, BUCKETS, PLAIN, SETTINGS
 from safe_cluster import SafeCluster
@@ -213,6 +215,31 @@ class Limits(WithPorts):
         self.assertGreater(time.monotonic() - began, SECONDS / 3)
         self.limit(INDEX, RATE)
         self.check_rate(self.flood(send))
+
+
+class Shares(WithPorts):
+    def test_a_flood_waits_only_beside_another_bucket_and_status_names_it(self):
+        def delayed():
+            metrics = "".join(peer.get_text("/metrics") for peer in self.cluster.peers)
+            return set(re.findall(r'bucket_requests_delayed_total{bucket="(.*)"} [1-9]', metrics))
+
+        def held_back():
+            self.assertTrue(all(self.put(number % 3, "quiet", number) for number in range(30)))
+            return [each["bucket"] for each in self.cluster.admin("status")["problems"]
+                    if each["code"] == "bucket_over_share"]
+
+        flood = [BENCH, *self.cluster.seeds(), "--bucket=loud", "--read-ratio=0", "--pipeline=16",
+                 "--warm-up=0s", "--records=1000"]
+        time.sleep(6)  # the shards forget the buckets that the start has used
+        run([*flood, "--duration=3s"])
+        self.assertEqual(delayed(), set())
+        with subprocess.Popen([*flood, f"--duration={PATIENCE}s"],
+                              stdout=subprocess.DEVNULL) as process:
+            try:
+                wait_until(lambda: "loud" in held_back(), "the notice")
+            finally:
+                process.kill()
+        self.assertIn("loud", delayed())
 
 
 if __name__ == "__main__":
