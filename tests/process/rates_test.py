@@ -13,7 +13,7 @@ import unittest
 
 import redis
 
-from cluster import ADMIN, BENCH, COTERIE, PATIENCE, run, wait_until
+from cluster import ADMIN, BUILD, COTERIE, PATIENCE, run, wait_until
 from ports import free_ports
 from redis_cluster import ATOMIC, BUCKETS, PLAIN, SETTINGS
 from safe_cluster import SafeCluster
@@ -21,6 +21,7 @@ from safe_cluster import SafeCluster
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "s3"))
 from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise  # noqa: E402
 
+BENCH = str(pathlib.Path(BUILD, "coterie-bench"))
 RATE = 12  # so low that a busy machine exceeds it, too
 SECONDS = 5
 NODES = range(3)

@@ -115,11 +115,12 @@ void FairShares::review(Instant now, Duration busy) {
   // Uncharged work reduces the capacity, but by at most half.
   level_ = fair_level(std::move(demands),
                       limits::share_capacity * std::clamp(part_of(used, worked), 0.5, 1.0));
-  const bool is_busy = tenants_.size() > 1 && part_of(worked, period) >= limits::share_busy_least;
+  const bool is_busy = part_of(worked, period) >= limits::share_busy_least;
   is_pacing_ = false;
   for (auto& [id, tenant] : tenants_) {
-    tenant.is_heavy =
-        tenant.queued() > 0 || (is_busy && part_of(tenant.used, period) >= level_ / 3);
+    tenant.is_alone = is_alone(id, tenant, now);
+    tenant.is_heavy = tenant.queued() > 0 ||
+                      (is_busy && !tenant.is_alone && part_of(tenant.used, period) >= level_ / 3);
     is_pacing_ |= tenant.is_heavy;
     tenant.has_waited = tenant.queued() > 0;
     tenant.used = {};
@@ -127,6 +128,16 @@ void FairShares::review(Instant now, Duration busy) {
     tenant.recent_requests /= 2;
   }
   is_shared_ = tenants_.size() > 1 || is_pacing_;
+}
+
+/// Small requests lose their batches when they are paced, and they delay others only a little. So
+/// they yield for a shorter time, and a rare request to another bucket hardly slows them.
+bool FairShares::is_alone(BucketId id, const Tenant& tenant, Instant now) const {
+  const Duration memory = std::clamp<Duration>(tenant.cost() * limits::tenant_memory_requests,
+                                               limits::tenant_memory_least, limits::tenant_memory);
+  return std::ranges::none_of(tenants_, [&](const auto& other) {
+    return other.first != id && now - other.second.seen <= memory;
+  });
 }
 
 /// Returns the time in which a heavy tenant earns this much work.
@@ -150,8 +161,8 @@ void FairShares::expect_request(Tenant& tenant, Instant now) const {
 }
 
 Instant FairShares::next_start(const Tenant& tenant) const {
-  // The last tenant of a shard only works off its queue.
-  if (tenants_.size() == 1) return {};
+  // A tenant that is alone only works off its queue.
+  if (tenant.is_alone) return {};
   const Instant paid =
       std::max(tenant.measured.paid_until, tenant.expected.paid_until) - limits::share_burst;
   // Work that cannot wait is charged, too. It may use up the share, so neither queue relies on it.
@@ -170,7 +181,7 @@ bool FairShares::has_slice(const Tenant& tenant) const {
   const auto has_room = [turn = turns_.busy().earlier](const Account& account) {
     return account.turn != turn || account.in_turn < limits::share_slice;
   };
-  return tenants_.size() == 1 || (has_room(tenant.measured) && has_room(tenant.expected));
+  return tenant.is_alone || (has_room(tenant.measured) && has_room(tenant.expected));
 }
 
 bool FairShares::is_ahead(BucketId bucket) {

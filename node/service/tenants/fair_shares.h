@@ -85,6 +85,7 @@ class FairShares {
   struct Tenant {
     Instant seen;
     bool is_heavy = false;
+    bool is_alone = false;    // no other tenant has been here for a while
     bool has_waited = false;  // in this period
     Duration used{};          // in this period
     // These sums are halved in each period. Their ratio is the cost of a request.
@@ -112,6 +113,7 @@ class FairShares {
   void meet(BucketId bucket);
   void charge();
   void review(Instant now, Duration busy);
+  [[nodiscard]] bool is_alone(BucketId id, const Tenant& tenant, Instant now) const;
   [[nodiscard]] Duration paced(Duration work) const;
   void add_work(const Tenant& tenant, Account& account, Duration work, Instant began,
                 Duration turn) const;

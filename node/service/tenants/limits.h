@@ -5,8 +5,12 @@
 
 namespace coterie::limits {
 
-/// A bucket shares a shard for this long after its last request.
+/// A bucket shares a shard for at most this long after its last request. A heavy bucket yields to
+/// it for as long as `tenant_memory_requests` of its own requests take, but at least for
+/// `tenant_memory_least`.
 inline constexpr auto tenant_memory = std::chrono::seconds(5);
+inline constexpr int tenant_memory_requests = 1000;
+inline constexpr auto tenant_memory_least = std::chrono::milliseconds(500);
 /// The shares are computed anew this often.
 inline constexpr auto share_period = std::chrono::milliseconds(50);
 /// No bucket waits while a shard works less than this part of the time.

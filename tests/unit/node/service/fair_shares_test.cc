@@ -181,3 +181,11 @@ TEST_CASE("a flood gets the whole shard again when the other tenant has gone") {
   CHECK(loop.time_of(1) > 6900ms);
   CHECK(!loop.shares.is_shared());
 }
+
+TEST_CASE("a rare request of another tenant hardly slows a flood of small requests") {
+  SharedLoop loop;
+  loop.add_clients(1, 50, {.cost = 50us});
+  loop.add_clients(2, 1, {.cost = 50us, .pause = 4s});
+  loop.run(8s);
+  CHECK(loop.time_of(1) > 3700ms);
+}
