@@ -68,7 +68,7 @@ foreach name, options : {
   'redis_large': {},
   'redis_layout': {},
   'redis_merging': {},
-  'rates': {},
+  'rates': {'needs': coterie_bench},
   'redis_port': {'suites': ['asan', 'tsan']},
   'redis_server': {'suites': ['asan', 'tsan']},
   'redis_tools': {'suites': ['asan', 'tsan']},
