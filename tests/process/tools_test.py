@@ -227,7 +227,8 @@ class Tools(unittest.TestCase):
                 ("get", "--r", "10", "k"): '"10" is not a number of owners; give 1 to 9',
                 ("get", "--deadline", "0", "k"): "0 is not between 1ms and 1m",
                 ("put", "", "v"): "the key is empty",
-                ("put", "k" * 401, "v"): "the key has 401 bytes; at most 400 are allowed, and 392",
+                ("put", "k" * 401, "v"): "the key has 401 bytes; at most 400 are allowed, and in a "
+                                         "linearizable bucket 392",
                 ("get", "--seed", "here", "k"): "wrong seed: 'here' is",
                 ("import", "no such file.tsv"): "no such file.tsv: No such file or directory",
         }.items():
