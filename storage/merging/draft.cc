@@ -56,22 +56,21 @@ void Draft::drop_spent_tallies() {
       shares.push_back({tally_of(entry.element), &entry});
   }
   std::ranges::sort(shares, {}, chain_of);
-  SmallVector<const Entry*, 4> own;
+  SmallVector<Element, 4> own;
   for (const Entry& entry : entries_) {
     if (!is_cancel(entry)) continue;
     const Tally cancel = tally_of(entry.element);
-    if (may_end(cancel.chain)) own.push_back(&entry);
+    if (may_end(cancel.chain)) own.push_back(entry.element);
     for (const Share& share : std::ranges::equal_range(shares, cancel.chain, {}, chain_of)) {
       if (share.entry->is_dropped || is_planted("cancelled share stays")) continue;
       if (share.tally.step <= cancel.step) drop(share.entry->element);
     }
   }
   shares.erase_if([](const Share& share) { return share.entry->is_dropped; });
-  for (const Entry* cancel : own) {
-    const bool is_live =
-        std::ranges::binary_search(shares, tally_of(cancel->element).chain, {}, chain_of);
+  for (const Element& cancel : own) {
+    const bool is_live = std::ranges::binary_search(shares, tally_of(cancel).chain, {}, chain_of);
     if (is_live ? is_planted("live chain ended") : !is_planted("ended chain goes on")) {
-      drop(cancel->element);
+      drop(cancel);
     }
   }
 }

@@ -480,8 +480,8 @@ void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesVie
   const std::optional<std::uint64_t> next = operations_.take(parts_.options.operations);
   if (!next) return fail(id, operation, ErrorCode::overloaded, "too many reads are in progress");
   Operation& again = *operations_.find(*next);
-  static_cast<Asked&>(again) = operation;
-  static_cast<ReadPlan&>(again) = operation;
+  static_cast<Asked&>(again) = static_cast<const Asked&>(operation);
+  static_cast<ReadPlan&>(again) = static_cast<const ReadPlan&>(operation);
   again.dead_at_ms = 0;
   again.descends ? again.unread.to = Bytes(first) + '\0' : again.unread.from = first;
   // First ask the owners that have just answered.
