@@ -159,6 +159,17 @@ class Limits(WithPorts):
         self.limit("loud", f"{RATE * 20}kB")
         self.check_rate(self.flood(lambda at, number: self.put(at, "loud", number, noise(20_000))))
 
+    def test_an_http_page_ends_at_the_limit_and_does_not_wait(self):
+        for key in ("a", "b"):
+            self.assertTrue(self.put(0, "loud", f"pages?sort_key={key}", b"v" * 600_000))
+        self.limit("loud", "200kB")
+        link = http.client.HTTPConnection(self.cluster.peers[0].address("http"), timeout=PATIENCE)
+        with contextlib.closing(link):
+            link.request("GET", "/v1/buckets/loud/keys?key=pages")
+            page = json.load(link.getresponse())
+        self.assertEqual([record["sort_key"] for record in page["records"]], ["a"])
+        self.assertTrue(page["cursor"])
+
     def test_redis_commands_are_limited(self):
         clients, others = [self.redis(at) for at in NODES], [self.redis(at, ATOMIC) for at in NODES]
         ids = [client.client_id() for client in clients]

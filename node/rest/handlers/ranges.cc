@@ -96,8 +96,13 @@ class RangeJob final : public Job {
         body_.size() >= limits::scan_page_bytes || exchange_.context().loop.clock.now() >= until_) {
       return answer();
     }
-    place_.deferred.empty() ? scan(room()) : read_deferred();
+    if (!exchange_.bucket().has_max_rate()) return read_next();
+    // A read that begins in the callback of another one would wait for the rate limit. From a new
+    // event it is refused at once, so the client gets its page in time.
+    exchange_.context().loop.timers.start({}, exchange_.lifeline().guard([this] { read_next(); }));
   }
+
+  void read_next() { place_.deferred.empty() ? scan(room()) : read_deferred(); }
 
   void answer() {
     only_counts() ? json_.key("count").number(records_) : json_.close(']');
