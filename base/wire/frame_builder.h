@@ -1,5 +1,6 @@
 #pragma once
 
+#include <control_messages_generated.h>
 #include <messages_generated.h>
 
 #include <algorithm>
