@@ -268,7 +268,8 @@ TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another buc
   for (std::uint64_t i = 0, written = 0; written < 8; ++i) {
     const Bytes key = "secret" + std::to_string(i);
     if (world.scope(world.key(key)).partition != partition) continue;
-    REQUIRE(outcome(ShardWorld::put(key, "v", ++written)) == "served");
+    // The values are so large that one page cannot pass all of them.
+    REQUIRE(outcome(ShardWorld::put(key, Bytes(900'000, 'v'), ++written)) == "served");
   }
   Bytes cursor;
   int pages = 0;
