@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -243,10 +244,10 @@ class Replicated(unittest.TestCase):
 
 
 class SideBySide(unittest.TestCase):
-    def rows(self, script, *words):
+    def rows(self, script, *words, python="python3"):
         """Runs a script briefly. Returns the cells of each row of its tables, by the first cell."""
         with tempfile.TemporaryDirectory() as directory:
-            done = run(["python3", "-B", os.path.join(ROOT, "bench", script), "--build", BUILD,
+            done = run([python, "-B", os.path.join(ROOT, "bench", script), "--build", BUILD,
                         "--directory", directory, "--rounds", "1", "--records", "100", *words])
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual(os.listdir(directory), [])
@@ -286,7 +287,8 @@ class SideBySide(unittest.TestCase):
             self.assertGreater(float(rows[name][1]), 0, name)
 
     def test_python_client_measures_both_clients(self):
-        rows = self.rows("python_client", "--duration", "0.2")
+        # The Python that runs the tests has httpx.
+        rows = self.rows("python_client", "--duration", "0.2", python=sys.executable)
         for name in ("get", "put"):
             self.assertGreater(min(map(float, rows[f"{name}: median, ms"])), 0, name)
 
