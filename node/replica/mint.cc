@@ -112,6 +112,8 @@ bool is_exact(const MintRequest& request) {
 
 MintRequest without_mark(MintRequest request) {
   request.context.remove_prefix(wire::exact_context_mark.size());
+  // A repetition must not get a later timestamp, or it would beat a write that came after the read.
+  if (request.resolver == Resolver::lww) request.repeats_after_ms = 0;
   return request;
 }
 

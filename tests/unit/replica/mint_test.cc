@@ -129,6 +129,24 @@ TEST_CASE("under last write wins, an exact delete beats all that is older than t
   }
 }
 
+TEST_CASE("a repeated exact delete spares a value that was written after its read") {
+  Copy decider;
+  const Bytes seen = decider.put({.value = "old", .resolver = Resolver::lww, .now = now})->context;
+  Copy other(8);
+  other.bytes = decider.bytes;
+  REQUIRE(other.put({.value = "new", .resolver = Resolver::lww, .now = now + 1s}));
+  const Bytes exact = Bytes(wire::exact_context_mark) + seen;
+  const MintRequest repeated{
+      .context = exact,
+      .is_delete = true,
+      .resolver = Resolver::lww,
+      .now = now + 3s,
+      .repeats_after_ms = static_cast<std::uint64_t>((now + 2s).time_since_epoch().count())};
+  REQUIRE(decider.put(repeated));
+  CHECK(sync(decider.record(), other.record(), Resolver::lww).siblings == other.record().siblings);
+  CHECK_FALSE(other.put(repeated).has_value());
+}
+
 TEST_CASE("sequences rise over all keys of a copy and begin anew with another actor") {
   PartitionCopy copy = new_copy();
   HybridClock clock;
