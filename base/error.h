@@ -92,7 +92,7 @@ enum class ErrorReason : std::uint8_t {
   cursors_forbidden = 10,  ///< the user may not use the bucket that keeps the readers' cursors
   output_failed = 11,      ///< a tool cannot write to its standard output
   // Programs act on this reason, too.
-  rate_limited = 12,  ///< the bucket is above its rate limit, so no other node takes the request
+  rate_limited = 12,  ///< the bucket is above its rate limit; other nodes refuse it, too
 };
 
 /// Whether a failed request may have taken effect.

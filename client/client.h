@@ -87,13 +87,14 @@ class Client final {
   [[nodiscard]] Result<ScanPage> scan(const Range& range, const Cursor& cursor = {},
                                       const ScanOptions& options = {});
   /// Deletes the records of a partition key, or a range of them. A node deletes the values that it
-  /// reads, so concurrent writes survive. It works for about a second, and the result says how
-  /// far it came. In a linearizable bucket, it deletes the whole range at once, or nothing.
-  /// In a linearizable Redis database, it deletes stored records, which can damage Redis keys.
+  /// reads, so concurrent writes survive. The node works for about a second, and the result says
+  /// where it stopped. In a linearizable bucket, the node deletes the whole range at once, or
+  /// nothing. In a linearizable Redis database, the call deletes stored records and can damage
+  /// Redis keys.
   ///
   /// Errors: `invalid_argument` without a partition key; `unsupported_version` if the owners run an
-  /// older release. `unknown_outcome` is returned only at the deadline. After that, no node starts
-  /// the delete, so you may repeat it.
+  /// older release. `unknown_outcome` is returned only at the deadline. No node starts the delete
+  /// after the deadline, so you may repeat the call.
   [[nodiscard]] Result<RemovedRange> remove_range(const Range& range,
                                                   const RemoveRangeOptions& options = {});
 

@@ -23,7 +23,7 @@ class Turns {
   struct Busy {
     Duration earlier{};  ///< in all turns that have ended
     Duration in_turn{};
-    Duration in_event{};  ///< since the loop turned to the current socket, timers or mailbox
+    Duration in_event{};  ///< since the current event (socket, timers or mailbox) began
   };
   /// Returns how long the loop has handled events. The times stay 0 if they are not measured.
   [[nodiscard]] virtual Busy busy() const { return {}; }

@@ -13,7 +13,8 @@ namespace coterie::wire {
 namespace {
 
 constexpr std::uint8_t format = 1;
-// A range or its reply has this format only if it needs the further fields. Older nodes refuse it.
+// This format adds fields to a range and its reply. Older nodes refuse it, so the encoder uses it
+// only if these fields are needed.
 constexpr std::uint8_t long_range_format = 2;
 // Each encoded step, and each encoded result, has at least this many bytes.
 constexpr std::size_t step_least = 8;

@@ -102,13 +102,15 @@ struct RangeRead {
   bool descends = false;  ///< the reply begins with the highest sort key
   RangeShape shape = RangeShape::records;
 
-  /// Returns false if older nodes understand the request. Its reply then never has `next`.
+  /// Returns true if the request uses options that older nodes do not know. Only the reply to such
+  /// a request can have `next`.
   [[nodiscard]] bool has_options() const { return descends || shape != RangeShape::records; }
 };
 
-/// The name of the function that removes a range of records. Its arguments are a RangeRead, of
-/// which only `from` and `to` count. Its result is a RangeReply with the `count` of the records.
-/// If that has `has_more`, only expired records were removed, and the call must be made again.
+/// The name of the function that removes a range of records. It takes a RangeRead, and uses only
+/// `from` and `to`. It returns a RangeReply whose `count` is the number of removed records. If the
+/// reply has `has_more`, the function has removed only expired records, and the caller must call it
+/// again.
 inline constexpr BytesView remove_range_function = "remove_range";
 
 struct RangeRecord {

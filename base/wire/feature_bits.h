@@ -86,7 +86,7 @@ inline constexpr std::uint64_t file_versions_feature = 268435456;
 /// The node serves RemoveRange, and ranges that descend or return less than whole records.
 inline constexpr std::uint64_t ranges_feature = 536870912;
 
-/// The node reads epochs in which buckets have rate limits, and enforces them.
+/// The node can read epochs with rate limits of buckets, and enforces these limits.
 inline constexpr std::uint64_t rate_limits_feature = 1073741824;
 
 /// The features that this build supports.

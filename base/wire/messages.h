@@ -210,7 +210,7 @@ struct ScanReply {
   BytesView cursor;             // the cursor of the next page, or empty if this was the last one
   std::uint16_t stand_ins = 0;  // how many fallbacks answered in place of owners
   BytesView backup;             // an encoded BackupPage (backup.h) if the scan was for a backup
-  std::uint32_t count = 0;      // the records that RangeShape::count has left out of `entries`
+  std::uint32_t count = 0;      // with RangeShape::count: the number of records on this page
   bool is_shaped = false;       // repeats Scan::is_shaped(); false from an older node
 };
 
@@ -354,7 +354,7 @@ struct ReplicaScanReply {
   Generation generation;
   Generation purged;      // generation of the last purge that this copy applied
   bool is_known = false;  // the entries were omitted: the requester has the same ones
-  /// The last key that a truncated page covers. If it is empty, that is the key of the last entry.
+  /// The last key that a truncated page covers. Empty means the key of the last entry.
   BytesView reach = {};
   bool lacks_dead = false;  // the copy may have left out records without a value
   bool descends = false;    // repeats ReplicaScan::descends; false from an older node

@@ -109,8 +109,8 @@ class S3Restorer {
     Bytes data;
   };
 
-  /// The nodes resume an interrupted restore only if this is the same. So it must differ for two
-  /// S3 buckets of one backup.
+  /// Returns a hash that identifies the restored data. The nodes resume an interrupted restore only
+  /// if the hash is unchanged, so two S3 buckets of one backup must get different hashes.
   [[nodiscard]] std::uint64_t source_hash() const {
     const auto& [source, target] = restore_.bucket;
     const std::uint64_t of_backup = chain_.summary.tally.hash;

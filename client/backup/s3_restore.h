@@ -17,7 +17,7 @@ namespace coterie::backup {
 [[nodiscard]] Result<std::set<std::string>> find_s3_buckets(const Chain& chain, FileStore ids,
                                                             const std::string& wanted);
 
-/// One S3 bucket that is restored, or all of them if the names are empty.
+/// The names of the S3 bucket to restore. Empty names mean all S3 buckets.
 struct S3Names {
   std::string source;  ///< its name in the backup
   std::string target;  ///< its name in the cluster
@@ -30,7 +30,8 @@ using KeepAlive = std::function<Result<void>()>;
 [[nodiscard]] Result<void> read_present_files(client::Client& client, const std::string& only,
                                               S3Comparison& comparison,
                                               const KeepAlive& keep_alive = {});
-/// Does the same with the S3 buckets of a backup, under the names that they get in the cluster.
+/// Like read_present_files(), but reads the S3 buckets of a backup. The comparison gets them under
+/// their names in the cluster.
 [[nodiscard]] Result<void> read_backup_files(const Chain& chain, FileStore ids, const S3Names& only,
                                              S3Comparison& comparison,
                                              const KeepAlive& keep_alive = {});

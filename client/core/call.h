@@ -100,7 +100,7 @@ struct Call {
   TimerId timer;
   Instant timer_at;
   std::uint32_t tries = 0;
-  std::uint32_t rate_refusals = 0;  // the attempts that met a rate limit; `tries` leaves them out
+  std::uint32_t rate_refusals = 0;  // attempts refused by a rate limit; not counted in `tries`
   std::optional<Error> last_error;
   /// The error from the last attempt that was actually sent: either the node's error reply, or the
   /// reason why no reply came.

@@ -179,7 +179,7 @@ Bytes encode_removal(const RemoveRangeCall& call, BucketId bucket, const wire::E
 Result<Reply> read_removal(const RemoveRangeCall& call, BytesView body) {
   const auto reply = wire::decode<wire::RemoveRangeReply>(body);
   if (!reply) return std::unexpected(reply.error());
-  // The caller goes on at the next sort key, so that must never widen the range.
+  // The caller continues at `next_sort_key`, so that key must not be lower than the range's start.
   return RemovedRange{
       .removed = reply->removed,
       .is_done = !reply->has_more,
@@ -261,7 +261,7 @@ Result<Reply> read_range(const ScanCall& scan, BytesView result) {
   Bytes next = range->next;
   if (next.empty()) {
     if (range->records.empty()) return fail(ErrorCode::corrupt, "the page has no end");
-    // A range includes its start, but not its end. The next key after a key has one more null byte.
+    // A range includes its start, but not its end. The successor of a key is key + '\0'.
     next = range->records.back().sort_key;
     if (!scan.options.descending) next += '\0';
   }

@@ -31,8 +31,8 @@ void note_ring(Call& call, const Epoch& epoch, BucketId bucket);
 /// Refuses a change for a bucket that does not merge. A node of an older release would store the
 /// encoded change as a value.
 [[nodiscard]] Result<void> check_bucket(const Call::Request& request, const Bucket& bucket);
-/// Refuses a request that a node with these feature bits would misread, or hang up on. Error:
-/// `unsupported_version`.
+/// Refuses a request that a node with these feature bits does not support. That node would misread
+/// the request or close the connection. Error: `unsupported_version`.
 [[nodiscard]] Result<void> check_features(const Call::Request& request, std::uint64_t features);
 /// Notes the order of the bucket in a scan. Refuses a cursor that belongs to another order.
 [[nodiscard]] Result<void> bind_scan(Call::Request& request, const Epoch& epoch,

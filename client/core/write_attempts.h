@@ -16,8 +16,9 @@ namespace coterie::client {
 /// if the nodes do not tell their time. `latency` is the usual answer time of the asked node.
 [[nodiscard]] std::uint64_t open_window(Call& call, const Ring& ring, Duration latency);
 
-/// Returns the end of the window for a RemoveRangeCall that is being sent, or 0 as open_window()
-/// does. The window closes before the call's deadline, and is never widened.
+/// Returns the end of the write window for a RemoveRangeCall that is being sent. Returns 0 if the
+/// nodes do not send their time. The window closes before the call's deadline, and is never
+/// widened.
 [[nodiscard]] std::uint64_t removal_window(const Call& call, const Ring& ring);
 
 /// Gives a write with Write::expires_ms the time to live that older nodes use instead.

@@ -17,14 +17,14 @@
 namespace coterie::tool {
 namespace {
 
-/// A read that only serves a hint takes at most this long.
+/// The timeout of an extra read whose only purpose is advice for the user.
 constexpr std::chrono::milliseconds hint_time_most{2000};
 
 std::chrono::milliseconds time_for_hint(const Arguments& arguments) {
   return std::min(hint_time_most, std::chrono::milliseconds(arguments.deadline_ms));
 }
 
-/// The read for a hint must not need more owners than the command.
+/// Returns the quorum of the extra read, which must not need more owners than the command itself.
 client::Quorum quorum_for_hint(const Arguments& arguments) {
   return arguments.r == client::Quorum{} ? arguments.w : arguments.r;
 }
@@ -153,7 +153,7 @@ Exit report_removal(const Arguments& arguments, client::Client& client,
                     const Result<client::PutResult>& result) {
   const Exit exit = report_write(arguments, result);
   if (!result) return exit;
-  // The count may include the delete itself, so only a read shows whether a value remains.
+  // `siblings` may count the tombstone itself, so only a read shows whether a value remains.
   if (result->siblings > 0) tell_of_survivors(arguments, client);
   tell_of_sort_keys(arguments, client);
   return exit;

@@ -44,8 +44,9 @@ struct Patience {
   std::optional<Duration> retry_for;
 };
 
-/// If the error comes from a bucket's rate limit, sleeps for the time that it names or until a
-/// signal, and returns true. That is no outage, so a command just slows down.
+/// Returns false unless the error comes from a bucket's rate limit. For such an error, sleeps for
+/// Error::retry_after_ms or until a signal arrives, and returns true. A rate limit is not an
+/// outage: it only slows the command down.
 bool wait_out_rate_limit(const Error& error, const Patience& patience = {});
 
 /// Tells the user that a server or a file is unavailable, and that it is back.

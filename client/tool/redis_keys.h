@@ -11,7 +11,7 @@
 /// plain record with the same name are two things, which users easily take for one.
 namespace coterie::tool {
 
-/// Returns the number of the bucket if it is such a database.
+/// Returns the bucket's database number, or nullopt if it is not a linearizable Redis database.
 [[nodiscard]] std::optional<std::uint32_t> redis_database_of(const std::string& bucket,
                                                              client::Client& client);
 

@@ -16,13 +16,13 @@ namespace {
 /// Sends requests until the range is empty. `deleted` counts the records, also if a request fails.
 Result<void> remove_until_done(const Arguments& arguments, client::Client& client,
                                const Interruption& interruption, std::uint64_t& deleted) {
-  // A partition key of a Redis database may hold many Redis keys, and a range only a part of one.
+  // In a Redis database, a range could delete many Redis keys, or only a part of one Redis key.
   if (!arguments.is_raw && redis_database_of(arguments.bucket, client)) {
     return fail(ErrorCode::invalid_argument,
                 "the bucket is a Redis database; delete its keys with DEL in redis-cli. With "
                 "--raw, this command deletes stored records, which can damage Redis keys");
   }
-  // A local write must not wait for other sites to find its records.
+  // If W is local, R is local by default, so that the delete does not wait for other sites.
   const bool is_local =
       arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
   const client::RemoveRangeOptions options{

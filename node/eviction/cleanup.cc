@@ -181,7 +181,7 @@ bool Cleanup::enter(PartitionId partition) {
 std::optional<std::vector<KeyRange>> Cleanup::ranges(PartitionId partition) {
   const PartitionTree* tree = shard_.store().tree(partition);
   const std::uint64_t records = tree == nullptr ? 0 : tree->root().records;
-  // A small partition is read whole. That finds its exact first expiry, which the schedule lacks.
+  // Read all of a small partition to get its exact first expiry. The schedule rounds times down.
   if (needs_all_records_ || records <= limits::eviction_page_records) return std::nullopt;
   const PurgeSchedule& schedule = shard_.copies().writer().purge_schedule();
   const WallTime now{std::chrono::milliseconds(now_ms_)};

@@ -63,8 +63,9 @@ inline constexpr std::size_t cleanup_records_a_step = 32;
 /// reading so many.
 inline constexpr auto cleanup_rest_a_record = std::chrono::microseconds(200);
 inline constexpr std::size_t cleanup_records_a_find = 16;
-/// A slice may be due only for another bucket, so a cleanup finds no expired key in it. After this
-/// many such visits in a row, the cleanup reads the whole partition to find the true first expiry.
+/// A slice may be due because of another bucket, and then the cleanup finds no expired key in it.
+/// This is the number of such visits in a row after which the cleanup reads the whole partition to
+/// find the true first expiry.
 inline constexpr unsigned cleanup_vain_visits = 16;
 /// A cleanup begins when a bucket has not been flushed for the first time, or after the second.
 inline constexpr auto cleanup_after_flush = std::chrono::seconds(1);

@@ -39,11 +39,11 @@ class Connection {
   void on_closed();
   /// Closes the connection after the current request.
   virtual void drain();
-  /// Says that the node stops. The next answer that begins says `Connection: close`. Until then the
-  /// connection stays open, because its client may be sending a request.
+  /// Call this when the node begins to stop. The next answer gets the header `Connection: close`.
+  /// The connection stays open until that answer, because its client may be sending a request.
   void on_stop();
-  /// Closes the connection unless it has a request. The client gets an error, so it knows that a
-  /// request that was just on its way has not been executed.
+  /// Closes the connection if no request is in progress. The client first gets an error. If it has
+  /// just sent a request, the error tells it that the request was not executed.
   void close_if_idle();
   [[nodiscard]] bool is_stopping() const { return is_stopping_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }

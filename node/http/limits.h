@@ -17,9 +17,9 @@ inline constexpr std::chrono::seconds http_idle_time{120};
 inline constexpr std::chrono::seconds http_request_time{30};
 inline constexpr std::size_t http_progress_bytes = 16U << 10;
 /// A node that stops keeps idle connections open for this long, because requests may be on their
-/// way. The rest of drain_most is left for these requests.
+/// way. These requests must finish in the rest of limits::drain_most.
 inline constexpr std::chrono::seconds http_stop_grace{1};
-/// After that, it looks for idle connections at this interval.
+/// After http_stop_grace, the node closes idle connections at this interval.
 inline constexpr std::chrono::milliseconds http_stop_check{100};
 
 }  // namespace coterie::limits

@@ -15,7 +15,7 @@ namespace coterie {
 /// Serves wire::RemoveRange for the native clients of one shard. Used by one thread.
 class RangeRemovals {
  public:
-  /// A shard refuses further removals while this many run.
+  /// The maximum number of concurrent removals on one shard. The shard refuses further ones.
   static constexpr std::size_t running_most = 64;
 
   RangeRemovals(const Clock& clock, Connections& connections,

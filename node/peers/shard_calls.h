@@ -81,7 +81,8 @@ class ShardCalls {
     std::map<Bytes, std::uint64_t, std::less<>> all_;
     std::size_t bytes_ = 0;
   };
-  /// Frames and the topics `journal`, `survey` and `rates` get bytes, all other topics counts.
+  /// The answer to a frame or to the topic `journal`, `survey` or `rates` is in `bytes`. All other
+  /// topics use `counts`.
   struct Answer {
     Bytes bytes = {};
     Counts counts = {};

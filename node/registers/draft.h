@@ -91,7 +91,8 @@ class Draft {
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
   void remove_range(BytesView from, BytesView to);
-  /// This overload reads no page for an open end. The draft must not be borrowed.
+  /// Like the overload above, but the range may lack a bound. The page at that end of the range is
+  /// then not read. The draft must not be borrowed.
   void remove_range(const SortKeyRange& keys);
   /// Removes all records without reading any pages, so it works even if every owner has lost a
   /// page.

@@ -54,7 +54,8 @@ class PageTree {
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
-  /// This overload reads no page for an open end.
+  /// Like the overload above, but the range may lack a bound. The page at that end of the range is
+  /// then not read.
   void remove(const SortKeyRange& keys);
   /// Removes all expired records from the leaf in which this sort key belongs, and returns them.
   std::vector<RegisterEntry> remove_expired(BytesView sort_key, std::uint64_t now_ms);

@@ -124,7 +124,7 @@ class Pages {
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   /// Returns how many bytes the finished changes have loaded and written.
   [[nodiscard]] std::size_t work_bytes() const { return earlier_work_; }
-  /// This method returns how many bytes the current change has loaded and written.
+  /// Returns how many bytes the current change has loaded and written.
   [[nodiscard]] std::size_t change_work_bytes() const { return work_; }
 
  private:

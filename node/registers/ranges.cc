@@ -24,13 +24,13 @@ class RangeWalk {
     const std::size_t asked = range_.records;
     const std::size_t most =
         asked == 0 ? limits::scan_page_records : std::min(asked, limits::scan_page_records);
-    // Below the first record, the index wraps around, and so ends the loop.
+    // A descending walk ends when the unsigned index wraps around below 0.
     for (std::size_t index = start_of(keys_); index < draft_.size();) {
       const RegisterEntry entry = draft_.at(index);
       if (draft_.is_stuck() || !keys_.has(entry.sort_key)) break;
       const bool is_expired = is_due(entry, draft_.now_ms());
       const bool is_full = reply.records.size() == most || bytes > limits::scan_page_bytes;
-      // An old client can continue only behind a record.
+      // An older client continues after the last record of the reply, so the reply needs one.
       const bool may_stop = range_.has_options() || !reply.records.empty();
       reply.has_more = (is_full && !is_expired) || (may_stop && is_spent());
       if (reply.has_more) {
@@ -63,9 +63,9 @@ class RangeWalk {
 
   wire::RangeReply remove() {
     if (remove_expired()) return {.has_more = true};
-    // A page that all owners have lost does not block the removal, unless `from` or `to` leads to
-    // it or it is the only page left. The expired records of the range then count as living.
-    // The error may have interrupted an expiry, so the expiries of this call are undone.
+    // The removal works even if all owners have lost a page. It fails only if `from` or `to` leads
+    // to that page, or if no other page is left. A lost page may have interrupted an expiry, so
+    // this call undoes all its expiries. `count` then includes the expired records.
     if (draft_.pages().forgive_lost_page()) draft_.undo();
     const std::size_t count = size_of(keys_);
     if (count == draft_.size()) {
@@ -77,8 +77,8 @@ class RangeWalk {
   }
 
  private:
-  /// Removes the expired records of the range. If the work is used up first, returns the sort key
-  /// of the next expired record.
+  /// Removes the expired records of the range. If the call reaches its work limit first, returns
+  /// the sort key of the next expired record.
   std::optional<BytesView> remove_expired() {
     while (const auto entry = draft_.first_expired(keys_, range_.descends)) {
       if (is_spent()) return entry->sort_key;
@@ -97,7 +97,7 @@ class RangeWalk {
     return range_.descends ? Bytes(sort_key) + '\0' : Bytes(sort_key);
   }
 
-  // These methods read no page for an open end of the range.
+  // If the range lacks a bound, these methods do not read the page at that end.
   std::size_t first_of(const SortKeyRange& keys) {
     return keys.from.empty() ? 0 : draft_.position(keys.from);
   }

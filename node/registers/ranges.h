@@ -9,8 +9,8 @@
 
 namespace coterie::limits {
 
-/// A call on a range has used up its work when it has read this many bytes of pages, or when it has
-/// removed the expired records of this many pages.
+/// The work limits of one call on a range: the bytes of the pages that it reads or writes, and the
+/// number of pages from which it removes expired records.
 inline constexpr std::size_t register_range_bytes = register_work_bytes / 2;
 inline constexpr std::size_t register_range_expired_pages = 1024;
 

@@ -19,8 +19,8 @@ constexpr std::string_view usual_lines =
     "Content-Security-Policy: sandbox; default-src 'none'\r\n"
     "Cross-Origin-Resource-Policy: same-origin\r\n";
 
-/// Returns true if other nodes may know a bucket that this node lacks. That is so if a member has
-/// announced a newer epoch, or if this node does not hear most members.
+/// Returns true if other nodes may know a bucket that this node lacks. This is possible if a member
+/// has announced a newer epoch, or if this node does not see a majority of the members alive.
 bool may_lack_buckets(const RingView& view) {
   std::size_t alive = 0;
   for (const Member& member : view.epoch->members()) {

@@ -27,8 +27,8 @@ struct Records {
 
   /// Returns why the request does not fit the bucket.
   [[nodiscard]] Result<void> check(const RecordRequest& request) const;
-  /// Returns the quorum of the read with which a write begins. If the client can spare owners for
-  /// the write, the read must not fail for their lack.
+  /// Returns the quorum of the read with which a write begins. If the client's W needs fewer owners
+  /// than the bucket's R, the read uses W, too. An R that the client states always applies.
   [[nodiscard]] wire::Quorum quorum_before_write() const;
   // These two call `then` later. A write must have passed check().
   void read(BytesView key, BytesView sort_key, Then then) const;

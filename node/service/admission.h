@@ -140,7 +140,7 @@ class Admission {
   [[nodiscard]] Result<void> check_in_window(std::uint64_t not_after_ms) const {
     return check_window(not_after_ms, wall_ms());
   }
-  /// Returns the time at which that will be so, or Instant::max() if `not_after_ms` is 0.
+  /// Returns the time at which a write's window closes, or Instant::max() if `not_after_ms` is 0.
   [[nodiscard]] Instant window_end(std::uint64_t not_after_ms) const;
 
   /// Returns false if the answer to a read is large, and the process has no memory to send it. The

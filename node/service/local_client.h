@@ -64,8 +64,8 @@ class LocalClient {
   // assigns a request id. A change that is not merging::is_repeatable() is executed at most once.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
-  /// Like put(), for the write that completes a read. A rate limit has admitted that read, so it
-  /// does not refuse the write. Otherwise the reads could take all tokens.
+  /// Like put(), for a write that follows its own read. The rate limit has admitted the read, and
+  /// therefore does not refuse the write. Otherwise the reads could use up the whole limit.
   virtual void put_after_read(const wire::Put& write, Then<wire::PutReply> then) {
     put(write, std::move(then));
   }

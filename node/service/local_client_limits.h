@@ -24,9 +24,11 @@ inline constexpr auto local_transaction_time = std::chrono::seconds(3);
 inline constexpr auto local_key_time = std::chrono::milliseconds(3);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);
-/// The later steps of a command wait for a rate limit until this long after its first step.
+/// The later requests of a command may wait for a rate limit. They stop waiting when this time has
+/// passed since the command's first request.
 inline constexpr auto local_steps_time = std::chrono::seconds(5);
-/// The block of a file waits for a rate limit this often, each time for at most local_try_time.
+/// The number of times that a request for a file's block may wait for a rate limit. Each wait takes
+/// at most local_try_time.
 inline constexpr unsigned local_block_tries = 100;
 /// How long a shard relies on its list of lost nodes.
 inline constexpr auto quorum_look = std::chrono::milliseconds(50);

@@ -11,7 +11,7 @@
 
 namespace coterie::service {
 
-/// Returns what the coordinator will ask its own copy for. `unread` must outlive the result.
+/// Returns the coordinator's request to its own copy. `unread` must outlive the result.
 [[nodiscard]] inline wire::ReplicaScan own_page_of(const wire::Scan& scan, const KeyRange& unread,
                                                    WallTime now) {
   const bool is_for_client = scan.backup.empty() && !scan.for_feed;
@@ -27,7 +27,8 @@ namespace coterie::service {
           .takes_reach = is_for_client};
 }
 
-/// Any member may come to coordinate a scan, and one of an older release would ignore its shape.
+/// Fails if a member lacks wire::ranges_feature. Any member may become the coordinator of a scan,
+/// and an older release would ignore the scan's direction and shape.
 [[nodiscard]] inline Result<void> check_shapes_known(const RingView& view, NodeId self) {
   const auto is_old = [&](const PeerView& peer) {
     return peer.node != self && peer.meta.shards != 0 &&

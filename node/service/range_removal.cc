@@ -15,7 +15,7 @@
 namespace coterie::service {
 namespace {
 
-/// A removal reads this many keys, and then deletes them at the same time.
+/// The number of keys in one page of a removal. The removal deletes them concurrently.
 constexpr std::uint32_t removal_page_records = 128;
 
 /// One removal in an eventual bucket. The callbacks of its requests keep it alive.
@@ -55,21 +55,22 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 
  private:
   void on_page(const wire::ScanReply& page) {
-    // A client that has given up may have written these records since.
+    // After `not_after_ms`, the client may have given up and written these records again.
     const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now().time_since_epoch().count());
     if (auto in_time = check_window(range_.not_after_ms, now_ms); !in_time) {
       return stop(in_time.error());
     }
     cursor_ = page.cursor;
     if (!page.entries.empty()) next_ = page.entries.back().sort_key;
-    // The cursor has also passed the dead records behind the last entry.
+    // The cursor may be further than the last entry, because the scan skips dead records.
     if (const auto last = decode_key(coordinator::key_at(cursor_))) next_ = last->sort_key;
     in_flight_ = page.entries.size();
     if (in_flight_ == 0) return go_on();
     for (const wire::ScanEntry& entry : page.entries) remove(entry);
   }
 
-  /// Under last write wins, a plain delete would also beat a value that was written meanwhile.
+  /// Deletes one record. With last write wins, the delete is exact (wire::exact_context_mark),
+  /// because a plain delete would also remove a value that was written after the read.
   void remove(const wire::ScanEntry& entry) {
     const Bytes context = Bytes(is_exact_ ? wire::exact_context_mark : "").append(entry.context);
     requests_.put_after_read({.key = {range_.bucket, key_, entry.sort_key},
@@ -122,7 +123,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
   std::optional<Error> error_;
 };
 
-/// The removal is one atomic call. Before it, further calls may have to remove expired records.
+/// Deletes a range of a register in one atomic call. If the range has many expired records, earlier
+/// calls remove these first.
 void remove_from_register(LocalClient& requests, const Clock& clock, const wire::RemoveRange& range,
                           Instant until, LocalClient::Then<wire::RemoveRangeReply> then) {
   const auto now_ms = static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count());

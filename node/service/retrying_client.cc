@@ -245,7 +245,7 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
-      // Background work and waiting readers are no load that a user has just asked for.
+      // Rate limits do not count background work, or reads that wait for a change.
       .is_metered = !name_.empty() && !call.is_patient && call.until_revision == 0,
       .is_admitted = std::exchange(pending.is_admitted, true) || call.completes_read};
   if (!pending.plain) {
@@ -323,7 +323,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   }
   if (error.reason == ErrorReason::rate_limited) {
     pending.is_admitted = false;
-    // Work of several steps slows down at first, because a refusal would end it halfway.
+    // A command of several requests waits for a while, because a refusal would leave it half done.
     const bool is_block = pending.plain && parts_.service.holds_files(bucket_of(pending));
     const bool is_step = pending.steps_began &&
                          parts_.turns.began() + std::chrono::milliseconds(error.retry_after_ms) <

@@ -72,7 +72,8 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     unsigned tries = 0;
     bool may_have_run = false;
     bool is_admitted = false;  // an attempt was sent, and no rate limit has refused it
-    // If the callback of a successful request has started this one: when the first step began.
+    // The time at which the command's first request began. It is set only for a later request,
+    // which the callback of a successful request has started.
     std::optional<Instant> steps_began;
     Followers followers = Followers::none;  // as in Service::Call, for the current attempt
     WriteWindow window;

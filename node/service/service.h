@@ -257,7 +257,7 @@ class Service {
     std::vector<Bytes> fetched_pages = {};
     unsigned page_fetches = 0;
     Duration rehearsed{};    ///< the time that it has spent to find its pages
-    bool has_share = false;  ///< true if it has waited for its bucket's share of the shard
+    bool has_share = false;  ///< true if the request has waited for its bucket's share
   };
   /// The bucket, token and partition of a request.
   struct Place {

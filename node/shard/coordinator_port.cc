@@ -201,7 +201,8 @@ template <class Message>
 std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> targets,
                                         const Message& message, Instant deadline) {
   if constexpr (std::is_same_v<Message, wire::ReplicaWrite>) {
-    // A write that had to read first does most of its work in the event of that read's answer.
+    // Charge this event to the write's bucket. A write that reads first does most of its work when
+    // the answer to the read arrives.
     tenants::FairShares& shares = parts_.service.shares();
     if (shares.is_shared()) shares.work_for(bucket_of_key(message.key));
   }

@@ -39,7 +39,7 @@ class MissedChanges {
   void on_answer(std::uint64_t tag) {
     if (!proposals_.empty()) proposals_.erase(tag);
   }
-  /// Reports none of the changes that `owner` has missed so far.
+  /// Forgets the changes that `owner` has missed so far. They are not reported.
   void forget(NodeId owner);
 
  private:

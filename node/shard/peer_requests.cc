@@ -122,7 +122,8 @@ struct PeerRequests::Row {
   /// this node has learned of that configuration. Null if requests of this kind never wait for
   /// that.
   std::optional<wire::ReplicaScope> (*scope)(BytesView body) = nullptr;
-  /// Returns the bucket for whose share the request may have to wait. Null if it never waits.
+  /// Returns the request's bucket, so that the request can wait for that bucket's share of the
+  /// shard. This pointer is null if requests of this kind never wait.
   BucketId (*bucket)(BytesView body) = nullptr;
 };
 

@@ -24,7 +24,7 @@ void warn_of_doubt(std::size_t in_doubt, ShardIndex shard, Log& log) {
                          "have been compared with the other owners");
 }
 
-/// The id of the run is random, so this number differs from those of all other shards and runs.
+/// Returns a seed for the request ids of range deletes. It differs for each shard and each run.
 std::uint64_t removal_seed(const Shard::Options& options) {
   return hash64(to_hex(options.node) + std::to_string(options.shard.value), options.run.value);
 }

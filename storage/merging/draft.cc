@@ -37,9 +37,9 @@ void Draft::take(const Sibling& sibling) {
   size.bytes += sibling.value.size();
 }
 
-/// This method drops the shares that are cancelled. A delete drops those that it sees, but it can
-/// also cancel the share of a concurrent fold. The method then drops the cancels of the author's
-/// chains that have no share left.
+/// Drops the cancelled shares. A delete drops the shares that it sees, but it can also cancel the
+/// share of a concurrent fold. If one of the author's own chains has no share left, this method
+/// also drops the cancels of that chain.
 void Draft::drop_spent_tallies() {
   const auto is_cancel = [](const Entry& entry) {
     return entry.element.kind == ElementKind::cancel;

@@ -22,8 +22,9 @@ struct Author {
   RequestId request = {};
   /// If true, the draft replaces the earlier attempts of `request` (Put::repeats_after_ms).
   bool is_repetition = false;
-  /// If this is true, the draft drops the cancels of the actor's chains that have no share left.
-  /// The actor never continues such a chain. The record must reflect all earlier dots of the actor.
+  /// If true, the draft ends each chain of this actor that has no share left: it drops the chain's
+  /// cancels, and the actor never continues the chain. The record must reflect all earlier dots of
+  /// the actor.
   bool ends_own_chains = false;
 };
 

@@ -112,7 +112,7 @@ void fold(Draft& draft, const Cell& cell, const Chains& chains) {
 std::optional<Due> due(const Record& record, std::uint64_t expired_ms) {
   Draft draft(record);
   if (draft.expire(expired_ms)) return Due{.what = wire::Purging::expire, .digest = digest(record)};
-  // Finding the work sorts the elements, so it is done at most once.
+  // digest_of_work() sorts the elements, so call it at most once.
   if (std::ranges::none_of(record.siblings, &Sibling::is_delete)) return std::nullopt;
   const bool has_seal = std::ranges::any_of(record.siblings, is_seal);
   const auto what = has_seal ? wire::Purging::fold : wire::Purging::seal;

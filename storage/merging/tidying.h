@@ -15,7 +15,7 @@ namespace coterie::merging {
 inline constexpr ActorId sealing_actor{0x7365616c73656173};
 inline constexpr ActorId folding_actor{0x666f6c64666f6c64};
 
-/// A key with this many cancels and seals is tidied at once, because each change pays for them.
+/// The number of cancels and seals at which a key is tidied at once. They slow down each change.
 inline constexpr std::size_t traces_of_urgent_key = 256;
 
 struct Due {

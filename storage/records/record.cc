@@ -27,7 +27,7 @@ constexpr std::uint8_t flags_known = flag_delete | flag_expires | flag_request;
 constexpr std::size_t dot_least = 2;
 constexpr std::size_t content_least = 10;
 constexpr std::size_t field_least = 2;
-/// The most that a sibling's content takes without its value: flags, times, request and size.
+/// The maximum size of a sibling's content without its value: flags, times, request and size.
 constexpr std::size_t bare_content_most = 1 + 8 + 10 + 16 + 1;
 
 // Each use of the hash has its own seed, so that a hash made for one use is not valid for another.
@@ -151,7 +151,7 @@ bool read_next_dot(ByteReader& reader, std::span<const VersionVector::Entry> act
   return std::exchange(dot, next) < next;
 }
 
-/// Reads each sibling's dot and content together, so that a large record is written only once.
+/// Reads each sibling's dot and content together, so that `record.siblings` is filled in one pass.
 bool read_siblings(ByteReader& dots, ByteReader& contents, Record& record) {
   const std::uint64_t count = dots.varint();
   if (count > dots.left() / dot_least || count > contents.left() / content_least) return false;

@@ -12,7 +12,8 @@
 namespace coterie {
 namespace {
 
-/// Says which dots a record holds. It must be asked in ascending order, and so takes linear time.
+/// Tests whether a record holds a dot. Call has() with ascending dots. All calls together then take
+/// linear time.
 class HeldDots {
  public:
   explicit HeldDots(const Record& record)

@@ -159,7 +159,7 @@ bool FileCursor::is_below_next() {
          cursor_->move(SortedCursor::Move::previous, other) == Found::item;
 }
 
-/// Like is_below_next(), for a descending reader and damage that makes a key smaller.
+/// Like is_below_next(), but for a descending reader. It detects damage that made a key smaller.
 bool FileCursor::is_above_previous() {
   if (entry_.key <= file_.facts_.first) return entry_.key == file_.facts_.first;
   SortedCursor::Item other;
@@ -192,7 +192,7 @@ FileCursor::Found FileCursor::seek_below(BytesView key) {
     const bool is_read = cursor_->move(SortedCursor::Move::last, item_) == Found::item && decode();
     return is_read && entry_.key == facts.last ? Found::item : Found::damage;
   }
-  // Prove that nothing is missing: two linked neighbours lie on both sides of the key.
+  // Prove that no entry is missing: find two linked neighbours, one below `key` and one not below.
   const bool is_proven = cursor_->seek(key, item_) == Found::item && decode() &&
                          !is_key_below(entry_.key, key) && (!facts.is_old || is_below_next()) &&
                          previous() == Found::item && is_key_below(entry_.key, key);

@@ -108,8 +108,8 @@ class UvListener final {
   /// Stops listening and closes the connections that have not said hello.
   ~UvListener();
 
-  /// Accepts the connections that wait in the kernel's backlog, and stops listening. Their clients
-  /// may have sent requests already. TLS handshakes go on.
+  /// Accepts the connections that wait in the kernel's backlog, and stops listening. The clients of
+  /// these connections may have sent requests already. Running TLS handshakes continue.
   void stop_listening();
 
   /// Returns the listening address. If port 0 was requested, the result has the actual port.

@@ -86,7 +86,7 @@ Notes policy_notes(const Options& options, const AutopilotOptions& own, const st
     const auto changes = ask_quietly(options, changes_path);
     if (changes) out = running_change_notes(options, changes->body);
   }
-  // The text says this in its first line.
+  // Only the JSON needs this note, because the text output already shows the mode.
   if (options.json && Json::parse(answer).at("mode") == "advises") {
     out.emplace_back("the autopilot only advises. To let it act, set --dry-run=off");
   }

@@ -15,7 +15,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// An order may change only the limit or only the eviction, so this asks the node for both.
+/// Returns the notes on a size limit. The order may contain only the limit or only the eviction
+/// policy, so this function asks the node for both.
 Notes size_limit_notes(const Options& options, const Json& order) {
   const std::string refuses =
       "the limit deletes no data. A bucket that is above it stays so, and refuses further data";

@@ -5,7 +5,8 @@
 
 #include "client/admin_tool/session.h"
 
-/// A command that changes less than its user may expect says so in notes. They change no exit code.
+/// A note tells the user that a command has changed less than the user may expect. Notes do not
+/// affect the exit code.
 namespace coterie::admin_tool {
 
 using Notes = std::vector<std::string>;

@@ -65,7 +65,8 @@ int run_unstage(const Options& options, const UnstageOptions& own) {
                          running_change_notes(options, *answer));
 }
 
-/// Returns no notes if the node does not name the members.
+/// Returns notes on the changes that are staged at any member. The result is empty if the node does
+/// not send the list of members.
 Notes staged_elsewhere(const Options& options) {
   const auto status = ask_quietly(options, "/v1/status");
   if (!status || status->status != 200) return {};

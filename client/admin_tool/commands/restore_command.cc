@@ -236,8 +236,8 @@ class RestoreSteps {
     return has_files() ? check_node_knows_files() : exit_well;
   }
 
-  /// The copy does not even take a free Redis database number, because the clients of the original
-  /// would then use the copy.
+  /// Gives the restored bucket its new name. This copy gets no Redis database number, even if the
+  /// old number is free. Otherwise the clients of the original bucket would use the copy.
   void rename_bucket() {
     const std::string old_name = std::exchange(names_.front(), own_.new_name);
     checks_.note(rights_of_copy(old_name, own_.new_name));
@@ -290,7 +290,7 @@ class RestoreSteps {
         checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
                      " in place of " + present[setting].dump());
       }
-      // A present rate limit stays, so only a new one is a change.
+      // A restore keeps an existing rate limit, so report only a limit that the restore adds.
       for (const char* rate : {"max_requests_per_second", "max_bytes_per_second"}) {
         if (present.value(rate, Json()) != 0 || restored.value(rate, Json(0)) == 0) continue;
         checks_.note("the bucket " + *name + " gets " + rate + " = " + restored[rate].dump());

@@ -200,7 +200,7 @@ int run_remove(const Options& options, const RemoveOptions& own) {
   look.removed = names.label(node) == names.name_of(node) ? names.name_of(node) : node;
   const int code = show_staged(options, *answer, staged_view(with_names(*answer, names), look));
   if (code != exit_well || !own.is_sure || Json::parse(*answer).at("staged").empty()) return code;
-  // For the other changes, --yes commits. Scripts of earlier releases commit a removal themselves.
+  // --yes commits other changes, but not a removal, because older scripts commit it themselves.
   return complain(options, exit_well,
                   "the node is not removed yet: for remove, --yes only skips the question. What is "
                   "staged needs `cluster-admin plan`, and then `cluster-admin commit HASH`");

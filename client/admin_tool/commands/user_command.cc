@@ -207,7 +207,7 @@ Result<std::string> local_password_in(const std::string& directory,
   return password;
 }
 
-/// Says which ways in remain after a command that takes one away.
+/// Returns a note if the user keeps access keys after a new password, or roles after `revoke`.
 Notes user_notes(const UserOptions& own, const std::string& answer) {
   const Json user = Json::parse(answer).at("user");
   if (user.is_null()) return {};

@@ -20,7 +20,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::uint64_t slack_records = 1000;
-/// The notice on a bucket that is over its share names at most this many nodes.
+/// The maximum number of node names in the notice about a bucket that is over its share.
 constexpr std::size_t held_back_nodes_named = 5;
 
 int rank_of(const std::string& level) {

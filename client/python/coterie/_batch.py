@@ -18,10 +18,10 @@ BatchResult = Record | Written | Changed | Error
 _REQUESTS_MOST = 1000
 _BYTES_MOST = (16 << 20) - len('{"requests":[]}')
 _VALUES_MOST = 250_000 - 2
-#: A part of several requests has at most this many bytes, so that it ends within the timeout.
+#: The size limit for a part with several requests. A larger part might not finish in time.
 _PART_BYTES = 4 << 20
-#: Under a rate limit, a round sends twice as many requests as the last one got through, but at
-#: least this many.
+#: At a rate limit, a round sends twice as many requests as the node accepted in the last round.
+#: This constant is the minimum size of a round.
 _ROUND_LEAST = 16
 #: A node's message names a request by its index in the part.
 _PLACE = re.compile(r"^requests\[(\d+)\]")
@@ -37,7 +37,7 @@ class Batch:
         self._deadline = Deadline(timeout)
         self._has_answer = False
         self._unsent = unavailable("the request was not sent, because no node has answered in time")
-        # Set once a node has asked for a wait that does not fit. No further part is sent.
+        # Set when a node asks for a longer wait than the timeout allows. No further part is sent.
         self._refusal: Error | None = None
         self._results: dict[int, BatchResult] = {}
         # The records with a failed request that may still run, or that the caller may repeat.
@@ -69,7 +69,7 @@ class Batch:
         part_bytes = part_values = 0
         for at, request in enumerate(self._requests):
             body = to_body(request.document)
-            # These are the most JSON values that a request and an operation can have.
+            # A request has at most 10 JSON values, and each operation adds at most 6.
             values = 10 + 6 * len(request.document.get("operations", ()))
             if fault := _fault_in(request, body):
                 self._results[at] = fault
@@ -83,8 +83,8 @@ class Batch:
         yield part
 
     async def _run_part(self, part: dict[int, bytes]) -> None:
-        """The next part gets a new timeout only if a request of this one succeeds. So an outage
-        costs one timeout, however many parts there are."""
+        """Sends one part. The timeout restarts only if a request of this part succeeds. An outage
+        therefore costs one timeout for the whole batch."""
         attempts, pending, most = Attempts(self._deadline), list(part), len(part)
         if self._has_answer and attempts.is_late():
             return self._results.update(dict.fromkeys(pending, self._unsent))

@@ -42,7 +42,7 @@ Stop = Callable[[], Awaitable[None]]
 
 @dataclass(frozen=True)
 class Incoming:
-    """An HTTP answer. It has a stream in place of the body if Outgoing.is_stream applies."""
+    """An HTTP answer. With Outgoing.is_stream and status 200, `stream` replaces `body`."""
 
     status: int
     headers: httpx.Headers
@@ -95,7 +95,8 @@ class _Connections(Generic[T]):
 
 class Io(abc.ABC):
     def turn(self, ends: Callable[[], float]) -> contextlib.AbstractAsyncContextManager[None]:
-        """A call holds the result while it runs. Raises Unavailable if it still waits at ends()."""
+        """Returns a context manager that limits the number of concurrent calls. It raises
+        Unavailable if the call still waits for its turn at the time ends()."""
         return contextlib.nullcontext()
 
     @abc.abstractmethod
@@ -193,7 +194,7 @@ async def _cancel(task: asyncio.Task[Any]) -> None:
 
 
 async def _wait_for_turn(turns: asyncio.Semaphore, ends: Callable[[], float]) -> None:
-    waiting = asyncio.create_task(turns.acquire())  # keeps its place while ends() moves
+    waiting = asyncio.create_task(turns.acquire())  # stays in the queue if ends() gets later
     try:
         while not waiting.done():
             if now() >= ends():

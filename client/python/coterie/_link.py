@@ -26,7 +26,8 @@ import httpx
 
 #: A connection that was idle for this many seconds is not used again. A firewall may have cut it.
 _IDLE_TIME = 5.0
-#: The seconds for which the late result of a look-up waits for the next attempt.
+#: The seconds for which the result of a look-up is kept. If the result comes too late for one
+#: attempt, the next attempt can use it.
 _LATE_RESULT_TIME = 5.0
 _PIECE_BYTES = 64 << 10
 
@@ -40,7 +41,7 @@ class Outgoing:
     target: str
     headers: Mapping[str, str]
     body: bytes | None
-    #: If true, the body of an answer with the status 200 is not part of `total`.
+    #: If true and the status is 200, the timeout `total` does not apply to reading the body.
     is_stream: bool
     connect: float
     silence: float
@@ -130,7 +131,7 @@ class _Timed(io.RawIOBase):
         return self._socket.recv_into(buffer)
 
     def makefile(self, _mode: str) -> io.BufferedReader:
-        """http.client reads from the result."""
+        """Returns the file object from which http.client reads the answer."""
         return io.BufferedReader(self)
 
 

@@ -96,7 +96,8 @@ class Deadline:
 
 
 def may_retry(error: Error) -> bool:
-    """Returns True if another attempt is safe, and may succeed. An unknown bucket may be new."""
+    """Returns True if another attempt is safe, and may succeed. That includes `unknown_bucket`,
+    because the node may not have heard of a new bucket yet."""
     return error.retryable or (error.code == "unknown_bucket" and
                                not isinstance(error, UnknownOutcome))
 
@@ -145,7 +146,7 @@ class Session:
         self._nodes = nodes
         self._headers = headers
         self._is_closed = False
-        self._last_turn = -math.inf  # when the last call that waits for turns has got an answer
+        self._last_turn = -math.inf  # when a call from the queue last got an answer
         #: The names of the buckets that are known to be linearizable.
         self.linearizable: set[str] = set()
 
@@ -164,7 +165,8 @@ class Session:
         queued = now()
 
         def excused() -> float:
-            """A long queue is no failure as long as the calls before this one get answers."""
+            """Returns the waiting time that does not count towards the timeout. A wait in the queue
+            does not count as long as earlier calls get answers."""
             return max(self._last_turn - queued, 0)
 
         async with self.io.turn(lambda: deadline.began + deadline.timeout + excused()):

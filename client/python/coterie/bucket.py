@@ -29,7 +29,7 @@ Field = TypeVar("Field", bound=Data)
 Text = TypeVar("Text", bound=Data)
 T = TypeVar("T")
 
-#: A node works on a page for this many seconds (rest_page_time in node/rest/formats/limits.h).
+#: The seconds that a node may work on one page (rest_page_time in node/rest/formats/limits.h).
 _PAGE_TIME = 1.0
 
 
@@ -94,7 +94,7 @@ class AsyncBucket:
                 value = new_value(function(record.value))
             else:
                 value = new_value(function(new_value(resolver(record.siblings))))
-            deadline.postpone(now() - called)  # a slow function must not lose its result
+            deadline.postpone(now() - called)  # the timeout excludes the time in `function`
             try:
                 with _blaming(conflict, deadline):
                     await self._replace(record, value, ends, deadline, ttl)
@@ -118,7 +118,7 @@ class AsyncBucket:
         was_linearizable = self.name in known
         try:
             return await self._add(key, sort_key, amount, was_linearizable, deadline)
-        except InvalidArgument:  # nothing was added, and the bucket may be of the other kind
+        except InvalidArgument:  # nothing was added; the guess of the bucket's kind may be wrong
             call = Call("GET", self._path, is_repeatable=True)
             bucket = (await self._session.send(call, deadline)).json()
             is_linearizable = bucket["kind"] == "linearizable"
@@ -195,7 +195,8 @@ class AsyncBucket:
               prefix: Data | None = None, descending: bool = False,
               page_size: int = 1000) -> AsyncGenerator[Record, None]:
         """Yields the records of a key whose sort keys lie from `start` to before `end`, and begin
-        with `prefix`. With `descending`, the last comes first. Pages may show different moments."""
+        with `prefix`. With `descending`, the highest sort key comes first. The pages are read at
+        different times, so they are not a snapshot."""
         query = _range_query(key, start, end, prefix)
         return self._records(query | stated(descending=descending or None, limit=page_size),
                              record_from)
@@ -229,8 +230,8 @@ class AsyncBucket:
                            prefix: Data | None = None) -> int:
         """Deletes the records of range(), and returns their number. Concurrent writes survive.
 
-        A long range takes several requests, and the timeout holds for each. If a later one fails,
-        the call raises PartlyDeleted."""
+        A long range takes several requests, and each request has its own timeout. If a request
+        fails after some records were deleted, the call raises PartlyDeleted."""
         for name, bound in (("start", start), ("end", end)):
             if bound is not None and not to_bytes(bound):
                 raise invalid(f"`{name}` is empty; for a range without this bound, pass None")

@@ -38,7 +38,7 @@ class UnknownOutcome(Error):
 class PartlyDeleted(UnknownOutcome):
     """delete_range() has failed after it had deleted records. `__cause__` is the failure."""
 
-    #: At least this many records are deleted.
+    #: The number of records that are known to be deleted. The true number may be higher.
     deleted: int = 0
     #: The sort key that the call has reached. Pass it as `start` to go on.
     next: bytes | None = None
@@ -96,7 +96,7 @@ def error_from(document: Any) -> Error:
     if document["executed"] != "no":
         return UnknownOutcome(code, message)
     kind = RateLimited if document.get("reason") == "rate_limited" else _CLASSES.get(code, Error)
-    # The session waits for a new bucket by itself. After that, the name is wrong.
+    # The session has already waited for a new bucket to appear, so an unknown bucket is final.
     return kind(code, message, document["retryable"] and code != "unknown_bucket",
                 document.get("retry_after_ms", 0) / 1000)
 

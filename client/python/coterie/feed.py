@@ -222,7 +222,7 @@ class Feed:
 
 
 class _SlowPage(TimeoutError):
-    """A page has kept arriving, but was not complete within its allowance."""
+    """The node was still sending a page when the time for that page ran out."""
 
 
 async def _lines(answer: Answer, allowance: float) -> AsyncGenerator[bytes, None]:

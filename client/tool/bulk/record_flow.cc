@@ -86,7 +86,7 @@ void RecordFlow::different(Job& job, std::uint64_t Tally::*kind, const std::stri
 
 void RecordFlow::failed(Job& job, const Error& error) {
   const Instant now = parts_.clock.now();
-  // At a rate limit the cluster is available, so the wait does not count against the patience.
+  // A rate limit is not an outage, so the wait does not count towards `options_.patience`.
   const bool is_limited = client::is_over_rate_limit(error);
   if (job.failures == 0) job.first_failure = now;
   ++job.failures;

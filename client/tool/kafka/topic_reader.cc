@@ -17,7 +17,8 @@ constexpr std::size_t read_message_bytes_most = 4U << 20;
 constexpr int read_wait_ms = 50;
 /// Offsets are stored at least this often. A broker keeps them for a minute or more.
 constexpr std::chrono::seconds offset_renewal_pause{5};
-/// If no broker has confirmed a follower's topic for this long, it may be another topic by now.
+/// After this time without an answer about the topic, a follower assumes that the topic may have
+/// been deleted and created again.
 constexpr std::chrono::seconds unwatched_topic_time{5};
 
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
@@ -144,7 +145,7 @@ Result<TopicReader::Offsets> TopicReader::starts_of_new_partitions(int count) {
   return out;
 }
 
-/// Also notes whether the present consumer may go on at its offsets.
+/// Returns the number of partitions. Sets `is_broken_` if the consumer's offsets may be invalid.
 Result<int> TopicReader::count_partitions() {
   auto count = connection_->partitions();
   if (partitions_ == 0) return count;
@@ -271,9 +272,9 @@ void TopicReader::begin_anew(std::int32_t partition) {
   is_broken_ = owes_commit_ = true;
 }
 
-/// librdkafka reconnects by itself, and goes on at its old offsets. So a request can succeed after
-/// an outage during which the other requests have only timed out. The time since the last answer
-/// reveals such an outage, and also a pause of this process.
+/// Sets `is_broken_` if no broker has answered about the topic for too long. This detects a pause
+/// of this process, and an outage in which requests have only timed out. A later success does not
+/// show such an outage, because librdkafka reconnects by itself and continues at its old offsets.
 void TopicReader::notice_pause(bool is_confirmed) {
   if (!options_.follows || partitions_ == 0) return;
   const Instant now = SystemClock().now();

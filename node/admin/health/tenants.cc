@@ -38,7 +38,7 @@ void judge_tenants(const Facts& facts, std::vector<Problem>& out) {
               "; to allow more, run `cluster-admin bucket set " + bucket->name +
               "` with a higher --max-rate");
     }
-    // The text ends with the node, because cluster-admin and the console append further ones.
+    // The text must end with the node's name: cluster-admin and the console append more names.
     if (held.is_over_share) {
       add("bucket_over_share",
           " is held back, because it takes more than its share of a busy shard; its requests wait "

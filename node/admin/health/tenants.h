@@ -10,7 +10,7 @@
 /// Says which buckets this node holds back, so that they do not hurt the others.
 namespace coterie::admin {
 
-/// A node's status has at most this many notices on buckets that are held back.
+/// The maximum number of notices about held-back buckets in one node's status.
 inline constexpr std::size_t held_back_notices_most = 16;
 
 /// Adds up the figures of all shards for each bucket.

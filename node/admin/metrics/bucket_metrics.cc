@@ -26,7 +26,7 @@ void write_buckets(Page& page, std::span<const BucketReport> buckets) {
 }
 
 void write_tenants(Page& page, const NodeStatus& status) {
-  // A sum without a silent shard would look like a counter that was reset.
+  // Write no values if a shard has not answered. A partial sum would look like a counter reset.
   const bool is_complete = status.view != nullptr && status.shards.size() == status.shards_total;
   std::vector<const Bucket*> buckets;
   for (const Bucket& bucket : is_complete ? status.view->epoch->buckets() : std::span<Bucket>()) {

@@ -62,7 +62,7 @@ struct LocalScan {
   Generation generation;
   Generation purged;
   bool is_durable = false;
-  Bytes reach = {};  ///< this field and the next one are those of wire::ReplicaScanReply
+  Bytes reach = {};  ///< `reach` and `lacks_dead` are as in wire::ReplicaScanReply
   bool lacks_dead = false;
 };
 

@@ -34,14 +34,14 @@ void hide_foreign_key(Bytes& key, BucketId own) {
   key += '\xff';
 }
 
-/// A scan whose owners differ asks each of them for at least this many records.
+/// The minimum number of records that a scan asks for again when the owners' pages differ.
 constexpr std::uint32_t differing_page_records = 256;
 
 BytesView reach_of(BytesView stated, const std::vector<LocalScan::Entry>& entries) {
   return stated.empty() && !entries.empty() ? BytesView(entries.back().key) : stated;
 }
 
-/// Takes the values out of entries that need none.
+/// Removes the values from the entries if the scan asks only for keys or a count.
 void reshape(std::span<wire::ScanEntry> entries, wire::RangeShape shape) {
   if (shape == wire::RangeShape::records) return;
   for (wire::ScanEntry& entry : entries) {
@@ -90,7 +90,8 @@ transition::Places Scans::Operation::hoped_for() const {
   });
 }
 
-/// The keys must be in order and within the range, and a truncated page must cover at least one.
+/// Returns true if the page's keys are in order and within the range. A truncated page must also
+/// cover at least one key.
 bool Scans::Operation::is_well_formed(const Page& page) const {
   const auto is_inside = [this](BytesView key) {
     return key >= unread.from && (unread.to.empty() || key < unread.to);
@@ -473,8 +474,8 @@ void Scans::on_hedge(const TagParts& timer, const Now& now) {
   advance(id, *operation, now);
 }
 
-/// Continues the scan at the key `first`, and lets no owner leave records out. It becomes a new
-/// operation, so that late answers to the first requests do not count.
+/// Continues the scan at the key `first`, and asks the owners for their dead records, too. The scan
+/// gets a new operation id, so that late answers to the earlier requests are ignored.
 void Scans::ask_for_all_records(std::uint64_t id, Operation& operation, BytesView first,
                                 const Now& now) {
   const std::optional<std::uint64_t> next = operations_.take(parts_.options.operations);
@@ -757,7 +758,7 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
       continue;
     }
     const std::size_t known = merged.entries.size();
-    // A register that an owner has left out counts as undecided, so it needs no second request.
+    // Linearizable scans never ask again: add_register() treats a missing register as undecided.
     if (!operation.is_linearizable && operation.may_lack(*key) &&
         !is_planted("dead records ignored")) {
       if (known == 0) merged.doubtful = key;

@@ -116,7 +116,8 @@ class Scans {
       return descends ? other < one : one < other;
     }
     [[nodiscard]] bool is_well_formed(const Page& page) const;
-    /// Returns the first key that the owners' pages have not passed yet, if all of them cover it.
+    /// Returns the next key to merge. Returns nullopt if no key is left, or if the next key lies
+    /// beyond `reach`.
     [[nodiscard]] std::optional<BytesView> next_key(std::optional<BytesView> reach) const;
     /// Returns true if an owner may have left out its record of `key`, which is the next key.
     [[nodiscard]] bool may_lack(BytesView key) const;

@@ -189,13 +189,14 @@ struct Context {
 
 /// Encodes an error in RESP, with the code that Redis clients expect.
 [[nodiscard]] Bytes error_reply(const Error& error);
-/// Returns how the text of an error begins if only a part of the command's work has failed: with
-/// the code, and for a rate limit also with the time to wait.
+/// Returns the start of an error text: the Redis error code, and for a rate limit also the time to
+/// wait. Use it if only a part of the command's work has failed.
 [[nodiscard]] Bytes error_prefix(const Error& error);
 /// Returns true if a reply has one of the codes which say that the cluster could not serve a
 /// command. The reply must not come from a script, which may return any code.
 [[nodiscard]] bool is_outage(BytesView reply);
-/// Returns the error text for the commands of a pipeline behind the one that got this reply.
+/// Returns the error text for the commands that follow a failed command in a pipeline. `reply` is
+/// the reply to the failed command.
 [[nodiscard]] Bytes error_behind(BytesView reply);
 
 inline constexpr BytesView ok_reply = "+OK\r\n";

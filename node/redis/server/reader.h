@@ -77,7 +77,7 @@ class PipelineStop {
   void begin_command(std::uint64_t position) { is_held_ = position < end_; }
   /// Returns true if the current command lies behind a failed write.
   [[nodiscard]] bool is_held() const { return is_held_; }
-  /// Returns the error text for such a command.
+  /// Returns the error text for the commands that follow a failed write.
   [[nodiscard]] BytesView error() const { return error_; }
 
   /// Says that the current command has failed to write. The commands behind it get `error`.

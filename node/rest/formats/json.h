@@ -22,8 +22,8 @@ struct Json {
   std::vector<Json> items = {};
 };
 
-/// Says what happens to the values that are nested too deeply. No field of a request takes such
-/// values, so the reader of the field still finds the mistake if they are dropped.
+/// Says what the parser does with values that are nested too deeply. Dropping them is safe: no
+/// field of a request accepts such nesting, so reading the field still reports an error.
 enum class TooDeep : std::uint8_t { refuse, drop };
 
 /// Errors: invalid_argument, too_large (too many values, or too deep).

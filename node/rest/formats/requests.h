@@ -31,8 +31,8 @@ struct RecordRequest {
 };
 /// Sets the context, the condition and the time of expiry of a write.
 [[nodiscard]] Result<void> read_write_headers(const http::Request& request, RecordRequest& write);
-/// Returns the sort keys that the delete of a range names. It refuses whatever suggests that the
-/// client means less than that.
+/// Returns the sort keys that a range delete selects. Refuses a request with an empty bound, or
+/// with a header such as If-Match, because its client probably wants to delete less.
 [[nodiscard]] Result<wire::SortKeyRange> range_to_delete(const http::Request& request,
                                                          const Parameters& asked);
 /// Evaluates If-Match and If-None-Match for a read of a record with one value (RFC 9110, 13.2).

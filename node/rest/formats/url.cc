@@ -22,7 +22,7 @@ constexpr std::string_view shapes_in_bucket[] = {"/v1/buckets/{bucket}/keys/{key
                                                  bucket_shape};
 
 constexpr std::uint8_t range_place_format = 1;
-/// The fields are the same. Nodes that know only ascending ranges refuse this format.
+/// The format for descending ranges has the same fields. Older nodes refuse this format.
 constexpr std::uint8_t descending_place_format = 2;
 
 template <class Number>

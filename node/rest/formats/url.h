@@ -68,7 +68,8 @@ struct Parameters {
 struct RangePlace {
   /// Partition keys of a linearizable bucket that a scan has named, but not read. They come first.
   std::vector<Bytes> deferred = {};
-  /// In the first of them, the rest of the range begins here. A descending range ends before it.
+  /// The sort key at which reading continues in the first deferred key. A descending range
+  /// continues below this sort key.
   Bytes next_sort_key = {};
   PartitionId partition = {};
   Bytes scan_cursor = {};

@@ -97,8 +97,8 @@ class RangeJob final : public Job {
       return answer();
     }
     if (!exchange_.bucket().has_max_rate()) return read_next();
-    // A read that begins in the callback of another one would wait for the rate limit. From a new
-    // event it is refused at once, so the client gets its page in time.
+    // A read that starts in the callback of another read would wait for the rate limit. So start it
+    // from a timer: the limit then refuses it at once, and the client gets a partial page in time.
     exchange_.context().loop.timers.start({}, exchange_.lifeline().guard([this] { read_next(); }));
   }
 
@@ -207,7 +207,7 @@ class RangeJob final : public Job {
           {.context = context_of(record.revision), .values = {&value, 1}});
     }
     if (only_counts()) records_ += page.count;
-    // No sort key lies below the empty one. As a bound, it would mean that the range has no end.
+    // A descending range ends at the empty sort key. An empty `to` would mean "no bound".
     const bool is_at_bottom =
         asked_.descends && !page.records.empty() && page.records.back().sort_key.empty();
     if (!page.has_more || is_at_bottom) {
@@ -284,7 +284,7 @@ void delete_range(Exchange& exchange) {
   const Parameters& asked = exchange.parameters();
   const auto sort_keys = range_to_delete(exchange.request(), asked);
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
-  // A partition key of a Redis database may hold many Redis keys, and a range only a part of one.
+  // In a Redis database, a range could delete many Redis keys, or only a part of one Redis key.
   if (exchange.bucket().database_number && exchange.bucket().is_linearizable()) {
     return exchange.refuse(
         {ErrorCode::invalid_argument,

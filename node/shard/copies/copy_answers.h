@@ -39,7 +39,7 @@ struct CopyRead {
 struct CopyPage {
   std::vector<coordinator::LocalScan::Entry> entries;
   bool is_truncated = false;
-  Bytes reach = {};  ///< this field and the next one are those of wire::ReplicaScanReply
+  Bytes reach = {};  ///< `reach` and `lacks_dead` are as in wire::ReplicaScanReply
   bool lacks_dead = false;
   RestsOn rests;
 };

@@ -20,7 +20,7 @@ void DeadStretches::note(Stretch stretch, std::uint64_t now_ms) {
   if (at != by_from_.begin() && std::prev(at)->second.to >= stretch.from) --at;
   for (; at != by_from_.end() && at->first <= stretch.to; at = by_from_.erase(at)) {
     const Stretch& touched = at->second;
-    // That stretch was noted with a later time than `now_ms`, so drop it.
+    // Drop a stretch whose records have not all expired at `now_ms`.
     if (touched.dead_since_ms > now_ms) continue;
     stretch.from = std::min(stretch.from, touched.from);
     stretch.to = std::max(stretch.to, touched.to);
@@ -39,7 +39,7 @@ void DeadStretches::cut(BytesView key) {
   lower.to = key;
   upper.from = Bytes(key) + '\0';
   insert(std::move(upper));
-  // Writes must not push the stretches of other keys out.
+  // Keep the lower half only if there is room, so that a write never evicts another stretch.
   if (by_from_.size() < stretches_most) insert(std::move(lower));
 }
 

@@ -24,8 +24,9 @@ class DeadStretches {
     std::uint64_t serial = 0;
   };
 
-  /// Returns the stretch that a scan enters at `edge`, if it is dead at `now_ms`. A descending scan
-  /// reads the keys below `edge`. The result is valid until the next change.
+  /// Returns the stretch that a scan enters at the key `edge`. Returns null if there is no such
+  /// stretch, or if its records have not all expired at `now_ms`. A descending scan reads the keys
+  /// below `edge`. The result is valid until the next change.
   [[nodiscard]] const Stretch* find(BytesView edge, bool descends, std::uint64_t now_ms) const;
   /// Adds a stretch, and joins it with those that it touches.
   void note(Stretch stretch, std::uint64_t now_ms);

@@ -14,12 +14,12 @@
 namespace coterie {
 namespace {
 
-/// A run of fewer dead records is not worth a stretch.
+/// The minimum number of consecutive dead records that are remembered as a stretch.
 constexpr std::size_t stretch_records_least = 16;
-/// A stretch takes a record only this long after its expiry, because the clocks of coordinators
+/// An expired record joins a stretch only after this delay, because the clocks of coordinators
 /// differ. Otherwise a coordinator whose clock is behind could not use the stretch.
 constexpr std::uint64_t stretch_margin_ms = 1000;
-/// A larger register is not decoded to see whether it is empty.
+/// The scan decodes registers up to this size to see whether they are empty.
 constexpr std::size_t empty_register_bytes_most = 4096;
 
 constexpr std::size_t cold_scan_steps = 256;
@@ -28,7 +28,7 @@ constexpr std::size_t cold_scan_steps = 256;
 struct Life {
   enum class State : std::uint8_t {
     living,
-    /// Probably invisible, but it may become visible together with another owner's record.
+    /// The record is probably invisible, but a merge with another owner's record may show it.
     hidden,
     dead,
   };
@@ -43,7 +43,7 @@ Life life_of(const Record& record, Resolver resolver, std::uint64_t now_ms) {
   bool has_expired = false;
   for (const Sibling& sibling : record.siblings) {
     out.may_be_outline |= sibling.value.empty();
-    // The shares of a counter have `is_delete`, too. Unlike its cancels, they have a timestamp.
+    // A counter's shares and cancels both have `is_delete`. Only the shares have a timestamp.
     if (sibling.is_delete && (!merges || sibling.timestamp == Timestamp{})) continue;
     const bool is_expired = sibling.expires_ms != 0 && sibling.expires_ms <= now_ms;
     has_expired |= is_expired;
@@ -70,8 +70,8 @@ Result<Life> life_of(const Bucket& bucket, BytesView key, BytesView value, std::
   return Life{.state = is_empty ? Life::State::dead : Life::State::living};
 }
 
-/// Returns true if the scan may pass dead records, and the store's counts show that the bucket has
-/// no others in the partition.
+/// Returns true if the scan may skip dead records, and the store's counts show that the bucket has
+/// no living records in the partition.
 bool is_barren(Store& store, const wire::ReplicaScan& message) {
   const ShardCounts* counts = store.counts();
   const PartitionId partition = message.scope.partition;
@@ -80,7 +80,8 @@ bool is_barren(Store& store, const wire::ReplicaScan& message) {
              0;
 }
 
-/// A stretch says nothing about the bucket, so the scan's keys must have one token and one bucket.
+/// Returns true if the scan may use stretches. A stretch does not name its bucket, so all keys of
+/// the scan's range must have the same token and bucket.
 bool may_use_stretches(const wire::ReplicaScan& message) {
   const BytesView head = message.from.substr(0, key_overhead_bytes - sizeof(std::uint16_t));
   return message.dead_at_ms != 0 && message.from.size() > key_overhead_bytes &&
@@ -125,7 +126,7 @@ class LivingWalk {
   }
 
  private:
-  /// The dead records that the walk has passed since the last other one.
+  /// The consecutive dead records that the walk has just skipped.
   struct Run {
     Bytes begin;
     Bytes end = {};
@@ -238,10 +239,10 @@ class LivingWalk {
   bool uses_stretches_;
   bool has_jumped_ = false;
   CopyPage page_;
-  std::vector<bool> lacks_values_;  // for each entry of the page
+  std::vector<bool> lacks_values_;  // for each entry: true if its values may be missing
   std::size_t bytes_ = 0;
   std::size_t passed_bytes_ = 0;
-  std::optional<Error> damage_;  // of the record whose key is `edge_`
+  std::optional<Error> damage_;  // the error of the damaged record at `edge_`
 };
 
 }  // namespace

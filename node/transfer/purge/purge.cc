@@ -12,13 +12,14 @@ constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
 /// time. So a shard spends at most about a tenth of its time on such pages.
 constexpr Duration pause_for_empty_page = 12 * Duration(limits::purge_pause);
 
-/// A round may raise the generation, which refuses the writes in flight and uses up revisions of
-/// registers. So a partition gets a burst of urgent rounds, and regains one with each refill.
-/// Without other writes, 10,000 removed counters need six rounds.
+/// Urgent rounds have a budget, because a round may raise the generation. A new generation makes
+/// the writes in flight fail, and uses up revisions of registers. A partition starts with
+/// `urgent_burst` rounds, and regains one after each `urgent_refill`. Without other writes, 10,000
+/// removed counters need six rounds.
 constexpr int urgent_burst = 32;
 constexpr Duration urgent_refill = std::chrono::minutes(1);
 /// The pause before an urgent round doubles after each round that seals and folds nothing. The
-/// longest pause exceeds a refill, so the burst comes back even if a key stays urgent for ever.
+/// longest pause exceeds `urgent_refill`, so the budget recovers even if a key always stays urgent.
 constexpr Duration urgent_pause_least = std::chrono::milliseconds(20);
 constexpr int urgent_doublings_most = 12;
 static_assert(urgent_pause_least * (1 << urgent_doublings_most) > urgent_refill);

@@ -99,8 +99,9 @@ class Purge {
   /// if a purge is already running or purging is paused.
   void start_now();
   /// Purges this partition soon, outside the passes, if this node leads its purge and all owners
-  /// are up. Does nothing if periodic purges are disabled or paused. Never calls the port itself.
-  /// Each partition has a budget of such rounds: a burst, and then one a minute.
+  /// are up. Does nothing if periodic purges are disabled or paused. This call only sets a timer,
+  /// and never calls the PurgePort. Each partition has a budget of urgent rounds, and regains one
+  /// round a minute.
   void hurry(PartitionId partition);
   /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
