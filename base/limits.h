@@ -147,6 +147,11 @@ inline constexpr unsigned fetch_threads_a_shard = 4;
 inline constexpr int fetch_niceness = 10;
 // The maximum number of disk reads, running or queued, per shard.
 inline constexpr std::size_t fetches_a_shard = 4096;
+// When the queue is full, a bucket may still park this many requests, with this total size. All
+// buckets share `fetches_in_reserve` such places.
+inline constexpr std::size_t fetch_reserve_requests = 16;
+inline constexpr std::size_t fetch_reserve_bytes = 64U << 10;
+inline constexpr std::size_t fetches_in_reserve = 256;
 // The maximum total size of a shard's parked requests, which are waiting for disk reads.
 inline constexpr std::size_t fetch_frame_bytes_a_shard = 32U << 20;
 // Requests of this node's clients may use 1/2 of a shard's queue for disk reads, both by count

@@ -101,6 +101,8 @@ struct Wanted {
   std::shared_ptr<const PinnedTable> pinned = {};  ///< if set, this state of the table is read
   /// True if a range read takes the last records of the range, as Store::skim_back() does.
   bool descends = false;
+  /// The bucket whose turn at the disk the read takes. It is 0 for background work.
+  BucketId bucket = {};
 };
 
 /// Whether a store accepts writes.
@@ -242,11 +244,11 @@ class Store {
   /// Returns true if read() of the key is unlikely to block on disk I/O. Pass an empty key to ask
   /// about all keys. Always true while the data is in memory.
   [[nodiscard]] virtual bool is_at_hand(Space space, BytesView key) const = 0;
-  /// Prefetches data into memory on worker threads. Single keys take priority over ranges. Once the
-  /// data is loaded, `done` is called on the loop, never from within this call. If the deadline
-  /// `until` passes or the store is destroyed first, reading stops and `done` is not called.
-  /// Returns false and reads nothing if too many fetches are pending, or if this one would probably
-  /// miss its deadline.
+  /// Prefetches data into memory on worker threads. Single keys take priority over ranges, and
+  /// the buckets take turns. Once the data is loaded, `done` is called on the loop, never from
+  /// within this call. If the deadline `until` passes or the store is destroyed first, reading
+  /// stops and `done` is not called. Returns false and reads nothing if too many fetches are
+  /// pending, or if this one would probably miss its deadline.
   [[nodiscard]] virtual bool fetch(std::vector<Wanted> wanted, Instant until,
                                    std::move_only_function<void()> done) = 0;
 

@@ -18,6 +18,15 @@ std::size_t part_of(ParkedFrames::Whose whose) {
   }
 }
 
+/// Returns the bucket that a request reads for, and notes it in the first Wanted. A range names its
+/// bucket itself, because it may begin in another one.
+BucketId name_bucket(ParkedFrames::Request& request) {
+  if (request.wanted.empty() || request.whose == ParkedFrames::Whose::background) return {};
+  Wanted& first = request.wanted[0];
+  if (first.records == 0 && first.space == Space::records) first.bucket = bucket_of_key(first.key);
+  return first.bucket;
+}
+
 }  // namespace
 
 Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from, std::size_t records,
@@ -72,16 +81,26 @@ bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
   return held.requests == 0 || held.bytes + bytes <= most_bytes_ / part;
 }
 
+bool ParkedFrames::has_reserve(BucketId bucket, const Request& request) const {
+  const auto found = by_bucket_.find(bucket);
+  const Held held = found == by_bucket_.end() ? Held() : found->second;
+  return request.whose != Whose::background && held.requests < limits::fetch_reserve_requests &&
+         held.bytes + request.bytes <= limits::fetch_reserve_bytes &&
+         waiting_.size() < limits::fetches_a_shard + limits::fetches_in_reserve;
+}
+
 bool ParkedFrames::park(Request request, Serve serve) {
   const std::uint64_t id = ++last_id_;
   auto done = lifeline_.guard([this, id] { this->serve(id, true); });
-  if (!has_room(request.whose, request.bytes) ||
+  const BucketId bucket = name_bucket(request);
+  if ((!has_room(request.whose, request.bytes) && !has_reserve(bucket, request)) ||
       !store_.fetch(std::move(request.wanted), request.until, std::move(done))) {
     ++refused_;
     return false;
   }
   auto& waiting = waiting_[id];
   waiting.whose = request.whose;
+  waiting.bucket = bucket;
   waiting.bytes = request.bytes;
   waiting.serve = std::move(serve);
   if (request.until != Instant::max()) {
@@ -90,9 +109,10 @@ bool ParkedFrames::park(Request request, Serve serve) {
       this->serve(id, false);
     });
   }
-  auto& held = held_.at(static_cast<std::size_t>(request.whose));
-  ++held.requests;
-  held.bytes += request.bytes;
+  for (Held* held : {&held_.at(static_cast<std::size_t>(request.whose)), &by_bucket_[bucket]}) {
+    ++held->requests;
+    held->bytes += request.bytes;
+  }
   bytes_ += request.bytes;
   return true;
 }
@@ -103,9 +123,12 @@ void ParkedFrames::serve(std::uint64_t id, bool is_in_time) {
   if (found.empty()) return;
   Waiting& waiting = found.mapped();
   if (waiting.timer.value != 0) timers_.cancel(waiting.timer);
-  auto& held = held_.at(static_cast<std::size_t>(waiting.whose));
-  --held.requests;
-  held.bytes -= waiting.bytes;
+  Held& of_bucket = by_bucket_.at(waiting.bucket);
+  for (Held* held : {&held_.at(static_cast<std::size_t>(waiting.whose)), &of_bucket}) {
+    --held->requests;
+    held->bytes -= waiting.bytes;
+  }
+  if (of_bucket.requests == 0) by_bucket_.erase(waiting.bucket);
   bytes_ -= waiting.bytes;
   waiting.serve(is_in_time);
 }

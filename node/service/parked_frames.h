@@ -28,7 +28,7 @@ namespace coterie {
 
 /// Holds requests while other threads read their records from disk. Both the number of requests and
 /// their total size are limited, and part of this capacity is reserved for requests from other
-/// nodes. Not thread-safe.
+/// nodes. A bucket with few parked requests has a further reserve. Not thread-safe.
 class ParkedFrames {
  public:
   ParkedFrames(Store& store, Timers& timers, const Clock& clock,
@@ -77,6 +77,7 @@ class ParkedFrames {
  private:
   struct Waiting {
     Whose whose = Whose::quorums;
+    BucketId bucket;
     std::size_t bytes = 0;
     TimerId timer;
     Serve serve;
@@ -88,6 +89,7 @@ class ParkedFrames {
 
   void fetch_or_go_on(std::vector<Wanted> wanted, std::move_only_function<void()> then);
   [[nodiscard]] bool has_room(Whose whose, std::size_t bytes) const;
+  [[nodiscard]] bool has_reserve(BucketId bucket, const Request& request) const;
   void serve(std::uint64_t id, bool is_in_time);
 
   Store& store_;
@@ -98,6 +100,7 @@ class ParkedFrames {
   std::uint64_t last_id_ = 0;
   // The number and size of the parked requests by origin: clients, other nodes, background tasks.
   std::array<Held, 3> held_;
+  std::map<BucketId, Held> by_bucket_;
   std::size_t bytes_ = 0;
   std::uint64_t refused_ = 0;
   Lifeline lifeline_;

@@ -37,6 +37,13 @@ inline constexpr std::size_t key_overhead_bytes = 14;
   return PartitionId{bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits))};
 }
 
+/// Returns the id of the bucket in a stored key.
+[[nodiscard]] inline BucketId bucket_of_key(BytesView key) {
+  ByteReader reader(key);
+  (void)reader.u64_sorted();
+  return BucketId{reader.u32_sorted()};
+}
+
 /// A range of stored keys, from `from` up to but not including `to`.
 struct KeyRange {
   Bytes from;

@@ -32,9 +32,14 @@ bool PrefetchPool::fetch(std::vector<Wanted> wanted, Instant until,
                          std::move_only_function<void()> done) {
   const Instant now = parts_.clock.now();
   if (fetching() >= limits::fetches_a_shard) drop_expired(now);
-  if (until <= now || fetching() >= limits::fetches_a_shard) return false;
+  const BucketId bucket = wanted.empty() ? BucketId{} : wanted[0].bucket;
+  const bool has_few =
+      singles_.size(bucket) + ranges_.size(bucket) < limits::fetch_reserve_requests;
+  const std::size_t most = limits::fetches_a_shard + (has_few ? limits::fetches_in_reserve : 0);
+  if (until <= now || fetching() >= most) return false;
   const bool is_range = wanted.size() != 1 || wanted[0].records > 0;
-  const std::size_t ahead = singles_.size() + reading_ + (is_range ? ranges_.size() : 0);
+  const std::size_t ahead =
+      singles_.ahead_of(bucket) + reading_ + (is_range ? ranges_.ahead_of(bucket) : 0);
   // Double the estimated wait, so that half of the time until the deadline remains for the work
   // after the read.
   const auto wait = 2 * static_cast<std::int64_t>(ahead) * time_a_read(now);
@@ -42,11 +47,12 @@ bool PrefetchPool::fetch(std::vector<Wanted> wanted, Instant until,
   ++fetches_;
   auto job = std::make_shared<Job>();
   job->wanted = std::move(wanted);
+  job->bucket = bucket;
   job->until = until;
   job->done = std::move(done);
   job->on_touched = on_touched_;
   job->is_range = is_range;
-  (is_range ? ranges_ : singles_).push_back(std::move(job));
+  (is_range ? ranges_ : singles_).push(bucket, std::move(job));
   begin(now);
   return true;
 }
@@ -55,7 +61,7 @@ void PrefetchPool::drop_expired(Instant now) {
   if (now < drop_at_) return;
   drop_at_ = now + limits::cold_look;
   for (auto* queue : {&singles_, &ranges_}) {
-    std::erase_if(*queue, [now](const auto& job) { return job->until <= now; });
+    queue->erase_if([now](const auto& job) { return job->until <= now; });
   }
 }
 
@@ -63,8 +69,7 @@ void PrefetchPool::begin(Instant now) {
   while (reading_ < limits::fetches_begun_a_shard) {
     auto* queue = next_queue();
     if (queue == nullptr) return;
-    const auto job = std::move(queue->front());
-    queue->pop_front();
+    const auto job = queue->pop();
     if (job->until <= now) continue;
     if (reading_ == 0) {
       window_since_ = now;
@@ -121,7 +126,7 @@ void PrefetchPool::on_read(const std::shared_ptr<Job>& job) {
     is_cold_ = false;
   }
   measure(now);
-  if (!is_done && now < job->until) ranges_.push_back(job);
+  if (!is_done && now < job->until) ranges_.push(job->bucket, job);
   begin(now);
   if (is_done) job->done();
 }

@@ -3,7 +3,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -11,14 +10,15 @@
 #include "base/env/clock.h"
 #include "base/env/worker.h"
 #include "base/instant.h"
+#include "storage/table/fair_queue.h"
 #include "storage/table/table.h"
 
 namespace coterie {
 
 /// Prefetches a table's pages on worker threads, so that the event loop does not block on the disk.
-/// This is needed only while is_cold() returns true. Single keys have priority over ranges. A range
-/// is read in parts, so that other reads can run in between. All methods are called on the loop's
-/// thread.
+/// This is needed only while is_cold() returns true. Single keys have priority over ranges, and
+/// the buckets take turns. A range is read in parts, so that other reads can run in between. All
+/// methods are called on the loop's thread.
 class PrefetchPool {
  public:
   struct Parts {
@@ -61,6 +61,7 @@ class PrefetchPool {
  private:
   struct Job {
     std::vector<Wanted> wanted;
+    BucketId bucket;
     Instant until;
     std::move_only_function<void()> done;
     std::shared_ptr<const Table::OnTouched> on_touched;
@@ -73,7 +74,7 @@ class PrefetchPool {
     /// Reads the next part of `wanted`. Runs on a worker thread.
     void read_part(const Table& table);
   };
-  using Queue = std::deque<std::shared_ptr<Job>>;
+  using Queue = FairQueue<std::shared_ptr<Job>>;
 
   void note_faults();
   /// Hands queued jobs to the worker, up to the limit on concurrent reads.

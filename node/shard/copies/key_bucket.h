@@ -1,18 +1,12 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "base/codec.h"
 #include "base/policy.h"
 #include "ring/epoch.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 
-/// Returns the id of the bucket in a stored key.
-[[nodiscard]] inline BucketId bucket_of_key(BytesView key) {
-  ByteReader reader(key);
-  (void)reader.u64_sorted();
-  return BucketId{reader.u32_sorted()};
-}
 /// Returns the bucket of a stored key, or null if the epoch has no such bucket.
 [[nodiscard]] const Bucket* bucket_of(const Epoch& epoch, BytesView key);
 [[nodiscard]] bool is_of_deleted_bucket(const Epoch& epoch, BytesView key);

@@ -253,7 +253,7 @@ Result<CopyPage> read_living_page(const LivingScan& scan) {
 }
 
 std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
-                                    const wire::ReplicaScan& message) {
+                                    const wire::ReplicaScan& message, bool is_merging) {
   if (message.stands_in || is_barren(store, message)) return {};
   const std::size_t records = page_records(message.limit_records);
   // One more record shows whether there is a next page.
@@ -261,8 +261,9 @@ std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches
               .to = Bytes(message.to),
               .records = records + 1,
               .bytes = limits::scan_page_bytes,
-              .detail = message.wants_outlines ? Detail::outline : Detail::whole,
-              .descends = message.descends};
+              .detail = message.wants_outlines && !is_merging ? Detail::outline : Detail::whole,
+              .descends = message.descends,
+              .bucket = message.bucket};
   Bytes& edge = page.descends ? page.to : page.key;
   const auto* dead = may_use_stretches(message)
                          ? stretches.find(edge, page.descends, message.dead_at_ms)

@@ -29,6 +29,7 @@ struct LivingScan {
 /// Describes the records that a cold store must fetch for this page. The result is empty if the
 /// page needs none.
 [[nodiscard]] std::vector<Wanted> wanted_for_page(Store& store, const DeadStretches& stretches,
-                                                  const wire::ReplicaScan& message);
+                                                  const wire::ReplicaScan& message,
+                                                  bool is_merging);
 
 }  // namespace coterie

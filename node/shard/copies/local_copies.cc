@@ -256,7 +256,9 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 
 std::vector<Wanted> LocalCopies::wanted_by(const wire::ReplicaScan& message) {
   if (held_.copy(message.scope.partition) == nullptr) return {};
-  return wanted_for_page(store_, held_.writer().dead_stretches(), message);
+  const Bucket* bucket = held_.epoch().bucket(message.bucket);
+  return wanted_for_page(store_, held_.writer().dead_stretches(), message,
+                         bucket != nullptr && bucket->is_merging());
 }
 
 /// `bucket` is null if the scan names none, or if this node has not heard of it yet.

@@ -194,6 +194,27 @@ TEST_CASE("clients and background work leave room for what quorums wait for") {
   CHECK(parked.bytes() == 0);
 }
 
+TEST_CASE("a bucket with few waiting requests finds room beside a flood of another one") {
+  MemoryStore store(16);
+  store.set_cold(true, SIZE_MAX);
+  HandClock clock;
+  HandTimers timers(clock);
+  ParkedFrames parked(store, timers, clock);
+  const auto fill = [&](std::uint32_t bucket) {
+    const Bytes key = encode_key({Token{1}, BucketId{bucket}, "k", {}}).value();
+    std::size_t taken = 0;
+    while (parked.park({.wanted = {{.key = key}}, .bytes = 100}, [](bool) {})) ++taken;
+    return taken;
+  };
+  for (int round = 0; round < 2; ++round) {
+    CHECK(fill(1) == limits::fetches_a_shard);
+    CHECK(fill(2) == limits::fetch_reserve_requests);
+    for (std::uint32_t bucket = 3; bucket < 100; ++bucket) fill(bucket);
+    CHECK(parked.size() == limits::fetches_a_shard + limits::fetches_in_reserve);
+    store.end_fetches();
+  }
+}
+
 TEST_CASE("what is fetched for somebody who has ended is served to nobody") {
   MemoryStore store(16);
   store.set_cold(true);

@@ -120,6 +120,22 @@ TEST_CASE("as many fetches as may wait, and no more") {
   CHECK(rig.pool.fetch({}, Instant::max(), [] {}));
 }
 
+TEST_CASE("the read of a quiet bucket passes the queued reads of a flood") {
+  PoolRig rig;
+  std::vector<std::uint32_t> ended;
+  const auto fetch = [&](std::uint32_t bucket, Instant until) {
+    const Wanted wanted{.key = "k", .bucket = BucketId{bucket}};
+    return rig.pool.fetch({wanted}, until, [&ended, bucket] { ended.push_back(bucket); });
+  };
+  while (fetch(1, Instant::max())) continue;
+  rig.pass(limits::fetch_rate_window);
+  // At this speed of the disk, the whole queue would take several minutes.
+  REQUIRE(fetch(2, rig.timers.now() + 10s));
+  while (rig.worker.run()) REQUIRE(rig.worker.tell());
+  REQUIRE(ended.size() == limits::fetches_a_shard + 1);
+  CHECK(std::ranges::find(ended, 2U) - ended.begin() <= limits::fetches_begun_a_shard + 1);
+}
+
 TEST_CASE("a store sends reads of what is in its overlay nowhere") {
   Rig rig;
   std::uint64_t faults = 0;
