@@ -20,6 +20,10 @@ namespace coterie::replica {
 
 namespace {
 
+/// With last write wins, an exact delete gets the timestamp of the value plus 1. Other writes add
+/// more than this gap, so they win even if their clock is behind.
+constexpr std::uint64_t room_for_exact_deletes = 16;
+
 std::uint16_t count_of(const Record& record) {
   return static_cast<std::uint16_t>(std::min<std::size_t>(record.siblings.size(), UINT16_MAX));
 }
@@ -152,6 +156,12 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
     const auto same = std::ranges::find(before.siblings, request.id, &Sibling::request);
     if (same != before.siblings.end()) return known(key, before, *context, *same, request.resolver);
   }
+  const bool is_exact_lww = is_exact(asked) && request.resolver == Resolver::lww;
+  // The tombstone may come from an earlier attempt that has reached too few owners. Send it again.
+  if (is_exact_lww && before.siblings.size() == 1 && before.siblings[0].is_delete &&
+      before.siblings[0].timestamp > context->greatest) {
+    return known(key, before, *context, before.siblings[0], request.resolver);
+  }
 
   if (!is_planted("kept actor")) {
     const std::uint64_t own = highest_of_aliases(before.context, copy.actor());
@@ -169,12 +179,11 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
     return fail(ErrorCode::refused, "the key was written after it was chosen for the delete");
   }
   const Timestamp floor = std::max(greatest_timestamp(before), context->greatest);
+  const std::uint64_t room = request.resolver == Resolver::lww ? room_for_exact_deletes : 0;
   Timestamp timestamp = request.resolver != Resolver::siblings && !is_planted("lww loser")
-                            ? clock.make_above(request.now, floor)
+                            ? clock.make_above(request.now, {floor.value + room})
                             : clock.make(request.now);
-  if (is_exact(asked) && request.resolver == Resolver::lww) {
-    timestamp = {floor.value + 1};
-  }
+  if (is_exact_lww) timestamp = {floor.value + 1};
   if (auto in_time = check_window(request.not_after_ms, timestamp.wall_ms());
       !in_time && !is_planted("late attempt")) {
     return std::unexpected(in_time.error());

@@ -58,7 +58,7 @@ struct Minted {
   /// Number of siblings in the record, including the new one.
   std::uint16_t siblings = 0;
   /// True if this is a retry of a request that already got a dot, here or at another owner. `dot`
-  /// is then the original dot.
+  /// is then the original dot. Also true if an exact delete finds a newer tombstone.
   bool is_known = false;
   Bytes outcomes = {};  ///< of a change in a merging bucket
   /// The weights of the local record and of `record`, so that the store need not decode them again.

@@ -147,6 +147,33 @@ TEST_CASE("a repeated exact delete spares a value that was written after its rea
   CHECK_FALSE(other.put(repeated).has_value());
 }
 
+TEST_CASE("an exact delete spares a later value from an owner whose clock is behind") {
+  Copy decider(9);
+  const Bytes seen = decider.put({.value = "old", .resolver = Resolver::lww, .now = now})->context;
+  Copy behind(8);
+  behind.bytes = decider.bytes;
+  REQUIRE(behind.put({.value = "new", .resolver = Resolver::lww, .now = now - 100ms}));
+  const Bytes exact = Bytes(wire::exact_context_mark) + seen;
+  REQUIRE(
+      decider.put({.context = exact, .is_delete = true, .resolver = Resolver::lww, .now = now}));
+  CHECK(sync(decider.record(), behind.record(), Resolver::lww).siblings ==
+        behind.record().siblings);
+}
+
+TEST_CASE("a repeated exact delete sends the tombstone of its first attempt again") {
+  Copy copy;
+  const Bytes seen = copy.put({.value = "old", .resolver = Resolver::lww, .now = now})->context;
+  const Bytes exact = Bytes(wire::exact_context_mark) + seen;
+  MintRequest request{.context = exact, .is_delete = true, .resolver = Resolver::lww, .now = now};
+  request.id = {.high = 5, .low = 1};
+  const auto first = copy.put(request);
+  request.id.low = 2;
+  const auto second = copy.put(request);
+  REQUIRE((first && second));
+  CHECK(second->is_known);
+  CHECK(second->timestamp == first->timestamp);
+}
+
 TEST_CASE("sequences rise over all keys of a copy and begin anew with another actor") {
   PartitionCopy copy = new_copy();
   HybridClock clock;
