@@ -32,24 +32,6 @@ bool names_later_dot(const replica::PartitionCopy& copy, BytesView key, BytesVie
   return decoded && highest_of_aliases(decoded->context, copy.actor()) > copy.last_sequence();
 }
 
-/// Returns the keys of one page, in the order of the scan. Hints can only be listed in ascending
-/// order.
-auto first_hinted_keys(transfer::RecordHints& hints, const wire::ReplicaScan& scan) {
-  const std::size_t most = page_records(scan.limit_records);
-  auto found = hints.keys(scan.scope.partition, scan.from, scan.to,
-                          scan.descends ? limits::range_scan_records : most);
-  if (!found || !scan.descends) return found;
-  if (found->is_truncated) {
-    found = fail(ErrorCode::unsure,
-                 "a fallback has too many writes in this range to read them in descending order");
-    return found;
-  }
-  std::ranges::reverse(found->keys);
-  found->is_truncated = found->keys.size() > most;
-  found->keys.resize(std::min(found->keys.size(), most));
-  return found;
-}
-
 }  // namespace
 
 FallbackCopies::FallbackCopies(Store& store, DurableGate& gate, transfer::RecordHints& hints,
@@ -265,7 +247,8 @@ Result<CopyPage> FallbackCopies::scan(const wire::ReplicaScan& message) {
   }
   const auto found = find(message.scope, replica::Use::read);
   if (!found) return std::unexpected(found.error());
-  const auto keys = first_hinted_keys(hints_, message);
+  const auto keys = hints_.keys(message.scope.partition, message.from, message.to,
+                                page_records(message.limit_records), message.descends);
   if (!keys) return std::unexpected(keys.error());
   CopyPage out{.is_truncated = keys->is_truncated,
                .rests = {.position = store_.last(), .generation = of_nothing}};

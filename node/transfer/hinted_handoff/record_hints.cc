@@ -145,12 +145,10 @@ Result<RecordHints::Found> RecordHints::find(PartitionId partition, BytesView ke
 }
 
 Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView from, BytesView to,
-                                            std::size_t most) const {
+                                            std::size_t most, bool descends) const {
   check(is_counted(), "hints are read once all are counted");
+  // Hints are stored per target node. Read `most` + 1 keys of each target, and merge them.
   std::set<Bytes> found;
-  // The scan of each target node's hints stops after `most` keys. If any scan stopped early,
-  // `found` is complete only up to this key.
-  std::optional<Bytes> reach;
   for (const auto& [target, groups] : counts_.targets()) {
     if (!groups.contains(partition)) continue;
     HintKey bound{.kind = HintKind::record, .target = target, .partition = partition, .key = from};
@@ -159,28 +157,17 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
     const Bytes end =
         to.empty() ? hints_of(HintKind::record, target, partition).to : encode_hint_key(bound);
     std::size_t seen = 0;
-    Bytes last;
-    const auto scanned =
-        store_.skim(Detail::key, Space::hints, first, end, [&](BytesView key, BytesView /*value*/) {
-          if (seen++ == most) {
-            reach = reach ? std::min(*reach, last) : last;
-            return false;
-          }
-          last = decode_hint_key(key)->key;
-          found.insert(last);
-          return true;
-        });
+    const auto take = [&](BytesView key, BytesView /*value*/) {
+      found.emplace(decode_hint_key(key)->key);
+      return ++seen <= most;
+    };
+    const auto scanned = descends ? store_.skim_back(Detail::key, Space::hints, first, end, take)
+                                  : store_.skim(Detail::key, Space::hints, first, end, take);
     if (!scanned) return std::unexpected(scanned.error());
   }
-  Keys out{.keys = {}, .is_truncated = reach.has_value()};
-  for (const auto& key : found) {
-    if (reach && key > *reach) break;
-    if (out.keys.size() == most) {
-      out.is_truncated = true;
-      break;
-    }
-    out.keys.push_back(key);
-  }
+  Keys out{.keys = {found.begin(), found.end()}, .is_truncated = found.size() > most};
+  if (descends) std::ranges::reverse(out.keys);
+  if (out.is_truncated) out.keys.resize(most);
   return out;
 }
 

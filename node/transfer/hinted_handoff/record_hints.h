@@ -73,10 +73,10 @@ class RecordHints {
     std::vector<Bytes> keys;
     bool is_truncated = false;
   };
-  /// Returns up to `most` keys in [from, to) that have hints, in ascending order. Call this only
-  /// after the hints from before the last restart have been counted (is_counted()).
+  /// Returns up to `most` keys in [from, to) that have hints, in ascending or descending order.
+  /// Call this only after the hints from before the last restart have been counted (is_counted()).
   [[nodiscard]] Result<Keys> keys(PartitionId partition, BytesView from, BytesView to,
-                                  std::size_t most) const;
+                                  std::size_t most, bool descends = false) const;
   [[nodiscard]] std::uint64_t hints_of_partition(PartitionId partition) const;
 
   /// Returns the current content of a hint, or empty bytes if the hint is gone. `hint_key` is one

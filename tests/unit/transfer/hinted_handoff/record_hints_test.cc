@@ -100,6 +100,9 @@ TEST_CASE("reads find what is kept of a key for whomever, and under which genera
   CHECK(world.hints.keys(first, {}, {}, 10)->keys == std::vector<Bytes>{"a", "c"});
   CHECK(world.hints.keys(first, "b", {}, 10)->keys == std::vector<Bytes>{"c"});
   CHECK(world.hints.keys(first, {}, "c", 10)->keys == std::vector<Bytes>{"a"});
+  CHECK(world.hints.keys(first, {}, {}, 10, true)->keys == std::vector<Bytes>{"c", "a"});
+  const auto last = world.hints.keys(first, {}, {}, 1, true);
+  CHECK((last->keys == std::vector<Bytes>{"c"} && last->is_truncated));
   const auto page = world.hints.keys(first, {}, {}, 1);
   CHECK(page->keys == std::vector<Bytes>{"a"});
   CHECK(page->is_truncated);
