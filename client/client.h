@@ -89,8 +89,7 @@ class Client final {
   /// Deletes the records of a partition key, or a range of them. A node deletes the values that it
   /// reads, so concurrent writes survive. The node works for about a second, and the result says
   /// where it stopped. In a linearizable bucket, the node deletes the whole range at once, or
-  /// nothing. In a linearizable Redis database, the call deletes stored records and can damage
-  /// Redis keys.
+  /// nothing. If that bucket holds Redis keys, the call needs RemoveRangeOptions::raw.
   ///
   /// Errors: `invalid_argument` without a partition key; `unsupported_version` if the owners run an
   /// older release. `unknown_outcome` is returned only at the deadline. No node starts the delete

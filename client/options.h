@@ -146,13 +146,16 @@ struct ScanOptions {
   RangeShape shape = RangeShape::records;
 };
 
-/// The options of Client::remove_range(). A linearizable bucket uses only the deadline.
+/// The options of Client::remove_range(). A linearizable bucket uses only `deadline` and `raw`.
 struct RemoveRangeOptions {
   std::optional<std::chrono::milliseconds> deadline{};
   Quorum r{};  ///< for the reads that find the records
   Quorum w{};
   Durability durability = Durability::bucket_default;
   Sloppy sloppy = Sloppy::bucket_default;
+  /// Allows the call in a linearizable bucket that holds Redis keys. The call deletes stored
+  /// records, which can damage these keys.
+  bool raw = false;
 };
 
 }  // namespace coterie::client

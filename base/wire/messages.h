@@ -193,6 +193,9 @@ struct Scan {
   bool for_feed = false;
   bool descends = false;  ///< begins with the highest sort key; only allowed with a partition key
   RangeShape shape = RangeShape::records;
+  /// If true, the reply also lists deleted records whose replicas differ. These entries have a
+  /// context but no value.
+  bool for_removal = false;
 
   /// Returns true if only nodes with ranges_feature can serve the scan.
   [[nodiscard]] bool is_shaped() const { return descends || shape != RangeShape::records; }
@@ -227,6 +230,7 @@ struct RemoveRange {
   Sloppy sloppy = Sloppy::bucket_default;
   /// The node deletes no record that it has read after this wall-clock time. 0 allows any time.
   std::uint64_t not_after_ms = 0;
+  bool is_raw = false;  ///< allows the request in a linearizable bucket that holds Redis keys
 };
 
 struct RemoveRangeReply {

@@ -662,8 +662,7 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   call.was_last_sent = was_sent;
   if (was_sent) call.last_sent_error = error;
   call.last_error = std::move(error);
-  // A range delete with an unknown outcome may still run, and delete the caller's next writes. So
-  // the call waits until its write window has closed.
+  // Until its window has closed, a removal in doubt could delete what the caller writes next.
   if (call.removes_range() && call.is_in_doubt)
     return try_after(call, limits::request_deadline_most);
   if (next == NextTry::none) return finish(call, last_error_of(call));

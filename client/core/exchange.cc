@@ -172,7 +172,8 @@ Bytes encode_removal(const RemoveRangeCall& call, BucketId bucket, const wire::E
                                         .w = call.options.w,
                                         .durability = call.options.durability,
                                         .sloppy = call.options.sloppy,
-                                        .not_after_ms = not_after_ms},
+                                        .not_after_ms = not_after_ms,
+                                        .is_raw = call.options.raw},
                       envelope);
 }
 
@@ -260,7 +261,8 @@ Result<Reply> read_range(const ScanCall& scan, BytesView result) {
   if (page.is_last) return page;
   Bytes next = range->next;
   if (next.empty()) {
-    if (range->records.empty()) return fail(ErrorCode::corrupt, "the page has no end");
+    if (range->records.empty())
+      return fail(ErrorCode::corrupt, "a node sent a page without a cursor");
     // A range includes its start, but not its end. The successor of a key is key + '\0'.
     next = range->records.back().sort_key;
     if (!scan.options.descending) next += '\0';

@@ -8,7 +8,6 @@
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
 #include "client/tool/output.h"
-#include "client/tool/redis_keys.h"
 
 namespace coterie::tool {
 namespace {
@@ -16,17 +15,13 @@ namespace {
 /// Sends requests until the range is empty. `deleted` counts the records, also if a request fails.
 Result<void> remove_until_done(const Arguments& arguments, client::Client& client,
                                const Interruption& interruption, std::uint64_t& deleted) {
-  // In a Redis database, a range could delete many Redis keys, or only a part of one Redis key.
-  if (!arguments.is_raw && redis_database_of(arguments.bucket, client)) {
-    return fail(ErrorCode::invalid_argument,
-                "the bucket is a Redis database; delete its keys with DEL in redis-cli. With "
-                "--raw, this command deletes stored records, which can damage Redis keys");
-  }
   // If W is local, R is local by default, so that the delete does not wait for other sites.
   const bool is_local =
       arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
-  const client::RemoveRangeOptions options{
-      .r = is_local ? arguments.w : arguments.r, .w = arguments.w, .sloppy = arguments.sloppy};
+  const client::RemoveRangeOptions options{.r = is_local ? arguments.w : arguments.r,
+                                           .w = arguments.w,
+                                           .sloppy = arguments.sloppy,
+                                           .raw = arguments.is_raw};
   for (client::Range range = range_of(arguments); interruption.signal() == 0;) {
     auto step = client.remove_range(range, options);
     if (!step && wait_out_rate_limit(step.error(), {interruption, true, 0})) continue;

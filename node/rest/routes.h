@@ -20,8 +20,9 @@ struct Route {
   bool is_public = false;  ///< true if it needs no log-in, and takes any host name
 
   [[nodiscard]] bool has_bucket() const { return path.starts_with("/v1/buckets/"); }
-  /// Returns true if the route reads or writes plain records. A feed also shows Redis keys.
+  /// Returns true if the route gets the warning about Redis keys. Feeds and range deletes do not.
   [[nodiscard]] bool uses_records() const {
+    if (method == "DELETE" && path.ends_with("/keys")) return false;
     return path.contains("/keys") || path.ends_with("/batch") || path.ends_with("/transaction");
   }
 };

@@ -33,7 +33,7 @@ void use_views(wire::Put& put, const auto& use) {
 
 void use_views(wire::Scan& scan, const auto& use) {
   auto& [bucket, partition, partition_key, from, to, cursor, limit_records, r, forwarded, sloppy,
-         backup, for_feed, descends, shape] = scan;
+         backup, for_feed, descends, shape, for_removal] = scan;
   for (BytesView* view : {&partition_key, &from, &to, &cursor, &backup}) use(*view);
 }
 

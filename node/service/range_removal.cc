@@ -18,6 +18,16 @@ namespace {
 /// The number of keys in one page of a removal. The removal deletes them concurrently.
 constexpr std::uint32_t removal_page_records = 128;
 
+/// Returns the quorum of a removal's scans. By default they read at least W owners, so that they
+/// find each record that fewer than W owners have deleted.
+wire::Quorum scan_quorum(const wire::RemoveRange& range, const Bucket& bucket) {
+  if (range.r != wire::Quorum() || bucket.has_site_quorums()) return range.r;
+  if (range.w.count == wire::Quorum::all) return range.w;
+  const std::uint32_t w = range.w == wire::Quorum() ? bucket.w : range.w.count;
+  const bool is_higher = (range.w == wire::Quorum() || range.w.is_number()) && w > bucket.r;
+  return is_higher ? wire::Quorum{static_cast<std::uint8_t>(w)} : range.r;
+}
+
 /// One removal in an eventual bucket. The callbacks of its requests keep it alive.
 class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
  public:
@@ -33,6 +43,7 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
         is_exact_(bucket.resolver == Resolver::lww),
         until_(until),
         then_(std::move(then)) {
+    range_.r = scan_quorum(range, bucket);
     range_.partition_key = key_;
     range_.sort_key_from = bounds_.from;
     range_.sort_key_to = bounds_.to;
@@ -47,7 +58,8 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
                     .limit_records = removal_page_records,
                     .r = range_.r,
                     .sloppy = range_.sloppy,
-                    .shape = wire::RangeShape::keys},
+                    .shape = wire::RangeShape::keys,
+                    .for_removal = true},
                    [self = shared_from_this()](const Result<wire::ScanReply>& page) {
                      page ? self->on_page(*page) : self->stop(page.error());
                    });
@@ -71,6 +83,9 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
 
   /// Deletes one record. With last write wins, the delete is exact (wire::exact_context_mark),
   /// because a plain delete would also remove a value that was written after the read.
+  ///
+  /// An entry without values is a record that only some owners have deleted, perhaps for an earlier
+  /// removal that failed. It is deleted again, so that W owners have the tombstone.
   void remove(const wire::ScanEntry& entry) {
     const Bytes context = Bytes(is_exact_ ? wire::exact_context_mark : "").append(entry.context);
     requests_.put_after_read({.key = {range_.bucket, key_, entry.sort_key},
@@ -80,13 +95,15 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
                               .durability = range_.durability,
                               .sloppy = range_.sloppy,
                               .r = range_.r},
-                             [self = shared_from_this(), sort_key = Bytes(entry.sort_key)](
-                                 const auto& reply) { self->on_removed(sort_key, reply); });
+                             [self = shared_from_this(), sort_key = Bytes(entry.sort_key),
+                              had_value = !entry.siblings.empty()](const auto& reply) {
+                               self->on_removed(sort_key, had_value, reply);
+                             });
   }
 
-  void on_removed(const Bytes& sort_key, const Result<wire::PutReply>& reply) {
+  void on_removed(const Bytes& sort_key, bool had_value, const Result<wire::PutReply>& reply) {
     if (reply) {
-      ++removed_;
+      if (had_value) ++removed_;
     } else if (!is_exact_ || reply.error().code != ErrorCode::refused) {
       if (!error_ || executed(reply.error().code) == Executed::unknown) error_ = reply.error();
       next_ = std::min(next_, sort_key);
@@ -167,6 +184,12 @@ void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucke
                   const wire::RemoveRange& range, Instant until,
                   LocalClient::Then<wire::RemoveRangeReply> then) {
   if (bucket.is_linearizable()) {
+    // One partition key may hold many Redis keys, and a range may cover only a part of one.
+    if (bucket.has_database_settings() && !range.is_raw) {
+      return then(fail(ErrorCode::invalid_argument,
+                       "the bucket holds Redis keys; delete them with DEL in redis-cli. `coterie "
+                       "delete --raw` deletes stored records, which can damage Redis keys"));
+    }
     return remove_from_register(requests, clock, range, until, std::move(then));
   }
   std::make_shared<RangeRemoval>(requests, clock, bucket, range, until, std::move(then))

@@ -84,10 +84,11 @@ class Api(WithCluster):
                        self.http.transact(read | {"op": "read"}, bucket="cache"),
                        self.http.send("POST", "/v1/buckets/cache/batch",
                                       {"requests": [read | {"op": "get"}]}),
-                       self.http.send("GET", "/v1/buckets/cache/keys"),
-                       self.gives("invalid_argument", self.http.delete_range("cache", **read),
-                                  "coterie delete --raw")):
+                       self.http.send("GET", "/v1/buckets/cache/keys")):
             self.assertIn("Redis database 3", answer.headers["Coterie-Warning"])
+        refusal = self.gives("invalid_argument", self.http.delete_range("cache", **read),
+                             "coterie delete --raw")
+        self.assertNotIn("Coterie-Warning", refusal.headers)
         self.assertNotIn("Coterie-Warning", self.http.get("ordered", self.key).headers)
 
     def test_a_write_without_a_context_replaces_what_is_there(self):

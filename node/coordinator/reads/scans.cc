@@ -138,6 +138,7 @@ void Scans::Asked::set_range(const Start& start, KeyRange rest, WallTime dead_at
   unread = std::move(rest);
   descends = scan.descends;
   shape = scan.shape;
+  is_for_removal = scan.for_removal;
   dead_at_ms = static_cast<std::uint64_t>(dead_at.time_since_epoch().count());
   limit_records = scan.limit_records == 0 ? most : std::min(scan.limit_records, most);
   // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
@@ -653,6 +654,8 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
   const bool is_changing = operation.owners.groups.stage != Stage::stable;
   const bool is_unsettled =
       operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
+  const bool is_half_deleted = operation.is_for_removal && !do_agree(operation, merged.last) &&
+                               !is_planted("half deletes stay");
   Record record;
   if (!merge_key(operation, merged.last, record)) return false;
   Bytes unused;
@@ -663,7 +666,7 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
   if (is_unsettled) {
     entry.siblings = {};
   } else {
-    if (entry.siblings.empty()) return true;
+    if (entry.siblings.empty() && !is_half_deleted) return true;
     entry.context =
         merged.contexts.emplace_back(context_of_read(merged.last, record, operation.resolver, now));
   }

@@ -83,6 +83,7 @@ class Scans {
     KeyRange range;
     KeyRange unread;
     bool descends = false;
+    bool is_for_removal = false;
     wire::RangeShape shape = wire::RangeShape::records;
     std::uint64_t dead_at_ms = 0;  // as in wire::ReplicaScan
     std::uint32_t limit_records = 0;

@@ -284,13 +284,6 @@ void delete_range(Exchange& exchange) {
   const Parameters& asked = exchange.parameters();
   const auto sort_keys = range_to_delete(exchange.request(), asked);
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
-  // In a Redis database, a range could delete many Redis keys, or only a part of one Redis key.
-  if (exchange.bucket().database_number && exchange.bucket().is_linearizable()) {
-    return exchange.refuse(
-        {ErrorCode::invalid_argument,
-         "the bucket is a Redis database; delete its keys with DEL at the Redis port. `coterie "
-         "delete --raw` deletes a range of stored records, which can damage Redis keys"});
-  }
   const Clock& clock = exchange.context().loop.clock;
   const Records records{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
                         asked.quorums};

@@ -46,6 +46,7 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 foreach bug : ['early fence', 'kept actor', 'unfenced replica', 'early delete']
   plants += [['unit node', bug, unit_node, '--source-file=*/copy_change_test.cc']]
 endforeach
+plants += [['unit node', 'half deletes stay', unit_node, '--source-file=*/shard_ranges_test.cc']]
 plants += [['unit node', 'dead records ignored', unit_node, '--source-file=*/shard_ranges_test.cc']]
 plants += [['unit node', 'snapshot trusts page versions', unit_node, '--source-file=*/snapshots_test.cc']]
 foreach bug, file : {'autopilot follows bursts': 'request_rates', 'goodbyes are forgotten': 'absences'}

@@ -140,6 +140,40 @@ TEST_CASE("a range delete removes what it has read, and a write in between survi
   }
 }
 
+TEST_CASE("the scan of a range delete names a record that only one owner has deleted") {
+  RangeWorld world(3);
+  world.write("a");
+  wire::Scan scan = RangeWorld::scan();
+  scan.for_removal = true;
+  world.hear(world.client, scan);
+  const ConnectionId owner = world.asked_owner();
+  world.only<wire::ReplicaScan>(owner);
+  const Bytes key = *encode_key({world.epoch->token(BucketId{1}, "k"), BucketId{1}, "k", "a"});
+  const Bytes stored = *world.store.get(Space::records, key).value();
+  const Bytes tombstone = encode_record(key, {.context = decode_record(key, stored)->context});
+  world.hear(owner, wire::ReplicaScanReply{.entries = {{key, tombstone}}}, world.header.request_id);
+  const auto page = world.only<wire::ScanReply>(world.client);
+  REQUIRE(page.entries.size() == 1);
+  CHECK(page.entries[0].siblings.empty());
+  CHECK(!page.entries[0].context.empty());
+}
+
+TEST_CASE("a range delete spares a bucket with Redis keys, also one without a database number") {
+  RangeWorld world(1);
+  EpochContents contents = world.epoch->contents();
+  contents.buckets[0].kind = BucketKind::linearizable;
+  contents.buckets[0].key_layout = KeyLayout::atomic;
+  world.epoch = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+  world.shard.set_view(world.view());
+  wire::RemoveRange removal{.bucket = BucketId{1}, .partition_key = "k"};
+  world.hear(world.client, removal);
+  CHECK(ShardWorld::error(world.take(world.client).at(0)) == ErrorCode::invalid_argument);
+  removal.is_raw = true;
+  world.hear(world.client, removal);
+  world.run();
+  CHECK(!world.only<wire::RemoveRangeReply>(world.client).has_more);
+}
+
 TEST_CASE("a range delete says how far it came, and goes on from there") {
   RangeWorld world(1);
   for (int i = 0; i < 200; ++i) world.write(std::to_string(1000 + i));
