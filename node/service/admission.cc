@@ -61,10 +61,14 @@ Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, bool is_ligh
   // Measure the queueing delay before deciding whether to refuse the request. Otherwise, the
   // measured delay would depend on which requests are refused.
   look_at_queue(std::max(now - arrived.earliest, delay), now);
-  if (connection.requests >= limits_.requests_a_connection) {
+  // One connection, such as the link from another node, may carry the requests of many buckets.
+  // Light buckets get twice its limits, so that the heavy ones cannot take all its places.
+  const unsigned doubling = is_light ? 1 : 0;
+  if (connection.requests >= limits_.requests_a_connection << doubling) {
     return refuse("this connection has too many unanswered requests", limits_.delay_target);
   }
-  if (connection.requests > 0 && connection.bytes + bytes > limits_.bytes_a_connection) {
+  if (connection.requests > 0 && connection.bytes + bytes > limits_.bytes_a_connection
+                                                                << doubling) {
     return refuse("the unanswered requests of this connection are too large", limits_.delay_target);
   }
   if (requests_ >= limits_.requests_a_shard) {

@@ -71,7 +71,8 @@ class Admission {
     /// True if the request continues after a wait. It counts as in flight already. admit() then
     /// checks only the disk and the deadline, and for a read also the memory.
     bool is_resumed = false;
-    /// True if other buckets make the shard busy. The request is then not refused for its delay.
+    /// True if other buckets make the shard busy. The request is then not refused for its delay,
+    /// and its connection has higher limits.
     bool is_light = false;
   };
   /// What an admitted request holds until finish().

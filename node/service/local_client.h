@@ -50,7 +50,11 @@ class LocalClient {
     Fallback* fallback = nullptr;
     /// If not 0, no attempt of a change begins or goes on after this wall-clock time.
     std::uint64_t not_after_ms = 0;
-    bool completes_read = false;  ///< see put_after_read()
+    /// True if the rate limit has admitted an earlier request of this command. This call then pays
+    /// only for its bytes.
+    bool is_admitted = false;
+    /// True if no rate limit applies, because the node itself has decided to send the call.
+    bool is_exempt = false;
   };
   class Fallback {
    public:

@@ -17,8 +17,8 @@ template <class Request>
   return bucket.is_staging();
 }
 
-/// Returns how many requests this one counts towards a rate limit. Listing a bucket takes a scan of
-/// each partition, so such scans together count as one. A page with records counts when it is sent.
+/// Returns the number of tokens that a request takes from a rate limit when it arrives. A listing
+/// of a bucket scans every partition, so all these scans together take one token.
 template <class Request>
 [[nodiscard]] double metered_requests(const Request& request, const Epoch& epoch) {
   if constexpr (std::is_same_v<Request, wire::Scan>) {
@@ -27,7 +27,14 @@ template <class Request>
   return 1;
 }
 
-/// An answer to a scan that is larger than this has records.
-inline constexpr std::size_t empty_page_bytes = 128;
+/// Returns true for a page of a scan that has found records. In a listing, such a page takes one
+/// more token when it is sent.
+template <class Reply>
+[[nodiscard]] bool has_records(const Reply& reply) {
+  if constexpr (std::is_same_v<Reply, wire::ScanReply>) {
+    return !reply.entries.empty() || reply.count > 0;
+  }
+  return false;
+}
 
 }  // namespace coterie::service

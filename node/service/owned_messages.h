@@ -39,6 +39,7 @@ struct Answer {
   Bytes bytes;
   /// The answer for a client inside the node. Null for a client on a socket.
   std::unique_ptr<Result<AnyReply>> typed = {};
+  bool has_records = false;  ///< see has_records() in metering.h
 };
 
 }  // namespace coterie::service

@@ -1,7 +1,9 @@
 #include "node/service/quorum_watch.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "node/common/copy_health.h"
 #include "node/service/local_client_limits.h"
@@ -72,6 +74,28 @@ bool QuorumWatch::serves(Audience audience, const std::vector<NodeId>& lost) con
         audience == Audience::everybody || (audience == Audience::redis && bucket.database_number);
     return matters && (bucket.sloppy || bucket.is_local()) && map.serves(bucket);
   });
+}
+
+bool QuorumWatch::lacks_quorum(const AnyRequest& request) const {
+  const Epoch& epoch = *view_->epoch;
+  const auto lacks = [&]<class Request>(const Request& typed) {
+    constexpr bool is_scan = std::is_same_v<Request, wire::Scan>;
+    constexpr bool is_put = std::is_same_v<Request, wire::Put>;
+    wire::Quorum asked;
+    if constexpr (requires { typed.r; }) asked = typed.r;
+    if constexpr (is_put) asked = typed.w;
+    wire::Key key;
+    if constexpr (is_scan) key = {.bucket = typed.bucket, .partition_key = typed.partition_key};
+    if constexpr (!is_scan) key = typed.key;
+    const Bucket* bucket = epoch.bucket(key.bucket);
+    if (bucket == nullptr || asked != wire::Quorum()) return false;
+    PartitionId partition = epoch.partition(epoch.token(*bucket, key.partition_key));
+    if constexpr (is_scan) partition = key.partition_key.empty() ? typed.partition : partition;
+    return partition.value < epoch.partitions() &&
+           !map().has_quorum(*bucket, partition,
+                             is_put ? QuorumMap::Use::write : QuorumMap::Use::read);
+  };
+  return std::visit(lacks, request);
 }
 
 }  // namespace coterie::service

@@ -6,6 +6,7 @@
 
 #include "base/env/clock.h"
 #include "node/peers/peer_links.h"
+#include "node/service/owned_messages.h"
 #include "node/service/quorum_map.h"
 #include "node/service/standing.h"
 
@@ -25,6 +26,8 @@ class QuorumWatch {
   [[nodiscard]] const std::vector<NodeId>& lost(Instant now) const;
   /// Call lost() first. The result is valid until the current event has been handled.
   [[nodiscard]] QuorumMap map() const { return {*view_, self_, lost_}; }
+  /// Returns true if the request needs lost nodes. Call lost() first.
+  [[nodiscard]] bool lacks_quorum(const AnyRequest& request) const;
   [[nodiscard]] Standing standing(Audience audience) const;
   /// Checks a read with the bucket's own R. If that is a minority, but promises to find each
   /// acknowledged write, a removed node could break the promise by itself. Errors: unavailable.

@@ -131,17 +131,18 @@ void RetryingClient::get(const wire::Get& get, Then<wire::GetReply> then) {
   start({.only_reads = true}, OwnedRequest(get), std::move(then));
 }
 void RetryingClient::put(const wire::Put& put, Then<wire::PutReply> then) {
-  wire::Put named = put;
-  named.id.high = put_names_.next();
-  start({}, OwnedRequest(named), std::move(then));
+  start({}, with_new_id(put), std::move(then));
 }
 void RetryingClient::put_after_read(const wire::Put& write, Then<wire::PutReply> then) {
-  wire::Put named = write;
-  named.id.high = put_names_.next();
-  start({.completes_read = true}, OwnedRequest(named), std::move(then));
+  start({.is_admitted = true}, with_new_id(write), std::move(then));
 }
 void RetryingClient::scan(const wire::Scan& scan, Then<wire::ScanReply> then) {
   start({.only_reads = true}, OwnedRequest(scan), std::move(then));
+}
+
+OwnedRequest RetryingClient::with_new_id(wire::Put put) {
+  put.id.high = put_names_.next();
+  return OwnedRequest(put);
 }
 
 /// The shared numbers let a register count all shards as one client. But one client may have only
@@ -167,8 +168,8 @@ bool RetryingClient::is_hopeless(const Pending& pending) const {
       parts_.service.quorums().lost(parts_.turns.began()).empty())
     return false;
   const wire::Key key{.bucket = pending.call.bucket, .partition_key = pending.call.partition_key};
-  return parts_.service.lacks_quorum(pending.plain ? pending.plain->request()
-                                                   : wire::Apply{.key = key});
+  return parts_.service.quorums().lacks_quorum(pending.plain ? pending.plain->request()
+                                                             : wire::Apply{.key = key});
 }
 
 void RetryingClient::refuse(std::uint64_t id) {
@@ -245,9 +246,9 @@ void RetryingClient::serve(std::uint64_t id, Pending& pending) {
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
       .followers = pending.followers,
       .is_repeatable = !pending.runs_once && pending.tries <= limits::local_put_moves,
-      // Rate limits do not count background work, or reads that wait for a change.
-      .is_metered = !name_.empty() && !call.is_patient && call.until_revision == 0,
-      .is_admitted = std::exchange(pending.is_admitted, true) || call.completes_read};
+      // Rate limits skip background work: a client without a name, or a call with `is_patient`.
+      .is_metered = !name_.empty() && !call.is_patient && !call.is_exempt,
+      .is_admitted = std::exchange(pending.is_admitted, true) || call.is_admitted};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,

@@ -98,6 +98,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
 
   template <class Reply>
   void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
+  [[nodiscard]] OwnedRequest with_new_id(wire::Put put);
   void take_number(Pending& pending);
   [[nodiscard]] bool is_hopeless(const Pending& pending) const;
   void refuse(std::uint64_t id);

@@ -12,7 +12,6 @@
 #include "node/coordinator/reads/scan_range.h"
 #include "node/registers/transactions/rpcs.h"
 #include "node/service/backup_range.h"
-#include "node/service/metering.h"
 #include "node/service/put_checks.h"
 #include "node/service/range_checks.h"
 #include "ring/bucket_kinds.h"
@@ -395,28 +394,6 @@ bool Service::is_in_reach(BucketId bucket, BytesView partition_key) const {
          parts_.placements.has_majority(epoch.partition(epoch.token(*known, partition_key)));
 }
 
-bool Service::lacks_quorum(const AnyRequest& request) const {
-  const Epoch& epoch = *view_->epoch;
-  const auto lacks = [&]<class Request>(const Request& typed) {
-    constexpr bool is_scan = std::is_same_v<Request, wire::Scan>;
-    constexpr bool is_put = std::is_same_v<Request, wire::Put>;
-    wire::Quorum asked;
-    if constexpr (requires { typed.r; }) asked = typed.r;
-    if constexpr (is_put) asked = typed.w;
-    wire::Key key;
-    if constexpr (is_scan) key = {.bucket = typed.bucket, .partition_key = typed.partition_key};
-    if constexpr (!is_scan) key = typed.key;
-    const Bucket* bucket = epoch.bucket(key.bucket);
-    if (bucket == nullptr || asked != wire::Quorum()) return false;
-    PartitionId partition = epoch.partition(epoch.token(*bucket, key.partition_key));
-    if constexpr (is_scan) partition = key.partition_key.empty() ? typed.partition : partition;
-    return partition.value < epoch.partitions() &&
-           !quorums_.map().has_quorum(*bucket, partition,
-                                      is_put ? QuorumMap::Use::write : QuorumMap::Use::read);
-  };
-  return std::visit(lacks, request);
-}
-
 /// Passes an owner's answer to a forwarded request on to the client.
 void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body) {
   const Client* client = clients_.find(handle.value);
@@ -426,7 +403,12 @@ void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesV
       return fail(handle, wire::to_error(*error));
     }
   }
-  send(handle, *client, protocol_of(*client).translate(header, body), {});
+  Answer answer = protocol_of(*client).translate(header, body);
+  if (client->is_metered && header.kind == wire::Kind::scan_reply) {
+    const auto page = wire::decode<wire::ScanReply>(body);
+    answer.has_records = page && has_records(*page);
+  }
+  send(handle, *client, std::move(answer), {});
 }
 
 Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy, Counted counted,
@@ -581,7 +563,9 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     }
   }
   if (route == activity::Route::here) {
-    if (!asked.only_reads) asked.backlog = parts_.store.backlog();
+    if (!asked.only_reads) {
+      asked.backlog = shares_.backlog_for(place.bucket->id, in.call.bytes, parts_.store.backlog());
+    }
     // The window of a put is checked against its timestamp, in node/replica/mint.cc.
     if constexpr (std::is_same_v<Request, wire::Apply>) asked.not_after_ms = request.not_after_ms;
   }
@@ -759,7 +743,7 @@ void Service::send(ClientHandle handle, const Client& client, Answer&& answer, E
   measure(client, ending);
   shares_.work_for(client.timing.subject.bucket);
   if (const activity::Subject& subject = client.timing.subject; client.is_metered) {
-    const bool is_listing = subject.key.view().empty() && answer.bytes.size() > empty_page_bytes;
+    const bool is_listing = subject.key.view().empty() && answer.has_records;
     rates_.charge(subject.bucket, is_listing ? 1 : 0, answer.bytes.size());
   }
   if (is_here) {

@@ -24,6 +24,7 @@
 #include "node/service/evictions.h"
 #include "node/service/forwards.h"
 #include "node/service/mesh.h"
+#include "node/service/metering.h"
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
 #include "node/service/quorum_watch.h"
@@ -165,6 +166,7 @@ class Service {
     if (found == nullptr) return;
     auto made = protocol_of(*found).to_answer(reply);
     if (!made) return fail(client, made.error());
+    made->has_records = has_records(reply);
     Ending ending = ending_of(reply);
     ending.waits = waits;
     send(client, *found, *std::move(made), ending);
@@ -186,8 +188,6 @@ class Service {
   [[nodiscard]] Result<wire::Apply> without_rivalry(wire::Apply apply, const NodeId* sender) const;
   /// Returns false if too few owners of the register are likely to answer.
   [[nodiscard]] bool is_in_reach(BucketId bucket, BytesView partition_key) const;
-  /// Returns true if the request needs lost nodes. Call QuorumWatch::lost() first.
-  [[nodiscard]] bool lacks_quorum(const AnyRequest& request) const;
   [[nodiscard]] const QuorumWatch& quorums() const { return quorums_; }
   /// Counts a request that its client has refused without calling serve().
   void count_failure() { ++counters_.failed; }

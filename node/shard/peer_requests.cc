@@ -363,6 +363,10 @@ void PeerRequests::refuse(ConnectionId connection, std::uint64_t request_id, Err
 Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaWrite& message,
                                                  const Envelope& envelope) {
   parts_.shares.begin_request(bucket_of_key(message.key));
+  if (parts_.shares.is_shared()) {
+    parts_.shares.note_replica_write(bucket_of_key(message.key), message.record.size(),
+                                     parts_.store.backlog());
+  }
   // Only a fallback needs to know the sender.
   const NodeId from = message.intended.is_zero() ? NodeId{} : *parts_.connections.peer(asking_);
   const auto wrote = parts_.replicas.write(message, from, parts_.clock.wall_now());

@@ -225,6 +225,7 @@ PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "storage/merging", "sto
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/eviction/division", "node/eviction/function", "node/eviction/pacer",
               "node/eviction/portions", "node/eviction/recency", "node/service/tenants/rate_grants",
+              "node/service/tenants/share_ledger",
               "node/transfer/purge/purge_round", "node/shard/snapshots/quorum",
               "node/shard/snapshots/register_read", "node/shard/sizes/survey_sheet",
               "node/http/message", "node/http/text")

@@ -51,7 +51,7 @@ void write_tenants(Page& page, const NodeStatus& status) {
               "Requests that waited at this node, so that other buckets had their share.",
               [&](const Bucket& each) { return held[each.id].delayed; });
   each_bucket("bucket_requests_refused_total",
-              "Requests that this node refused, because too many of their bucket were waiting.",
+              "Requests that this node refused, because their bucket exceeded its share.",
               [&](const Bucket& each) { return held[each.id].refused; });
   page.head("bucket_held_back", "gauge",
             "1 while this node holds a bucket back, otherwise 0. The reason is its rate limit "

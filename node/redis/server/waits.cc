@@ -27,7 +27,8 @@ void Waits::ask(const Register& where, Watch& watch, std::uint64_t seen) {
                    .function = function_name,
                    .arguments = encode(Request{.only_reads = true}),
                    .only_reads = true,
-                   .until_revision = seen + 1},
+                   .until_revision = seen + 1,
+                   .is_exempt = true},
                   [this, where, request = watch.request](const Result<wire::ApplyReply>& reply) {
                     on_answer(where, request, reply);
                   });

@@ -85,6 +85,7 @@ class TransactionJob final : public Job {
     };
     service::LocalClient::Call call = call_;
     if (!call_.only_reads) Bytes().swap(call_.arguments);
+    call_.is_admitted = true;  // a long wait sends the call again, but counts as one request
     exchange_.context().requests.apply(std::move(call), exchange_.lifeline().guard(then));
   }
 

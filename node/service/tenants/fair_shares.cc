@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include "base/limits.h"
-#include "node/service/tenants/fair_level.h"
 #include "node/service/tenants/limits.h"
 
 namespace coterie::tenants {
@@ -15,13 +13,14 @@ namespace {
 constexpr auto of_clients = static_cast<std::size_t>(FairShares::Whose::client);
 constexpr auto of_peers = static_cast<std::size_t>(FairShares::Whose::peer);
 
-double part_of(Duration part, Duration whole) {
-  return static_cast<double>(part.count()) /
-         static_cast<double>(std::max(whole, Duration(1)).count());
-}
-
-Duration scaled(Duration time, double factor) {
-  return std::chrono::duration_cast<Duration>(time * factor);
+Error over_the_share(Duration queue_time) {
+  const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
+      std::clamp<Duration>(queue_time / 2, limits::queue_delay_target, std::chrono::seconds(1)));
+  return {.code = ErrorCode::overloaded,
+          .message =
+              "this node is busy, and the bucket uses more than its share; nothing was "
+              "executed",
+          .retry_after_ms = static_cast<std::uint32_t>(pause.count())};
 }
 
 }  // namespace
@@ -33,245 +32,160 @@ FairShares::FairShares(const Clock& clock, Timers& timers, const Turns& turns,
       waiting_bytes_most_(shard_bytes / limits::share_waiting_part),
       alarm_(clock, timers, [this] { release(); }) {}
 
-Duration FairShares::Tenant::cost() const {
-  return scaled(recent_time, 1 / std::max(recent_requests, 1.0));
-}
-
+/// The system bucket belongs to no tenant. All buckets that hold files are one tenant, because each
+/// file uses all of them.
 void FairShares::set_epoch(const Epoch& epoch) {
-  const auto id_of = [&epoch](std::string_view name) {
-    const Bucket* bucket = epoch.bucket(name);
-    return bucket == nullptr ? BucketId{} : bucket->id;
-  };
-  system_ = id_of(system_bucket_name);
-  file_index_ = id_of(file_index_name);
-  file_blocks_ = id_of(file_blocks_name);
+  other_tenant_.clear();
+  const auto buckets = epoch.buckets();
+  const auto index = std::ranges::find_if(
+      buckets, [](const Bucket& each) { return each.holds_files() && each.is_linearizable(); });
+  for (const Bucket& bucket : buckets) {
+    if (bucket.is_system()) other_tenant_[bucket.id] = {};
+    if (bucket.holds_files() && index != buckets.end()) other_tenant_[bucket.id] = index->id;
+  }
+  last_noted_ = {};
   std::erase_if(counts_, [&epoch](const auto& each) { return epoch.was_deleted(each.first); });
 }
 
-/// The two buckets of the file store are one tenant. The system bucket is no tenant: its id is 0.
 BucketId FairShares::tenant_of(BucketId bucket) const {
-  if (bucket == system_) return {};
-  return bucket == file_blocks_ ? file_index_ : bucket;
+  const auto other = other_tenant_.find(bucket);
+  return other == other_tenant_.end() ? bucket : other->second;
 }
 
-FairShares::Tenant* FairShares::heavy(BucketId bucket) {
-  const auto found = tenants_.find(tenant_of(bucket));
-  return found != tenants_.end() && found->second.is_heavy ? &found->second : nullptr;
+ShareLedger::Now FairShares::read_clocks() const {
+  const Turns::Busy busy = turns_.busy();
+  return {clock_.now(), busy.earlier, busy.earlier + busy.in_turn};
 }
 
 void FairShares::meet(BucketId bucket) {
-  const BucketId id = tenant_of(bucket);
-  if (id == BucketId{} || id == tenant_of(last_noted_)) return;
-  const Instant now = clock_.now();
-  // Nothing has refreshed the time of a tenant that was alone.
-  if (const auto last = tenants_.find(tenant_of(last_noted_));
-      !is_shared_ && last != tenants_.end())
-    last->second.seen = now;
+  const BucketId tenant = tenant_of(bucket);
+  if (tenant == BucketId{}) return;
   last_noted_ = bucket;
-  tenants_[id].seen = now;
-  if (is_shared_ || tenants_.size() == 1) return;
-  is_shared_ = true;
-  const Turns::Busy busy = turns_.busy();
-  charged_ = busy_before_period_ = busy.earlier + busy.in_turn;
-  period_began_ = now;
+  if (!ledger_.meet(tenant, clock_.now())) return;
+  const ShareLedger::Now now = read_clocks();
+  ledger_.begin_period(now);
+  charged_ = now.busy;
   begun_ = 0;
 }
 
-/// The work at the end of a turn, such as writing the log, serves all tenants. Nobody is charged
-/// for it, but review() leaves room for it.
 void FairShares::charge() {
   const Turns::Busy busy = turns_.busy();
-  const Duration total = busy.earlier + busy.in_turn;
-  const Duration work = std::min(total - std::exchange(charged_, total), busy.in_event);
-  const Instant now = clock_.now();
-  const auto found = tenants_.find(tenant_of(std::exchange(noted_, {})));
-  const auto begun = static_cast<double>(std::exchange(begun_, 0));
-  if (found != tenants_.end()) {
-    Tenant& tenant = found->second;
-    tenant.seen = now;
-    tenant.used += work;
-    tenant.recent_time += work;
-    tenant.recent_requests += begun;
-    add_work(tenant, tenant.measured, work, now - work, busy.earlier);
-  }
-  if (now - period_began_ >= limits::share_period) review(now, total);
+  const ShareLedger::Now now{clock_.now(), busy.earlier, busy.earlier + busy.in_turn};
+  const ShareLedger::Work work{
+      .tenant = tenant_of(std::exchange(noted_, {})),
+      .time = std::min(now.busy - std::exchange(charged_, now.busy), busy.in_event),
+      .requests_begun = std::exchange(begun_, 0)};
+  if (ledger_.charge(work, now) && !ledger_.knows(tenant_of(last_noted_))) last_noted_ = {};
 }
 
-void FairShares::review(Instant now, Duration busy) {
-  const Duration period = now - std::exchange(period_began_, now);
-  const Duration worked = busy - std::exchange(busy_before_period_, busy);
-  std::erase_if(tenants_, [&](const auto& each) {
-    const bool is_gone = now - each.second.seen > limits::tenant_memory;
-    if (is_gone && each.second.queued() == 0 && each.first == tenant_of(last_noted_))
-      last_noted_ = {};
-    return is_gone && each.second.queued() == 0;
-  });
-  Duration used{};
-  std::vector<double> demands;
-  for (const auto& [id, tenant] : tenants_) {
-    used += tenant.used;
-    demands.push_back(tenant.has_waited ? 1 : part_of(tenant.used, period));
-  }
-  // Uncharged work reduces the capacity, but by at most half.
-  level_ = fair_level(std::move(demands),
-                      limits::share_capacity * std::clamp(part_of(used, worked), 0.5, 1.0));
-  const bool is_busy = part_of(worked, period) >= limits::share_busy_least;
-  is_pacing_ = false;
-  for (auto& [id, tenant] : tenants_) {
-    tenant.is_alone = is_alone(id, tenant, now);
-    tenant.is_heavy = tenant.queued() > 0 ||
-                      (is_busy && !tenant.is_alone && part_of(tenant.used, period) >= level_ / 3);
-    is_pacing_ |= tenant.is_heavy;
-    tenant.has_waited = tenant.queued() > 0;
-    tenant.used = {};
-    tenant.recent_time /= 2;
-    tenant.recent_requests /= 2;
-  }
-  is_shared_ = tenants_.size() > 1 || is_pacing_;
-}
-
-/// Small requests lose their batches when they are paced, and they delay others only a little. So
-/// they yield for a shorter time, and a rare request to another bucket hardly slows them.
-bool FairShares::is_alone(BucketId id, const Tenant& tenant, Instant now) const {
-  const Duration memory = std::clamp<Duration>(tenant.cost() * limits::tenant_memory_requests,
-                                               limits::tenant_memory_least, limits::tenant_memory);
-  return std::ranges::none_of(tenants_, [&](const auto& other) {
-    return other.first != id && now - other.second.seen <= memory;
-  });
-}
-
-/// Returns the time in which a heavy tenant earns this much work.
-Duration FairShares::paced(Duration work) const {
-  return scaled(work, 1 / level_);
-}
-
-/// A tenant saves its share only while it has a queue. It then catches up after a long request of
-/// another tenant.
-void FairShares::add_work(const Tenant& tenant, Account& account, Duration work, Instant began,
-                          Duration turn) const {
-  const Instant earliest = tenant.queued() > 0 ? began - limits::share_period : began;
-  account.paid_until = std::min(std::max(account.paid_until, earliest) + paced(work),
-                                began + work + limits::share_debt_most);
-  if (std::exchange(account.turn, turn) != turn) account.in_turn = {};
-  account.in_turn += work;
-}
-
-void FairShares::expect_request(Tenant& tenant, Instant now) const {
-  add_work(tenant, tenant.expected, tenant.cost(), now, turns_.busy().earlier);
-}
-
-Instant FairShares::next_start(const Tenant& tenant) const {
-  // A tenant that is alone only works off its queue.
-  if (tenant.is_alone) return {};
-  const Instant paid =
-      std::max(tenant.measured.paid_until, tenant.expected.paid_until) - limits::share_burst;
-  // Work that cannot wait is charged, too. It may use up the share, so neither queue relies on it.
-  Instant due = paid;
-  if (const auto& peers = tenant.waiting[of_peers]; !peers.empty()) {
+/// Work that cannot wait is charged, too, and may use up a tenant's whole share. So the first
+/// request of each queue begins after limits::share_wait_most in any case.
+Instant FairShares::next_start(BucketId tenant, const Queues& queues) const {
+  Instant due = ledger_.next_start(tenant);
+  if (const auto& peers = queues.waiting[of_peers]; !peers.empty()) {
     due = std::min(due, peers.front().since + limits::share_wait_most);
   }
-  if (const auto& clients = tenant.waiting[of_clients]; !clients.empty()) {
+  if (const auto& clients = queues.waiting[of_clients]; !clients.empty()) {
     due = std::min(due,
-                   std::max(clients.front().since, tenant.client_began) + limits::share_wait_most);
+                   std::max(clients.front().since, queues.client_began) + limits::share_wait_most);
   }
   return due;
 }
 
-bool FairShares::has_slice(const Tenant& tenant) const {
-  const auto has_room = [turn = turns_.busy().earlier](const Account& account) {
-    return account.turn != turn || account.in_turn < limits::share_slice;
-  };
-  return tenant.is_alone || (has_room(tenant.measured) && has_room(tenant.expected));
-}
-
 bool FairShares::is_ahead(BucketId bucket) {
-  Tenant* tenant = heavy(bucket);
-  if (tenant == nullptr) return false;
-  const Instant now = clock_.now();
-  if (tenant->queued() > 0 || next_start(*tenant) > now || !has_slice(*tenant)) return true;
-  expect_request(*tenant, now);
+  const BucketId tenant = tenant_of(bucket);
+  if (!ledger_.is_heavy(tenant)) return false;
+  if (const auto found = queues_.find(tenant); found != queues_.end() && found->second.size() > 0) {
+    return true;
+  }
+  const ShareLedger::Now now = read_clocks();
+  if (ledger_.next_start(tenant) > now.time || !ledger_.has_slice(tenant, now)) return true;
+  ledger_.expect_request(tenant, now);
   return false;
 }
 
 Result<void> FairShares::wait(const Request& request, std::move_only_function<void()> begin) {
-  Tenant& tenant = tenants_.at(tenant_of(request.bucket));
+  const BucketId tenant = tenant_of(request.bucket);
+  Queues& queues = queues_[tenant];
   Counts& counts = counts_[request.bucket];
   const Instant now = clock_.now();
-  const Duration wait = paced(tenant.cost()) * static_cast<std::int64_t>(tenant.queued());
+  const Duration queue_time = ledger_.queue_time(tenant);
   const auto whose = static_cast<std::size_t>(request.whose);
-  const bool is_full = tenant.waiting.at(whose).size() >= limits::share_waiting_requests ||
-                       tenant.waiting_bytes.at(whose) >= waiting_bytes_most_;
-  if (is_full || request.deadline - now < wait) {
+  const bool is_full = queues.waiting.at(whose).size() >= limits::share_waiting_requests ||
+                       queues.bytes.at(whose) >= waiting_bytes_most_;
+  if (is_full || request.deadline - now < queue_time) {
     if (whose == of_clients) ++counts.refused;
     counts.held_until = now + limits::held_back_memory;
-    const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
-        std::clamp<Duration>(wait / 2, limits::queue_delay_target, std::chrono::seconds(1)));
-    return std::unexpected(
-        Error{.code = ErrorCode::overloaded,
-              .message = "this node is busy, and the bucket uses more than its share; nothing was "
-                         "executed",
-              .retry_after_ms = static_cast<std::uint32_t>(pause.count())});
+    return std::unexpected(over_the_share(queue_time));
   }
   ++counts.delayed;
-  tenant.has_waited = true;
-  tenant.waiting_bytes.at(whose) += request.bytes;
-  tenant.waiting.at(whose).push_back(
+  queues.bytes.at(whose) += request.bytes;
+  queues.waiting.at(whose).push_back(
       {now, std::min(request.deadline, request.window_end), request.bytes, std::move(begin)});
-  alarm_.set(next_start(tenant));
+  ledger_.set_queued(tenant, queues.size());
+  alarm_.set(next_start(tenant, queues));
   return {};
 }
 
-/// Gives each tenant with waiting requests one slice. A tenant is never erased while it has any.
-void FairShares::release() {
-  std::vector<BucketId> ids;
-  for (const auto& [id, tenant] : tenants_) {
-    if (tenant.queued() > 0) ids.push_back(id);
-  }
-  for (const BucketId id : ids) {
-    for (auto found = tenants_.find(id); found != tenants_.end() && found->second.queued() > 0;
-         found = tenants_.find(id)) {
-      Tenant& tenant = found->second;
-      const Instant now = clock_.now();
-      const auto& clients = tenant.waiting[of_clients];
-      if (!clients.empty() && clients.front().deadline < now - limits::share_burst) {
-        take_first(tenant, of_clients).begin();  // this only refuses the request
-        continue;
-      }
-      if (next_start(tenant) > now || !has_slice(tenant)) {
-        alarm_.set(next_start(tenant));
-        break;
-      }
-      begin_next(id, tenant, now);
-    }
-  }
+Backlog FairShares::weigh_write(BucketId bucket, std::size_t bytes, Backlog backlog) {
+  const Instant now = clock_.now();
+  const WriteShares::Part part = writes_.add(tenant_of(bucket), bytes, now);
+  if (backlog != Backlog::clients_wait || part == WriteShares::Part::all) return backlog;
+  if (part == WriteShares::Part::small) return Backlog::slowed;
+  Counts& counts = counts_[bucket];
+  ++counts.refused;
+  counts.held_until = now + limits::held_back_memory;
+  return backlog;
 }
 
-FairShares::Waiting FairShares::take_first(Tenant& tenant, std::size_t whose) {
-  Waiting first = std::move(tenant.waiting.at(whose).front());
-  tenant.waiting.at(whose).pop_front();
-  tenant.waiting_bytes.at(whose) -= first.bytes;
+/// Gives each tenant with waiting requests one slice of this turn.
+void FairShares::release() {
+  // A request that begins may add queues, but only this function erases them.
+  for (auto& [tenant, queues] : queues_) {
+    while (queues.size() > 0 && release_one(tenant, queues)) continue;
+  }
+  std::erase_if(queues_, [](const auto& each) { return each.second.size() == 0; });
+}
+
+/// Returns false if the tenant's next request has to wait longer.
+bool FairShares::release_one(BucketId tenant, Queues& queues) {
+  const ShareLedger::Now now = read_clocks();
+  const auto& clients = queues.waiting[of_clients];
+  if (!clients.empty() && clients.front().deadline < now.time - limits::share_burst) {
+    take_first(tenant, queues, of_clients).begin();  // this only refuses the request
+    return true;
+  }
+  const Instant due = next_start(tenant, queues);
+  if (due > now.time || !ledger_.has_slice(tenant, now)) {
+    alarm_.set(due);
+    return false;
+  }
+  // The requests of other nodes go first, because their work has begun already.
+  const bool is_peer = clients.empty() || (!queues.waiting[of_peers].empty() &&
+                                           queues.peers_in_a_row < limits::share_peers_in_a_row);
+  queues.peers_in_a_row = is_peer ? queues.peers_in_a_row + 1 : 0;
+  if (!is_peer) queues.client_began = now.time;
+  Waiting next = take_first(tenant, queues, is_peer ? of_peers : of_clients);
+  if (now.time - next.since >= limits::held_back_wait) {
+    counts_[tenant].held_until = now.time + limits::held_back_memory;
+  }
+  ledger_.expect_request(tenant, now);
+  work_for(tenant);
+  next.begin();
+  end_event();
+  return true;
+}
+
+FairShares::Waiting FairShares::take_first(BucketId tenant, Queues& queues, std::size_t whose) {
+  Waiting first = std::move(queues.waiting.at(whose).front());
+  queues.waiting.at(whose).pop_front();
+  queues.bytes.at(whose) -= first.bytes;
+  ledger_.set_queued(tenant, queues.size());
   return first;
 }
 
-/// The requests of other nodes go first, because their work has begun already.
-void FairShares::begin_next(BucketId bucket, Tenant& tenant, Instant now) {
-  const bool is_peer =
-      tenant.waiting[of_clients].empty() ||
-      (!tenant.waiting[of_peers].empty() && tenant.peers_in_a_row < limits::share_peers_in_a_row);
-  tenant.peers_in_a_row = is_peer ? tenant.peers_in_a_row + 1 : 0;
-  if (!is_peer) tenant.client_began = now;
-  Waiting next = take_first(tenant, is_peer ? of_peers : of_clients);
-  if (now - next.since >= limits::held_back_wait) {
-    counts_[bucket].held_until = now + limits::held_back_memory;
-  }
-  expect_request(tenant, now);
-  work_for(bucket);
-  next.begin();
-  end_event();
-}
-
 bool FairShares::has_waiting() const {
-  return std::ranges::any_of(tenants_, [](const auto& each) { return each.second.queued() > 0; });
+  return std::ranges::any_of(queues_, [](const auto& each) { return each.second.size() > 0; });
 }
 
 void FairShares::report(std::map<BucketId, HeldBack>& all) const {

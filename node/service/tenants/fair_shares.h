@@ -11,15 +11,18 @@
 #include "base/error.h"
 #include "node/common/alarm.h"
 #include "node/service/tenants/held_back.h"
+#include "node/service/tenants/share_ledger.h"
+#include "node/service/tenants/write_shares.h"
 #include "ring/epoch.h"
+#include "storage/store.h"
 
 namespace coterie::tenants {
 
 /// Shares the time of a busy shard among the buckets that use it, its *tenants*.
 ///
-/// Each event of the loop is charged to the bucket that it has worked for. A tenant that takes much
-/// of the time is *heavy*. Its requests begin only at the pace of its share, and in short slices,
-/// so the requests of light tenants find the loop free. A shard with one tenant measures nothing.
+/// This class times each event of the loop, and charges it to a tenant in the ShareLedger. It keeps
+/// the requests of heavy tenants in queues, and begins them when the ledger allows it. So the
+/// requests of light tenants find the loop free. A shard with one tenant measures nothing.
 /// Used by one thread.
 class FairShares {
  public:
@@ -29,17 +32,18 @@ class FairShares {
     Whose whose = Whose::client;
     std::size_t bytes = 0;
     Instant deadline = Instant::max();
-    /// A write leaves the queue after this time, too. Its sender repeats it with a longer window.
+    /// The end of a write's window. The write then leaves the queue, so that its sender can repeat
+    /// it with a longer window.
     Instant window_end = Instant::max();
   };
 
-  /// `clock` must run during an event. `shard_bytes` is the size of all requests that the shard
-  /// admits.
+  /// `clock` must not stand still during an event. `shard_bytes` is the shard's limit for the total
+  /// size of its requests.
   FairShares(const Clock& clock, Timers& timers, const Turns& turns, std::size_t shard_bytes);
 
   void set_epoch(const Epoch& epoch);
 
-  /// Says that the current event works for this bucket.
+  /// Names the bucket that pays for the time of the current event.
   void work_for(BucketId bucket) {
     noted_ = bucket;
     if (bucket != last_noted_) meet(bucket);
@@ -51,20 +55,33 @@ class FairShares {
   }
   /// Call this after each event, to charge its time.
   void end_event() {
-    if (is_shared_) charge();
+    if (is_shared()) charge();
   }
 
-  /// Returns false while the shard has one tenant, so that nothing is measured.
-  [[nodiscard]] bool is_shared() const { return is_shared_; }
+  /// Returns true while several tenants use the shard.
+  [[nodiscard]] bool is_shared() const { return ledger_.is_shared(); }
   /// Returns true if any tenant is heavy. Otherwise no request waits.
-  [[nodiscard]] bool is_pacing() const { return is_pacing_; }
-  /// Returns true if other tenants are heavy, and this one is not.
-  [[nodiscard]] bool is_light(BucketId bucket) { return is_pacing_ && heavy(bucket) == nullptr; }
-  /// Returns false if the request may begin now. Otherwise, give it to wait().
-  [[nodiscard]] bool must_wait(BucketId bucket) { return is_pacing_ && is_ahead(bucket); }
+  [[nodiscard]] bool is_pacing() const { return ledger_.is_pacing(); }
+  /// Returns true if other tenants are heavy, and this bucket is not.
+  [[nodiscard]] bool is_light(BucketId bucket) const {
+    return is_pacing() && !ledger_.is_heavy(tenant_of(bucket));
+  }
+  /// Returns false if the request may begin now. Otherwise, give the request to wait().
+  [[nodiscard]] bool must_wait(BucketId bucket) { return is_pacing() && is_ahead(bucket); }
   /// Calls `begin` in a later event, soon after the deadline at the latest. Errors: overloaded, if
   /// too many requests of the bucket wait, or if this one would miss its deadline.
   [[nodiscard]] Result<void> wait(const Request& request, std::move_only_function<void()> begin);
+
+  /// Returns the backlog of the store as it applies to a client's write. If the disk is too slow,
+  /// the buckets that write little may go on for longer.
+  [[nodiscard]] Backlog backlog_for(BucketId bucket, std::size_t bytes, Backlog backlog) {
+    return backlog == Backlog::none ? backlog : weigh_write(bucket, bytes, backlog);
+  }
+
+  /// Counts a record that another node has sent, for backlog_for().
+  void note_replica_write(BucketId bucket, std::size_t bytes, Backlog backlog) {
+    if (backlog != Backlog::none) (void)writes_.add(tenant_of(bucket), bytes, clock_.now());
+  }
 
   [[nodiscard]] bool has_waiting() const;
   /// Adds this shard's counts to `all`.
@@ -77,30 +94,14 @@ class FairShares {
     std::size_t bytes = 0;
     std::move_only_function<void()> begin;
   };
-  struct Account {
-    Instant paid_until;  // at this time, the tenant's share has paid for the work
-    Duration turn{};     // identifies the turn that `in_turn` counts
-    Duration in_turn{};
-  };
-  struct Tenant {
-    Instant seen;
-    bool is_heavy = false;
-    bool is_alone = false;    // no other tenant has been here for a while
-    bool has_waited = false;  // in this period
-    Duration used{};          // in this period
-    // These sums are halved in each period. Their ratio is the cost of a request.
-    Duration recent_time{};
-    double recent_requests = 0;
-    // Most of a request's work comes after its start, so measured work alone would admit too many.
-    Account measured;
-    Account expected;
+  /// The waiting requests of one tenant.
+  struct Queues {
     std::array<std::deque<Waiting>, 2> waiting;  // indexed by Whose
-    std::array<std::size_t, 2> waiting_bytes = {};
-    Instant client_began;  // the last time that a request of a client has left the queue
+    std::array<std::size_t, 2> bytes = {};
+    Instant client_began;  // when the last request of a client left its queue
     unsigned peers_in_a_row = 0;
 
-    [[nodiscard]] std::size_t queued() const { return waiting[0].size() + waiting[1].size(); }
-    [[nodiscard]] Duration cost() const;
+    [[nodiscard]] std::size_t size() const { return waiting[0].size() + waiting[1].size(); }
   };
   struct Counts {
     std::uint64_t delayed = 0;
@@ -109,38 +110,27 @@ class FairShares {
   };
 
   [[nodiscard]] BucketId tenant_of(BucketId bucket) const;
-  [[nodiscard]] Tenant* heavy(BucketId bucket);
+  [[nodiscard]] ShareLedger::Now read_clocks() const;
   void meet(BucketId bucket);
   void charge();
-  void review(Instant now, Duration busy);
-  [[nodiscard]] bool is_alone(BucketId id, const Tenant& tenant, Instant now) const;
-  [[nodiscard]] Duration paced(Duration work) const;
-  void add_work(const Tenant& tenant, Account& account, Duration work, Instant began,
-                Duration turn) const;
-  void expect_request(Tenant& tenant, Instant now) const;
-  [[nodiscard]] Instant next_start(const Tenant& tenant) const;
-  [[nodiscard]] bool has_slice(const Tenant& tenant) const;
+  [[nodiscard]] Instant next_start(BucketId tenant, const Queues& queues) const;
   [[nodiscard]] bool is_ahead(BucketId bucket);
+  [[nodiscard]] Backlog weigh_write(BucketId bucket, std::size_t bytes, Backlog backlog);
   void release();
-  static Waiting take_first(Tenant& tenant, std::size_t whose);
-  void begin_next(BucketId bucket, Tenant& tenant, Instant now);
+  [[nodiscard]] bool release_one(BucketId tenant, Queues& queues);
+  [[nodiscard]] Waiting take_first(BucketId tenant, Queues& queues, std::size_t whose);
 
   const Clock& clock_;
   const Turns& turns_;
   std::size_t waiting_bytes_most_;
-  BucketId noted_;       // by the current event; zero if it has named no bucket
-  BucketId last_noted_;  // by any event
+  BucketId noted_;       // the bucket that the current event has named, or 0
+  BucketId last_noted_;  // the last bucket that any event has named
   std::uint64_t begun_ = 0;
-  bool is_shared_ = false;
-  bool is_pacing_ = false;
-  std::map<BucketId, Tenant> tenants_;
-  double level_ = 1;    // the part of the time that a heavy tenant gets
   Duration charged_{};  // the loop's busy time at the last charge
-  Instant period_began_;
-  Duration busy_before_period_{};
-  BucketId system_;
-  BucketId file_index_;
-  BucketId file_blocks_;
+  ShareLedger ledger_;
+  WriteShares writes_;
+  std::map<BucketId, BucketId> other_tenant_;  // for buckets that are not their own tenant
+  std::map<BucketId, Queues> queues_;
   std::map<BucketId, Counts> counts_;
   Alarm alarm_;
 };

@@ -5,44 +5,52 @@
 
 namespace coterie::limits {
 
-/// A bucket shares a shard for at most this long after its last request. A heavy bucket yields to
-/// it for as long as `tenant_memory_requests` of its own requests take, but at least for
-/// `tenant_memory_least`.
+/// A shard forgets a tenant this long after the tenant's last request.
 inline constexpr auto tenant_memory = std::chrono::seconds(5);
+/// After a request of another tenant, a heavy tenant stays paced for the time that this number of
+/// its own requests takes. That time is kept between `tenant_memory_least` and `tenant_memory`.
 inline constexpr int tenant_memory_requests = 1000;
 inline constexpr auto tenant_memory_least = std::chrono::milliseconds(500);
-/// The shares are computed anew this often.
+/// The interval at which a shard computes the shares.
 inline constexpr auto share_period = std::chrono::milliseconds(50);
-/// No bucket waits while a shard works less than this part of the time.
+/// No request waits while a shard is busy for less than this part of the time.
 inline constexpr double share_busy_least = 0.25;
-/// Several buckets together get this part of a shard's time. The pauses keep all queues short.
+/// Several tenants together get this part of a shard's time. The pauses keep all queues short.
 inline constexpr double share_capacity = 0.8;
-/// A heavy bucket gets this much of each turn of the loop, or one request.
+/// The time that a heavy tenant gets in one turn of the loop. One request may always begin.
 inline constexpr auto share_slice = std::chrono::microseconds(300);
-/// A heavy bucket may be this far ahead of its share. Timers are not more exact.
+/// A heavy tenant may run this far ahead of its share, because timers are not more exact.
 inline constexpr auto share_burst = std::chrono::milliseconds(2);
-/// A bucket pays for at most this much work in the past.
+/// The longest pause that a tenant gets for its past work.
 inline constexpr auto share_debt_most = std::chrono::milliseconds(200);
-/// After this time, the request of another node waits only for its slice of a turn, so that this
-/// copy misses no write. At least one request of a client begins in this time, too.
+/// After this time, a request of another node begins even if its tenant has no share left.
+/// Otherwise this copy would miss writes. At least one client request also begins in each
+/// such interval.
 inline constexpr auto share_wait_most = std::chrono::milliseconds(200);
-/// The requests of other nodes go first, but at most this many for each request of a client.
+/// A waiting request of a client lets at most this number of requests of other nodes go first.
 inline constexpr unsigned share_peers_in_a_row = 8;
-/// This many requests of one bucket's clients may wait, and as many of other nodes.
+/// A tenant has one queue for the requests of clients, and one for those of other nodes. This is
+/// the maximum length of each queue.
 inline constexpr std::size_t share_waiting_requests = 8192;
-/// They may hold one of this many parts of the bytes that a shard admits.
+/// Each of these queues may hold 1/4 of the request bytes that a shard admits.
 inline constexpr std::size_t share_waiting_part = 4;
 
-/// A shard asks for its part of the rate limits this often. Large clusters ask less often, so that
-/// the shard that answers gets about `rate_reports_per_period` requests in this time.
+/// While the disk is behind, a shard counts the bytes that each tenant asks to write. It halves
+/// these counts at this interval.
+inline constexpr auto write_share_period = std::chrono::milliseconds(500);
+/// A tenant with less than 1/8 of the highest count may still write while the others are refused.
+inline constexpr unsigned write_share_small = 8;
+
+/// The interval at which a shard asks for its part of the rate limits. In a large cluster, the
+/// interval is longer, so that about `rate_reports_per_period` shards ask in each `rate_period`.
 inline constexpr auto rate_period = std::chrono::milliseconds(250);
 inline constexpr std::size_t rate_reports_per_period = 50;
-/// A shard saves unused parts of a rate limit for this long.
+/// A shard keeps unused tokens for this long, to allow a burst.
 inline constexpr auto rate_burst = std::chrono::seconds(1);
 
-/// A bucket counts as held back for this long.
+/// Status names a bucket for this long after a shard has held one of its requests back.
 inline constexpr auto held_back_memory = std::chrono::seconds(10);
-/// A shorter wait for the share does not count as being held back.
+/// A request counts as held back if it has waited at least this long for its bucket's share.
 inline constexpr auto held_back_wait = std::chrono::milliseconds(10);
 
 }  // namespace coterie::limits

@@ -16,10 +16,10 @@ namespace coterie::tenants {
 using Rate = std::array<double, 2>;
 using Rates = std::map<BucketId, Rate>;
 
-/// Returns the bucket's limits. 0 means that there is none.
+/// Returns the bucket's two limits. A limit of 0 allows any rate.
 [[nodiscard]] Rate max_rate_of(const Bucket& bucket);
 
-/// The form of demands and grants in messages. It is exact to a thousandth.
+/// Encodes demands or grants for a message. The rates are rounded down to thousandths.
 [[nodiscard]] Bytes encode_rates(const Rates& rates);
 [[nodiscard]] std::optional<Rates> decode_rates(BytesView bytes);
 
@@ -32,8 +32,8 @@ class RateGrants {
     Instant valid_until;
   };
 
-  /// Notes what the shard `from` needs, and returns its part of each limit. Shards with a small
-  /// demand get all of it, and the others get equal parts. What nobody needs is divided equally.
+  /// Notes the demands of the shard `from`, and returns its part of each limit. Small demands are
+  /// met in full, and the other shards get equal parts. Any unneeded rest is divided equally.
   [[nodiscard]] Rates grant(BytesView from, Report report, const Epoch& epoch, Instant now);
 
  private:

@@ -13,11 +13,11 @@ namespace {
 
 using RealSeconds = std::chrono::duration<double>;
 
-/// The tokens that a request needs. Its bytes may make a debt, because one value may be larger than
-/// the limit of a second.
+/// A request needs one token for itself, but none for its bytes. The byte tokens may go below 0,
+/// because one value may be larger than the limit for a whole second.
 constexpr Rate tokens_needed = {1, 0};
-/// A refused client waits until there are tokens for two requests. Work that reads and then writes
-/// would otherwise never get further than its read.
+/// A refused client is told to wait until the shard has these tokens. It waits for two requests,
+/// because a command may need a second one right after the first.
 constexpr Rate tokens_awaited = {2, 1};
 constexpr double rate_pause_most_ms = 60'000;
 
@@ -49,6 +49,11 @@ RateLimits::RateLimits(const Clock& clock, Timers& timers, ShardCalls& calls,
 
 void RateLimits::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
+  shards_ = 0;
+  for (const PeerView& peer : view_->peers) {
+    if (view_->epoch->member(peer.node) != nullptr) shards_ += peer.meta.shards;
+  }
+  shards_ = std::max({shards_, view_->epoch->members().size(), std::size_t{1}});
   std::erase_if(limited_,
                 [this](const auto& each) { return view_->epoch->was_deleted(each.first); });
 }
@@ -61,10 +66,9 @@ void RateLimits::Limited::fill(Instant now) {
   }
 }
 
-/// Returns the grant of a shard that has had no requests lately. It serves until the first answer.
+/// Returns the grant that a shard assumes until it has asked for one and got an answer.
 Rate RateLimits::idle_grant(const Rate& limit) const {
-  const auto nodes = static_cast<double>(std::max<std::size_t>(view_->epoch->members().size(), 1));
-  return {limit[0] / nodes, limit[1] / nodes};
+  return {limit[0] / static_cast<double>(shards_), limit[1] / static_cast<double>(shards_)};
 }
 
 Result<void> RateLimits::admit(const Bucket& bucket, double requests, std::size_t bytes) {
@@ -102,10 +106,8 @@ void RateLimits::charge(BucketId bucket, double requests, std::size_t bytes) {
 }
 
 Duration RateLimits::period() const {
-  std::size_t shards = 0;
-  for (const PeerView& peer : view_->peers) shards += peer.meta.shards;
   return limits::rate_period *
-         static_cast<std::int64_t>(1 + shards / limits::rate_reports_per_period);
+         static_cast<std::int64_t>(1 + shards_ / limits::rate_reports_per_period);
 }
 
 void RateLimits::ask() {
@@ -116,7 +118,7 @@ void RateLimits::ask() {
     if (!limited.is_active) continue;
     limited.fill(now);
     for (std::size_t kind = 0; kind < limited.limit.size(); ++kind) {
-      // A shard that is short of tokens cannot know how many it would use.
+      // A shard that lacks tokens cannot know its real demand, so it asks for the whole limit.
       const bool is_short = limited.is_short.at(kind) != 0 || limited.tokens.at(kind) < 0;
       if (limited.limit.at(kind) == 0 || (!is_short && limited.used.at(kind) == 0)) continue;
       demands[id].at(kind) =
@@ -136,7 +138,7 @@ void RateLimits::ask() {
   const NodeId node = keeper == view_->peers.end() ? self_.node : keeper->node;
   const Bytes name = to_hex(self_.node) + "/" + std::to_string(self_.shard.value);
   const Bytes encoded = encode_rates(demands);
-  // Without an answer, the last grants stay.
+  // If no answer comes, the shard keeps its last grants.
   (void)calls_.ask(
       {node, ShardIndex{0}}, {.topic = ShardCalls::Topic::rates, .words = {name, encoded}},
       4 * period(), [this](const Result<BytesView>& reply) {

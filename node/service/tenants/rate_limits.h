@@ -25,7 +25,8 @@ class RateLimits {
 
   /// Takes tokens for a request, or refuses it. Errors: overloaded, with the reason rate_limited.
   [[nodiscard]] Result<void> admit(const Bucket& bucket, double requests, std::size_t bytes);
-  /// Takes tokens for an answer. It is too late to refuse, so the next requests pay for it.
+  /// Takes tokens for work that cannot be refused, such as an answer. If too few tokens are left,
+  /// admit() refuses the next requests.
   void charge(BucketId bucket, double requests, std::size_t bytes);
 
   /// Adds this shard's counts to `all`.
@@ -38,7 +39,7 @@ class RateLimits {
     Rate tokens = {};
     Instant filled;
     Rate used = {};          // since the last report
-    Rate is_short = {};      // 1 if a request has lacked such tokens since the last report
+    Rate is_short = {};      // 1 if a request has lacked tokens since the last report
     bool is_active = false;  // true if the next report names the bucket
     std::uint64_t refused = 0;
     Instant held_until = Instant::min();
@@ -55,6 +56,7 @@ class RateLimits {
   ShardCalls& calls_;
   ShardCalls::Target self_;
   std::shared_ptr<const RingView> view_;
+  std::size_t shards_ = 1;  // the number of shards in the cluster
   std::map<BucketId, Limited> limited_;
   Instant asked_;
   RateGrants grants_;

@@ -178,6 +178,17 @@ TEST_CASE_FIXTURE(AdmissionBench, "a connection and a shard take so many request
   CHECK(admission->refused() == 2);
 }
 
+TEST_CASE_FIXTURE(AdmissionBench, "a light bucket passes a connection that others have filled") {
+  limit({.requests_a_connection = 1, .bytes_a_connection = 10});
+  ConnectionLoad link;
+  REQUIRE(admit(link, 10, at(start), start).has_value());
+  CHECK_FALSE(admit(link, 1, at(start), start).has_value());
+  const Admission::Request light{
+      .bytes = 1, .arrived = at(start), .deadline = start + 1s, .is_light = true};
+  CHECK(admission->admit(light, link, start).has_value());
+  CHECK_FALSE(admission->admit(light, link, start).has_value());
+}
+
 TEST_CASE_FIXTURE(AdmissionBench, "bytes are bounded too, but one request alone is always taken") {
   limit({.bytes_a_connection = 100, .bytes_a_shard = 150});
   ConnectionLoad one;

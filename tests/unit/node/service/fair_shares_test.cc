@@ -189,3 +189,26 @@ TEST_CASE("a rare request of another tenant hardly slows a flood of small reques
   loop.run(8s);
   CHECK(loop.time_of(1) > 3700ms);
 }
+
+TEST_CASE("a slow disk refuses the bucket that writes much, and lets the others go on") {
+  SharedLoop loop;
+  const auto write = [&loop](std::uint32_t bucket, std::size_t bytes, Backlog backlog) {
+    loop.clock.time += 1ms;
+    return loop.shares.backlog_for(BucketId{bucket}, bytes, backlog);
+  };
+  CHECK(write(1, 100'000, Backlog::clients_wait) == Backlog::clients_wait);
+  CHECK(held_back_in(loop).empty());  // a bucket that is alone is nobody's rival
+  for (int i = 0; i < 2000; ++i) {
+    REQUIRE(write(2, 100, Backlog::clients_wait) == Backlog::slowed);
+    REQUIRE(write(1, 100'000, Backlog::clients_wait) == Backlog::clients_wait);
+  }
+  CHECK(held_back_in(loop).at(BucketId{1}).is_over_share);
+  CHECK(!held_back_in(loop).contains(BucketId{2}));
+  CHECK(write(2, 100, Backlog::replicas_wait) == Backlog::replicas_wait);
+  loop.clock.time += 1min;
+  for (std::uint32_t bucket = 1; bucket < 20; ++bucket) {
+    CHECK(write(bucket, 100, Backlog::clients_wait) == Backlog::clients_wait);
+  }
+  loop.shares.note_replica_write(BucketId{1}, 100'000, Backlog::slowed);
+  CHECK(write(2, 100, Backlog::clients_wait) == Backlog::slowed);
+}
