@@ -248,7 +248,9 @@ class Backups(unittest.TestCase):
             self.assertEqual([run([COTERIE, "get", "-b", name, "key", *cluster.seeds()])[1].strip()
                               for name in ("default", "plain")], ["new", "old"])
             self.assertIn("hold data: copy", admin(cluster, *copy, code=1))
-            admin(cluster, *copy, "--replace")
+            notes = "".join(admin(cluster, *copy, "--replace")["changes"])
+            self.assertIn("stays the Redis database 20", notes)
+            self.assertNotIn("--redis-database", notes)
             self.assertEqual(buckets(cluster)["copy"]["redis_database"], 20)
 
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):

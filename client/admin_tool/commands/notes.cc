@@ -19,7 +19,7 @@ using Json = nlohmann::ordered_json;
 /// policy, so this function asks the node for both.
 Notes size_limit_notes(const Options& options, const Json& order) {
   const std::string refuses =
-      "the limit deletes no data. A bucket that is above it stays so, and refuses further data";
+      "the limit deletes no data. If the bucket is already larger, it only refuses further data";
   const auto asked = ask_quietly(options, buckets_path);
   if (!asked) return {};
   const auto read = [&](const Json& ring) -> Notes {
@@ -28,7 +28,9 @@ Notes size_limit_notes(const Options& options, const Json& order) {
       const std::string evict = bucket.value("evict", "none");
       if (bucket.value("max_bytes", std::uint64_t{0}) == 0 || evict == "lru") return {};
       if (evict == "none") return {refuses + ". To delete old keys instead, add --evict lru"};
-      return {"only keys that expire are evicted. The others stay, also above the limit"};
+      return {
+          "only keys that expire are evicted. Keys without an expiry stay, even if they exceed the "
+          "limit"};
     }
     // The order was for an S3 bucket.
     return size_in(order.value("max_bytes", "")).value_or(0) == 0 ? Notes() : Notes{refuses};
@@ -137,8 +139,8 @@ Notes bucket_notes(const Options& options, const std::string& order_text) {
   }
   if (order.value("feed_s", "0") != "0") {
     out.emplace_back(
-        "the feed lacks the changes from before it was turned on, and those that it has dropped "
-        "already. In their place, a reader gets the present records");
+        "the feed does not have changes from before it was turned on, or changes that it has "
+        "already dropped. A reader gets the current records instead");
   }
   if (order.contains("r") || order.contains("w")) {
     out.emplace_back(

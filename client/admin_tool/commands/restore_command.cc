@@ -129,8 +129,8 @@ int verify_before_restore(const Options& options, const backup::Chain& chain) {
 }
 
 std::string rights_of_copy(const std::string& old_name, const std::string& new_name) {
-  return "the roles for the bucket " + old_name + " do not apply to its copy, but those for " +
-         new_name + " and for all buckets do";
+  return "the roles for the bucket " + old_name + " do not apply to its copy. The roles for " +
+         new_name + " and the roles for all buckets apply";
 }
 
 /// Checks the option --as.
@@ -145,7 +145,7 @@ Result<void> check_new_name(const RestoreOptions& own) {
     if (is_s3_bucket_name(own.new_name)) return {};
     return wrong(
         "the name of an S3 bucket has 3 to 63 small letters and digits, with dots or hyphens "
-        "between them, and is no IP address");
+        "between them; it must not look like an IP address");
   }
   for (const std::string& name : {old_name, own.new_name}) {
     if (name == file_index_name || name == file_blocks_name) {
@@ -241,11 +241,7 @@ class RestoreSteps {
   void rename_bucket() {
     const std::string old_name = std::exchange(names_.front(), own_.new_name);
     checks_.note(rights_of_copy(old_name, own_.new_name));
-    const Json database = std::exchange(buckets_.front()["redis_database"], Json());
-    if (database.is_null()) return;
-    checks_.note("the bucket " + own_.new_name + " does not get the Redis database " +
-                 database.dump() + ". To give it a number: cluster-admin bucket set " +
-                 own_.new_name + " --redis-database NUMBER");
+    copies_database_ = !std::exchange(buckets_.front()["redis_database"], Json()).is_null();
   }
 
   [[nodiscard]] bool has_files() const { return std::ranges::count(names_, file_index_name) != 0; }
@@ -277,6 +273,7 @@ class RestoreSteps {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
+    bool has_number = false;
     for (const auto& present : ring.at("buckets")) {
       const auto name = std::ranges::find(names_, present.at("name").get<std::string>());
       if (name == names_.end()) continue;
@@ -284,7 +281,7 @@ class RestoreSteps {
       Json restored = buckets_[index];
       restored.update(staging_order(index, ring.at("cluster").at("replicas")));
       for (const char* setting : {"kind", "r", "w", "sloppy", "durability", "resolver",
-                                  "time_to_live_s", "max_bytes", "evict"}) {
+                                  "time_to_live_s", "max_bytes", "evict", "redis_layout"}) {
         if (!present.contains(setting) || !restored.contains(setting)) continue;
         if (present[setting] == restored[setting]) continue;
         checks_.note("the bucket " + *name + " gets " + setting + " = " + restored[setting].dump() +
@@ -295,8 +292,30 @@ class RestoreSteps {
         if (present.value(rate, Json()) != 0 || restored.value(rate, Json(0)) == 0) continue;
         checks_.note("the bucket " + *name + " gets " + rate + " = " + restored[rate].dump());
       }
+      has_number |= note_database(*name, present, restored);
+    }
+    if (copies_database_ && !has_number) {
+      checks_.note("the bucket " + own_.new_name +
+                   " gets no Redis database number. To give it one: cluster-admin bucket set " +
+                   own_.new_name + " --redis-database NUMBER");
     }
     return exit_well;
+  }
+
+  /// Adds a note if the restore affects the bucket's Redis database. Returns false if the bucket
+  /// has no database number.
+  bool note_database(const std::string& name, const Json& present, const Json& restored) {
+    const Json number = present.value("redis_database", Json());
+    if (number.is_null()) return false;
+    if (restored.value("kind", Json()) != "linearizable" &&
+        restored.value("resolver", Json()) == "siblings") {
+      checks_.note("the bucket " + name + " will no longer be the Redis database " + number.dump() +
+                   ", because the restored bucket keeps siblings");
+    } else if (!own_.new_name.empty()) {
+      checks_.note("the bucket " + name + " stays the Redis database " + number.dump() +
+                   ", so Redis clients will see the restored data");
+    }
+    return true;
   }
 
   int compare_files() {
@@ -504,6 +523,7 @@ class RestoreSteps {
   // bucket.
   std::string run_ = checks_.staging_name();
   std::vector<Json> buckets_;
+  bool copies_database_ = false;    // true if --as gives a Redis database a new name
   std::vector<std::string> names_;  // the final name of each bucket in buckets_
   std::uint64_t records_ = 0;
 };

@@ -1,4 +1,7 @@
+#include <algorithm>
 #include <string>
+
+#include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/notes.h"
@@ -13,6 +16,18 @@ struct TransfersOptions {
   bool with_all = false;
 };
 
+/// Leaves out the members that have not answered, so that a second request does not wait for them.
+Members without_silent(Members members, const std::string& merged) {
+  const auto document = nlohmann::json::parse(merged);
+  for (const auto& silent : document.at("silent")) {
+    const auto id = std::ranges::find(members.ids, silent.at("node").get<std::string>());
+    if (id == members.ids.end()) continue;
+    members.doors.erase(members.doors.begin() + (id - members.ids.begin()));
+    members.ids.erase(id);
+  }
+  return members;
+}
+
 int show_transfers(const Options& options, const TransfersOptions& own) {
   const auto members = members_of(options);
   if (!members) return members.error();
@@ -20,7 +35,8 @@ int show_transfers(const Options& options, const TransfersOptions& own) {
   const std::string merged = answers_of(*members, "/v1/transfers");
   const bool is_idle = has_no_changes(merged, members->ids.front());
   const int code =
-      show_with_notes(options, merged, view, is_idle ? staged_notes(options, *members) : Notes());
+      show_with_notes(options, merged, view,
+                      is_idle ? staged_notes(options, without_silent(*members, merged)) : Notes());
   return code == exit_well && own.watch.until_done && !is_idle ? exit_degraded : code;
 }
 

@@ -216,7 +216,7 @@ Notes user_notes(const UserOptions& own, const std::string& answer) {
             own.name};
   }
   if (own.action == "revoke" && !user.at("grants").empty()) {
-    return {"the user keeps its other roles, and they may allow the same"};
+    return {"the user keeps its other roles, which may give the same access"};
   }
   return {};
 }
