@@ -54,7 +54,8 @@ sim_mix = executable('sim_mix',
   'merging/activity.cc', 'merging/ledger.cc', 'merging/restore.cc',
   'mix/episodes.cc', 'mix/recipe.cc', 'mix/records.cc', 'mix/run.cc', 'mix/scene.cc',
   'ports/key_journal.cc', 'ports/large_changes.cc', 'ports/overwrites.cc', 'ports/transactions.cc',
-  'programs/mix_main.cc', 'programs/timed_runs.cc', 'sites/at_risk.cc', 'sites/episodes.cc',
+  'programs/mix_main.cc', 'programs/timed_runs.cc', 'ranges/activity.cc', 'ranges/series.cc',
+  'sites/at_risk.cc', 'sites/episodes.cc',
   cpp_args: test_args, implicit_include_directories: false, override_options: one_unit + unhurried,
   link_with: sim_cluster_lib, dependencies: [admin, backup, client, node, redis_commands, s3_store, sim_env, plant])
 # The name of the test, its focus, and its numbers of seeds: usually, and at the small scale.
@@ -68,6 +69,7 @@ foreach run : [
   ['backups', 'backups', '16', '2'],
   ['large changes', 'large', '6', '1'],
   ['merging', 'merging', '16', '2'],
+  ['ranges', 'ranges', '8', '2'],
   ['autopilot', 'autopilot', '11', '1'],
   ['disks', 'disks', '20', '2'],
 ]
@@ -81,6 +83,8 @@ foreach row : [
   ['backups', 'snapshot without a pause', '1', '30'],
   ['merging', 'change reads one', '1', '30'],
   ['merging', 'change from outline', '1', '30'],
+  ['ranges', 'stretch hides a write', '1', '30'],
+  ['ranges', 'dead records ignored', '1', '30'],
   ['feed', 'unseen gap', '5', '30'],
   ['sites', 'sources of any site', '56', '100'],
   ['autopilot', 'removed counts as fenced', '13', '30'],

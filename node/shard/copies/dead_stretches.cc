@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/planted.h"
+
 namespace coterie {
 
 const DeadStretches::Stretch* DeadStretches::find(BytesView edge, bool descends,
@@ -32,7 +34,7 @@ void DeadStretches::note(Stretch stretch, std::uint64_t now_ms) {
 
 void DeadStretches::cut(BytesView key) {
   const Stretch* found = find(key, false, UINT64_MAX);
-  if (found == nullptr) return;
+  if (found == nullptr || is_planted("stretch hides a write")) return;
   Stretch lower = *found;
   Stretch upper = *found;
   by_from_.erase(lower.from);

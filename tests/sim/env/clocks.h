@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <set>
+#include <utility>
 
 #include "base/env/clock.h"
 #include "base/env/mailbox.h"
@@ -40,14 +42,25 @@ class SimTimers final : public Timers {
 };
 
 /// Turns of an event loop. In the simulation, each event is a turn of its own and takes no time.
+/// But busy() reports `event_cost` for each event in which it is called, so that a shard can seem
+/// busy.
 class SimTurns final : public Turns {
  public:
-  explicit SimTurns(const Clock& clock) : clock_(clock) {}
-  [[nodiscard]] Instant began() const override { return clock_.now(); }
-  [[nodiscard]] Instant waits_since() const override { return clock_.now(); }
+  SimTurns(const SimWorld& world, Duration event_cost) : world_(world), event_cost_(event_cost) {}
+  [[nodiscard]] Instant began() const override { return world_.now(); }
+  [[nodiscard]] Instant waits_since() const override { return world_.now(); }
+  [[nodiscard]] Busy busy() const override {
+    if (std::exchange(last_event_, world_.events_run()) != world_.events_run()) {
+      earlier_ += event_cost_;
+    }
+    return {earlier_, event_cost_, event_cost_};
+  }
 
  private:
-  const Clock& clock_;
+  const SimWorld& world_;
+  Duration event_cost_;
+  mutable std::uint64_t last_event_ = 0;
+  mutable Duration earlier_{};
 };
 
 class SimMailbox final : public Mailbox {

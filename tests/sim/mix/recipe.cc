@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::array feature_names = {"records",   "registers", "overwrites", "transactions",
                                       "files",     "feeds",     "backups",    "merging",
-                                      "autopilot", "large",     "disks"};
+                                      "autopilot", "large",     "disks",      "ranges"};
 
 /// Simulated disks are in memory, and a log fills each new segment with zeros.
 constexpr std::size_t small_segment_bytes = 1U << 20;
@@ -231,6 +231,9 @@ Recipe mixed_recipe(std::uint64_t seed) {
   if (may_have && !recipe.storm.destroys_data && Random(seed ^ 0x6469736b).chance(0.3)) {
     add_disks(recipe, seed);
   }
+  if (may_have && !recipe.has_trials() && Random(seed ^ 0x72616e67).chance(0.5)) {
+    recipe.features.insert(Feature::ranges);
+  }
   return recipe;
 }
 
@@ -354,6 +357,25 @@ Recipe merging_recipe(std::uint64_t seed) {
   }
   recipe.feeds.of_merging = recipe.cluster.anti_entropy.enabled && random.chance(0.4);
   recipe.restores_merging = random.chance(0.5);
+  return recipe;
+}
+
+Recipe ranges_recipe(std::uint64_t seed) {
+  Random random(seed ^ 0x72616e67);
+  Recipe recipe = one_site(random, seed);
+  recipe.features = {Feature::ranges};
+  if (random.chance(0.3)) recipe.features.insert(Feature::records);
+  recipe.episodes = {Episode::calm, Episode::calm, Episode::stall};
+  recipe.storm.seconds = 20;
+  // Without frequent purges, long stretches of dead records stay.
+  if (random.chance(0.7)) recipe.cluster.purge_interval_seconds = 30;
+  if (seed % 2 == 0) recipe.cluster.event_cost = draw(random, 500us, 2ms);
+  if (seed % 8 == 5) {
+    mix_sites(recipe, random);
+    return recipe;
+  }
+  if (random.chance(0.5)) recipe.storm.change_chance = 0.25;
+  add_episodes(recipe, Episode::storm, 1);
   return recipe;
 }
 

@@ -18,6 +18,7 @@
 #include "tests/sim/ports/large_changes.h"
 #include "tests/sim/ports/overwrites.h"
 #include "tests/sim/ports/transactions.h"
+#include "tests/sim/ranges/activity.h"
 #include "tests/sim/sites/episodes.h"
 
 namespace coterie::sim {
@@ -90,6 +91,8 @@ class MixRun {
         return make_backups(scene_);
       case Feature::merging:
         return make_merging(scene_);
+      case Feature::ranges:
+        return make_ranges(scene_);
       case Feature::autopilot: {
         auto activity = std::make_unique<AutopilotActivity>(scene_);
         autopilot_ = activity.get();

@@ -96,6 +96,7 @@ SimNode::Settings Cluster::settings_of(NodeIndex index) const {
   node.changes_keys = settings_.changes_keys;
   node.port = settings_.port;
   node.brakes = settings_.brakes;
+  node.event_cost = settings_.event_cost;
   node.has_runs = settings_.has_runs;
   node.has_cold_reads = settings_.has_cold_reads;
   return node;

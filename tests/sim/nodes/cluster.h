@@ -47,6 +47,7 @@ class Cluster {
     bool has_runs = false;        // see SimShards::Options
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
     bool brakes = false;          // see SimShards::Options
+    Duration event_cost{};        // see SimTurns
     bool encrypts_gossip = false;
     bool changes_keys = false;  // see SimNode::Settings
     SimPort port = {};

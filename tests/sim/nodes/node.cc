@@ -33,6 +33,7 @@ struct SimNode::Running {
                 .has_cold_reads = node.settings_.has_cold_reads,
                 .has_runs = node.settings_.has_runs,
                 .brakes = node.settings_.brakes,
+                .event_cost = node.settings_.event_cost,
                 .boot = "boot " + std::to_string(node.boot_),
                 .is_older = node.is_older_,
                 .port = node.settings_.port},

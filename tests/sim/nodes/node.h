@@ -38,6 +38,7 @@ class SimNode final {
     bool has_cold_reads = false;
     bool has_runs = false;  ///< see SimShards::Options
     bool brakes = false;    ///< see SimShards::Options
+    Duration event_cost{};  ///< see SimTurns
     /// If set, the node gets a new key for encryption at rest at two of three starts.
     bool changes_keys = false;
     SimPort port;

@@ -20,10 +20,10 @@ constexpr std::size_t shard_mailbox_tasks = 4096;
 
 /// The parts of a shard. They are created in the same order as in ShardThread.
 struct SimShards::Loop {
-  Loop(SimWorld& world, NodeIndex node)
+  Loop(SimWorld& world, NodeIndex node, Duration event_cost)
       : clock(world, node),
         timers(world, node),
-        turns(clock),
+        turns(world, event_cost),
         mailbox(world, node, shard_mailbox_tasks) {}
 
   SimClock clock;
@@ -47,7 +47,8 @@ SimShards::~SimShards() = default;
 
 void SimShards::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
   auto& world = parts_.network.world();
-  auto& loop = *loops_.emplace_back(std::make_unique<Loop>(world, parts_.node));
+  auto& loop =
+      *loops_.emplace_back(std::make_unique<Loop>(world, parts_.node, options_.event_cost));
   const bool posted =
       loop.mailbox.post([this, &loop, &mesh, options = std::move(options),
                          opened = std::move(opened)] { open(loop, options, mesh, opened); });

@@ -46,6 +46,7 @@ class SimShards final : public ShardLoops {
     bool has_runs = false;
     /// If set, a shard now and then refuses a step as if it were short of memory.
     bool brakes = false;
+    Duration event_cost{};  ///< see SimTurns
     /// See ShardLifecycle::Options.
     std::string boot;
     bool is_older = false;

@@ -97,6 +97,12 @@ constexpr Floor merging_floors[] = {
     {"changes of the ring proposed", 5},
     {"cuts", 2},
 };
+constexpr Floor ranges_floors[] = {
+    {"scans judged", 4000},
+    {"records removed with ranges", 4000},
+    {"range removals that did not finish", 20},
+    {"requests that waited for their share", 500},
+};
 constexpr Floor autopilot_floors[] = {
     {"autopilot: join", 3},    {"autopilot: replace", 3},        {"autopilot: recover", 1},
     {"autopilot: reorder", 3}, {"removed nodes that return", 2}, {"runs with a dry run", 1},
@@ -128,6 +134,7 @@ constexpr Focus focuses[] = {
     {"backups", backups_recipe, backups_floors, 16},
     {"large", large_recipe, large_floors, 6},
     {"merging", merging_recipe, merging_floors, 16},
+    {"ranges", ranges_recipe, ranges_floors, 8},
     {"autopilot", autopilot_recipe, autopilot_floors, 11},
     {"disks", disks_recipe, disks_floors, 20},
     {"lost-notes", lost_notes_recipe, lost_notes_floors, 2},
@@ -135,7 +142,7 @@ constexpr Focus focuses[] = {
 
 constexpr const char* mix_usage =
     "--focus NAME: all (the default), files, feed, sites, ports, backups, merging, autopilot,\n"
-    "  large, disks or lost-notes\n"
+    "  large, ranges, disks or lost-notes\n"
     "--minutes M: run fresh seeds, or those from --first on, for this time; go on after a crash\n"
     "--jobs J: with --minutes, how many seeds run at once\n";
 

@@ -36,7 +36,7 @@ struct Run {
   explicit Run(Disk& disk)
       : clock(disk.world, disk.node),
         timers(disk.world, disk.node),
-        turns(clock),
+        turns(disk.world, {}),
         commit(disk.world, disk.node, disk.files),
         checkpoint(disk.world, disk.node, disk.files) {
     ShardLifecycle::Options options;
