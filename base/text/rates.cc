@@ -26,8 +26,8 @@ Result<StatedRate> rate_in(std::string_view text) {
     if (!stated) {
       return fail(ErrorCode::invalid_argument,
                   "\"" + std::string(item) +
-                      "\" is no rate; state requests per second (1000), bytes per second (10MiB), "
-                      "or none");
+                      "\" is not a rate; give requests per second (1000), bytes per second "
+                      "(10MiB), or none");
     }
     if (limit) {
       return fail(ErrorCode::invalid_argument,

@@ -39,16 +39,43 @@ constexpr std::string_view monitor_paths[] = {
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
 /// secrets.
-constexpr std::string_view shown_fields[] = {
-    "action", "address",        "bucket",       "by",
-    "change", "durability",     "hash",         "id",
-    "kind",   "lost",           "member",       "name",
-    "names",  "node",           "partition",    "prefix",
-    "r",      "replicas",       "resolver",     "role",
-    "sloppy", "version",        "target",       "time_to_live_s",
-    "w",      "weight",         "what",         "zone",
-    "site",   "redis_database", "redis_layout", "compression",
-    "feed_s", "max_bytes",      "evict",        "max_bytes_per_second"};
+constexpr std::string_view shown_fields[] = {"action",
+                                             "address",
+                                             "bucket",
+                                             "by",
+                                             "change",
+                                             "durability",
+                                             "hash",
+                                             "id",
+                                             "kind",
+                                             "lost",
+                                             "member",
+                                             "name",
+                                             "names",
+                                             "node",
+                                             "partition",
+                                             "prefix",
+                                             "r",
+                                             "replicas",
+                                             "resolver",
+                                             "role",
+                                             "sloppy",
+                                             "version",
+                                             "target",
+                                             "time_to_live_s",
+                                             "w",
+                                             "weight",
+                                             "what",
+                                             "zone",
+                                             "site",
+                                             "redis_database",
+                                             "redis_layout",
+                                             "compression",
+                                             "feed_s",
+                                             "max_bytes",
+                                             "evict",
+                                             "max_bytes_per_second",
+                                             "max_requests_per_second"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post &&

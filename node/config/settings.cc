@@ -632,8 +632,8 @@ std::vector<BucketSetting> with_limit_rows(std::vector<BucketSetting> rows) {
            "The limit for the bucket's requests in the whole cluster. With 0, there is none."),
        limit_row(
            "max_bytes_per_second", "bytes", &Bucket::max_bytes_per_second,
-           "The same for the bytes of its requests and answers, as a number or as a text such "
-           "as \"10MiB\".")});
+           "The limit for the bytes of the bucket's requests and answers, as a number or as a "
+           "text such as \"10MiB\".")});
   return rows;
 }
 

@@ -53,8 +53,9 @@ class TreeBuilder {
 
   Result<Json> take(bool is_good, TooDeep too_deep) {
     if (is_too_deep_ && (!is_good || too_deep == TooDeep::refuse)) {
-      return fail(ErrorCode::too_large,
-                  "a JSON body may be nested " + std::to_string(limits::rest_json_depth) + " deep");
+      return fail(ErrorCode::too_large, "a JSON body may have at most " +
+                                            std::to_string(limits::rest_json_depth) +
+                                            " nested levels");
     }
     if (is_good) return std::move(top_.items.front());
     return std::unexpected(error_);

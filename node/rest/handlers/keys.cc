@@ -21,7 +21,7 @@ void answer_unmet_condition(Exchange& exchange, const RecordState& state, int st
   if (status == 304) return exchange.respond(status, lines, {});
   exchange.refuse(
       {ErrorCode::condition_failed,
-       state.revision ? "the record has another ETag than If-Match names"
+       state.revision ? "the record's ETag differs from the one in If-Match"
                       : "only a record of a linearizable bucket has an ETag for If-Match"},
       lines);
 }
