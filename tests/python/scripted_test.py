@@ -113,7 +113,7 @@ class Scripted(unittest.TestCase):
 
     def test_a_failed_read_is_an_error_of_httpx(self):
         bucket = self.bucket(lambda *_: (200, {}))
-        with mock.patch("coterie._link._Timed.readinto", side_effect=OSError(errno.EIO, "broken")):
+        with mock.patch("coterie._wire.Wire.receive", side_effect=OSError(errno.EIO, "broken")):
             with self.assertRaises(coterie.UnknownOutcome) as caught:
                 bucket.put("k", "v")
         self.assertIsInstance(caught.exception.__cause__, httpx.ReadError)

@@ -1,4 +1,4 @@
-"""All that differs between the blocking client and the one for asyncio.
+"""All that differs between the blocking client and the one for asyncio, apart from _wire.py.
 
 The rest of the package is written once, as coroutines. The coroutines of BlockingIo block instead
 of suspending. So a coroutine that awaits only them ends in one step, and needs no event loop.
@@ -13,13 +13,14 @@ import os
 import ssl
 import threading
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
 import httpx
 
-from ._link import Link, Names, Outgoing
+from ._link import Body, Link, Names, Outgoing
+from ._wire import AsyncWire, BlockingWire, Wire
 from .errors import unavailable
 
 T = TypeVar("T")
@@ -28,11 +29,7 @@ T = TypeVar("T")
 CALLS_AT_ONCE = 32
 #: The client keeps at most this many idle connections to one node.
 IDLE_MOST = 32
-#: A request that has ignored its cancellation is cancelled again after this many seconds.
-_CANCEL_AGAIN = 0.01
 
-#: Yields the pieces of an answer's body. Closing it frees the connection.
-Body = AsyncGenerator[bytes, None]
 #: Waits for some seconds. Returns True at once when the job must stop.
 Pause = Callable[[float], Awaitable[bool]]
 Job = Callable[[Pause], Coroutine[Any, Any, None]]
@@ -67,30 +64,53 @@ def finish(step: Awaitable[T]) -> T:
     raise RuntimeError("a blocking call has tried to suspend")
 
 
-class _Connections(Generic[T]):
-    """The connections of a client, each in a transport of its own. One shared transport would cost
-    milliseconds for each request, because httpx then compares all connections with each other."""
+class _Connections:
+    """The connections of a client, and its look-ups of names."""
 
-    def __init__(self, make: Callable[[], T]) -> None:
-        self._make = make
-        self._idle: dict[str, list[T]] = {}
-        self.all: set[T] = set()
+    def __init__(self, kind: type[Wire], tls: ssl.SSLContext) -> None:
+        self._kind, self._tls, self._names = kind, tls, Names()
+        self._idle: dict[str, list[Link]] = {}
+        self._all: set[Link] = set()
 
-    def take(self, url: str) -> T:
+    async def send(self, request: Outgoing) -> Incoming:
+        link = self._take(request.url)
+        try:
+            status, headers, pieces = await link.send(request)
+            if request.is_stream and status == 200:
+                return Incoming(status, headers, stream=self._stream(link, pieces))
+            body = b"".join([piece async for piece in pieces])
+        except BaseException:
+            self._drop(link)
+            raise
+        idle = self._idle.setdefault(request.url, [])
+        if len(idle) < IDLE_MOST:
+            idle.append(link)
+        else:
+            self._drop(link)
+        return Incoming(status, headers, body)
+
+    def close(self) -> None:
+        for link in list(self._all):
+            link.close()
+
+    def _take(self, url: str) -> Link:
         with contextlib.suppress(KeyError, IndexError):
             return self._idle[url].pop()
-        transport = self._make()
-        self.all.add(transport)
-        return transport
+        link = Link(self._kind, self._tls, self._names)
+        self._all.add(link)
+        return link
 
-    def keeps(self, url: str, transport: T) -> bool:
-        """Takes a connection back. If it returns False, the caller must close the transport."""
-        idle = self._idle.setdefault(url, [])
-        if len(idle) >= IDLE_MOST:
-            self.all.discard(transport)
-            return False
-        idle.append(transport)
-        return True
+    def _drop(self, link: Link) -> None:
+        self._all.discard(link)
+        link.close()
+
+    async def _stream(self, link: Link, pieces: Body) -> Body:
+        try:
+            async for piece in pieces:
+                yield piece
+        finally:
+            self._drop(link)
+            await pieces.aclose()
 
 
 class Io(abc.ABC):
@@ -99,9 +119,13 @@ class Io(abc.ABC):
         Unavailable if the call still waits for its turn at the time ends()."""
         return contextlib.nullcontext()
 
-    @abc.abstractmethod
     async def send(self, request: Outgoing) -> Incoming:
         """Sends a request, and returns the answer within the time `request.total`."""
+        return await self._connections().send(request)
+
+    async def close(self) -> None:
+        """Closes all connections."""
+        self._connections().close()
 
     @abc.abstractmethod
     async def sleep(self, seconds: float) -> None:
@@ -112,48 +136,20 @@ class Io(abc.ABC):
         """Runs a job in the background."""
 
     @abc.abstractmethod
-    async def close(self) -> None:
-        """Closes all connections."""
+    def _connections(self) -> _Connections:
+        """Returns the connections that this process and this event loop may use."""
 
 
 class BlockingIo(Io):
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
-        self._of_process: dict[int, _Connections[Link]] = {}
+        self._of_process: dict[int, _Connections] = {}
 
-    def _connections(self) -> _Connections[Link]:
+    def _connections(self) -> _Connections:
         # A forked process must not use its parent's connections, or each gets the other's answers.
         if os.getpid() not in self._of_process:
-            names = Names()
-            self._of_process.setdefault(os.getpid(), _Connections(lambda: Link(self._tls, names)))
+            self._of_process.setdefault(os.getpid(), _Connections(BlockingWire, self._tls))
         return self._of_process[os.getpid()]
-
-    async def send(self, request: Outgoing) -> Incoming:
-        connections = self._connections()
-        link = connections.take(request.url)
-
-        def drop() -> None:
-            connections.all.discard(link)
-            link.close()
-
-        async def stream() -> Body:
-            try:
-                for piece in pieces:
-                    yield piece
-            finally:
-                drop()
-
-        try:
-            status, headers, pieces = link.send(request)
-            if request.is_stream and status == 200:
-                return Incoming(status, headers, stream=stream())
-            body = b"".join(pieces)
-        except BaseException:
-            drop()
-            raise
-        if not connections.keeps(request.url, link):
-            link.close()
-        return Incoming(status, headers, body)
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -173,24 +169,13 @@ class BlockingIo(Io):
         thread.start()
         return stop
 
-    async def close(self) -> None:
-        for link in list(self._connections().all):
-            link.close()
-
 
 class _LoopState:
     """The parts of an AsyncIo that work in only one event loop."""
 
     def __init__(self, tls: ssl.SSLContext) -> None:
-        self.connections = _Connections(lambda: httpx.AsyncHTTPTransport(verify=tls))
+        self.connections = _Connections(AsyncWire, tls)
         self.turn = asyncio.Semaphore(CALLS_AT_ONCE)
-
-
-async def _cancel(task: asyncio.Task[Any]) -> None:
-    while task.cancel():
-        await asyncio.wait([task], timeout=_CANCEL_AGAIN)
-    if not task.cancelled():
-        task.exception()  # marks an error as seen
 
 
 async def _wait_for_turn(turns: asyncio.Semaphore, ends: Callable[[], float]) -> None:
@@ -230,50 +215,8 @@ class AsyncIo(Io):
         finally:
             turns.release()
 
-    async def send(self, request: Outgoing) -> Incoming:
-        connections = self._state().connections
-        transport = connections.take(request.url)
-        has_begun = False
-
-        async def trace(event: str, _: object) -> None:
-            nonlocal has_begun
-            has_begun = has_begun or event.endswith("send_request_headers.started")
-
-        async def stream(response: httpx.Response) -> Body:
-            try:
-                async for piece in response.aiter_raw():
-                    yield piece
-            finally:
-                await response.aclose()
-                if not connections.keeps(request.url, transport):
-                    await transport.aclose()
-
-        async def exchange() -> Incoming:
-            timeout = httpx.Timeout(request.silence, connect=request.connect).as_dict()
-            response = await transport.handle_async_request(httpx.Request(
-                request.method, request.url + request.target, headers=dict(request.headers),
-                content=request.body, extensions={"timeout": timeout, "trace": trace}))
-            if request.is_stream and response.status_code == 200:
-                return Incoming(200, response.headers, stream=stream(response))
-            body = b"".join([piece async for piece in response.aiter_raw()])
-            return Incoming(response.status_code, response.headers, body)
-
-        # anyio can swallow a cancellation that arrives while it connects. In a task of its own, it
-        # cannot keep the caller running, and a cancelled waiter never goes on to take a lock.
-        sending = asyncio.create_task(exchange())
-        try:
-            if not (await asyncio.wait([sending], timeout=request.total))[0]:
-                await _cancel(sending)
-                raise (httpx.ReadTimeout if has_begun else httpx.ConnectTimeout)("timed out")
-            answer = sending.result()
-        except BaseException:
-            await _cancel(sending)
-            connections.all.discard(transport)
-            await transport.aclose()
-            raise
-        if answer.stream is None and not connections.keeps(request.url, transport):
-            await transport.aclose()
-        return answer
+    def _connections(self) -> _Connections:
+        return self._state().connections
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -292,7 +235,3 @@ class AsyncIo(Io):
 
         task = asyncio.create_task(job(pause))
         return stop
-
-    async def close(self) -> None:
-        for transport in list(self._state().connections.all):
-            await transport.aclose()

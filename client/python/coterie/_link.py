@@ -1,16 +1,14 @@
-"""One connection of the blocking client.
+"""One HTTP connection to a node.
 
-httpx limits each wait on a socket, but not their sum, and not the resolving of a name. A blocking
-call cannot be cancelled either. So this module owns the socket, and http.client parses the answers.
-It raises the exceptions of httpx, as the client for asyncio does.
+httpx limits each wait on a socket, but not their sum, and not the resolving of a name. So this
+module owns the socket, and h11 writes the requests and parses the answers. It raises the exceptions
+of httpx.
 """
 
 from __future__ import annotations
 
 import concurrent.futures
 import contextlib
-import http.client
-import io
 import ipaddress
 import math
 import socket
@@ -18,18 +16,25 @@ import ssl
 import threading
 import time
 import urllib.parse
-from collections.abc import Iterator, Mapping
+from collections.abc import AsyncGenerator, Mapping
 from dataclasses import dataclass
-from typing import Any, cast
+from typing import Any
 
+import h11
 import httpx
+
+from ._wire import Wire, time_left
 
 #: A connection that was idle for this many seconds is not used again. A firewall may have cut it.
 _IDLE_TIME = 5.0
 #: The seconds for which the result of a look-up is kept. If the result comes too late for one
 #: attempt, the next attempt can use it.
 _LATE_RESULT_TIME = 5.0
-_PIECE_BYTES = 64 << 10
+#: The size limit for the status line and the headers of an answer.
+_HEAD_BYTES = 128 << 10
+
+#: Yields the pieces of an answer's body. Closing it frees the connection.
+Body = AsyncGenerator[bytes, None]
 
 
 @dataclass(frozen=True)
@@ -48,22 +53,19 @@ class Outgoing:
     total: float
 
 
-def _left(ends: float) -> float:
-    if (left := ends - time.monotonic()) <= 0:
-        raise TimeoutError("timed out")
-    return left
-
-
 class _Resolution:
     """Resolves a name in a thread, because getaddrinfo() has no timeout."""
 
-    def __init__(self, host: str, port: int) -> None:
+    def __init__(self, host: str, port: int, may_block: bool) -> None:
         self.addresses: concurrent.futures.Future[list[Any]] = concurrent.futures.Future()
+        self.addresses.set_running_or_notify_cancel()  # now no waiter can cancel the look-up
         self.expires = math.inf
         thread = threading.Thread(target=self._run, args=(host, port), name="coterie", daemon=True)
         try:
             thread.start()
         except RuntimeError:  # the process has too many threads, or is shutting down
+            if not may_block:
+                raise
             self._run(host, port)
 
     def _run(self, host: str, port: int) -> None:
@@ -81,149 +83,131 @@ class Names:
     def __init__(self) -> None:
         self._running: dict[tuple[str, int], _Resolution] = {}
 
-    def resolve(self, host: str, port: int, ends: float) -> list[Any]:
+    async def resolve(self, host: str, port: int, ends: float, kind: type[Wire]) -> list[Any]:
         with contextlib.suppress(ValueError):
             ipaddress.ip_address(host)
             return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
         running = self._running.get((host, port))
         if running is None or running.expires < time.monotonic():
-            running = self._running[host, port] = _Resolution(host, port)
-        if not concurrent.futures.wait([running.addresses], _left(ends)).done:
+            running = self._running[host, port] = _Resolution(host, port, kind.may_block)
+        await kind.wait(running.addresses, time_left(ends))
+        if not running.addresses.done():
             raise TimeoutError(f"the name {host} was not resolved in time")
         self._running.pop((host, port), None)
         return running.addresses.result()
 
 
-def _connect(addresses: list[Any], ends: float) -> socket.socket:
-    """Tries the addresses in turn. Each gets its share of the time."""
-    failure = OSError("the name has no address")
-    for at, (family, kind, protocol, _, address) in enumerate(addresses):
-        try:
-            with contextlib.ExitStack() as on_failure:
-                made = on_failure.enter_context(socket.socket(family, kind, protocol))
-                made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                made.settimeout(_left(ends) / (len(addresses) - at))
-                made.connect(address)
-                on_failure.pop_all()
-                return made
-        except OSError as error:
-            failure = error
-    raise failure
+def _encoded(http: h11.Connection, request: Outgoing) -> bytes:
+    headers = {"Host": request.url.partition("://")[2], **request.headers}
+    if request.body is not None:
+        headers["Content-Length"] = str(len(request.body))
+    head = h11.Request(method=request.method, target=request.target, headers=list(headers.items()))
+    events = head, h11.Data(data=request.body or b""), h11.EndOfMessage()
+    return b"".join(http.send(event) or b"" for event in events)
 
 
-class _Timed(io.RawIOBase):
-    """A socket during one request. No wait is longer than `silence`, or goes beyond `ends`."""
-
-    def __init__(self, connected: socket.socket, silence: float, ends: float) -> None:
-        self._socket, self._silence, self.ends = connected, silence, ends
-
-    def send_all(self, data: bytes) -> None:
-        rest = memoryview(data)
-        while rest:
-            self._socket.settimeout(min(self._silence, _left(self.ends)))
-            rest = rest[self._socket.send(rest[:_PIECE_BYTES]):]
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        self._socket.settimeout(min(self._silence, _left(self.ends)))
-        return self._socket.recv_into(buffer)
-
-    def makefile(self, _mode: str) -> io.BufferedReader:
-        """Returns the file object from which http.client reads the answer."""
-        return io.BufferedReader(self)
-
-
-@contextlib.contextmanager
-def _errors_of_httpx() -> Iterator[None]:
+async def _next(wire: Wire, http: h11.Connection) -> object:
+    """Returns the next event of the answer."""
+    received = None
     try:
-        yield
+        while (event := http.next_event()) is h11.NEED_DATA:
+            http.receive_data(received := await wire.receive())
+        return event
     except TimeoutError as error:
         raise httpx.ReadTimeout("timed out") from error
-    except http.client.HTTPException as error:
-        raise httpx.RemoteProtocolError(f"the HTTP answer is incomplete: {error!r:.200}") from error
+    except h11.RemoteProtocolError as error:
+        why = "the connection was closed" if received == b"" else f"{error!s:.200}"
+        raise httpx.RemoteProtocolError(f"the HTTP answer is incomplete: {why}") from error
     except OSError as error:
         raise httpx.ReadError(str(error)) from error
+
+
+async def _response(wire: Wire, http: h11.Connection) -> h11.Response:
+    while True:
+        if isinstance(event := await _next(wire, http), h11.Response):  # skips the statuses 1xx
+            return event
 
 
 class Link:
     """A connection to one node. It connects when it is used, and again after it was closed."""
 
-    def __init__(self, tls: ssl.SSLContext, names: Names) -> None:
-        self._tls, self._names = tls, names
-        self._socket: socket.socket | None = None
+    def __init__(self, kind: type[Wire], tls: ssl.SSLContext, names: Names) -> None:
+        self._kind, self._tls, self._names = kind, tls, names
+        self._wire: Wire | None = None
         self._idle_since = -math.inf
 
     def close(self) -> None:
-        connected, self._socket = self._socket, None
-        if connected is not None:
-            connected.close()
+        wire, self._wire = self._wire, None
+        if wire is not None:
+            wire.close()
 
-    def send(self, request: Outgoing) -> tuple[int, httpx.Headers, Iterator[bytes]]:
+    async def send(self, request: Outgoing) -> tuple[int, httpx.Headers, Body]:
         """Returns the status, the headers and the pieces of the body. Close the link if this fails,
         or if you do not read all pieces."""
-        ends = time.monotonic() + request.total
-        timed = _Timed(self._idle_socket() or self._new_socket(request), request.silence, ends)
-        headers = {"Host": request.url.partition("://")[2], **request.headers}
-        if request.body is not None:
-            headers["Content-Length"] = str(len(request.body))
-        lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-        head = f"{request.method} {request.target} HTTP/1.1\r\n{lines}\r\n".encode()
-        response = http.client.HTTPResponse(cast(socket.socket, timed), method=request.method)
-        with _errors_of_httpx(), contextlib.ExitStack() as on_failure:
-            on_failure.enter_context(response)
-            try:
-                timed.send_all(head + (request.body or b""))
-            except (ConnectionError, ssl.SSLError) as error:
-                try:  # the node may have said why it has closed the connection
-                    response.begin()
-                except (OSError, http.client.HTTPException):
-                    raise httpx.WriteError(str(error)) from error
-                response.will_close = True
-            else:
-                response.begin()
-            on_failure.pop_all()
-        if request.is_stream and response.status == 200:
-            timed.ends = math.inf
-        return (response.status, httpx.Headers(response.getheaders(), encoding="latin-1"),
-                self._pieces(response))
-
-    def _pieces(self, response: http.client.HTTPResponse) -> Iterator[bytes]:
-        with _errors_of_httpx(), response:
-            while piece := response.read1(_PIECE_BYTES):
-                yield piece
-            if response.length:
-                raise http.client.IncompleteRead(b"", response.length)
-        self._idle_since = time.monotonic()
-        if response.will_close:
-            self.close()
-
-    def _idle_socket(self) -> socket.socket | None:
-        """Returns the socket, unless it is old, or the node has closed it or sent something."""
-        if self._socket is not None and time.monotonic() < self._idle_since + _IDLE_TIME:
-            try:
-                self._socket.settimeout(0)
-                self._socket.recv(1)
-            except (BlockingIOError, ssl.SSLWantReadError):
-                return self._socket
-            except OSError:
-                pass
-        self.close()
-        return None
-
-    def _new_socket(self, request: Outgoing) -> socket.socket:
-        ends = time.monotonic() + min(request.connect, request.total)
+        ends, http = time.monotonic() + request.total, h11.Connection(h11.CLIENT, _HEAD_BYTES)
         try:
-            url = urllib.parse.urlsplit(request.url)
-            host, has_tls = url.hostname or "", url.scheme == "https"
-            port = (443 if has_tls else 80) if url.port is None else url.port
-            self._socket = _connect(self._names.resolve(host, port, ends), ends)
-            if has_tls:
-                self._socket.settimeout(_left(ends))
-                self._socket = self._tls.wrap_socket(self._socket, server_hostname=host)
-            return self._socket
+            data = _encoded(http, request)
+            wire = self._idle_wire() or await self._new_wire(request)
+            time_left(ends)
         except TimeoutError as error:
             raise httpx.ConnectTimeout(str(error)) from error
         except Exception as error:  # whatever has failed, the request was not sent
             raise httpx.ConnectError(str(error)) from error
+        wire.silence, wire.ends = request.silence, ends
+        try:
+            await wire.send(data)
+        except (ConnectionError, ssl.SSLError) as error:
+            http.send_failed()
+            try:  # the node may have said why it has closed the connection
+                response = await _response(wire, http)
+            except httpx.TransportError:
+                raise httpx.WriteError(str(error)) from error
+        except TimeoutError as error:
+            raise httpx.WriteTimeout("timed out") from error
+        else:
+            response = await _response(wire, http)
+        if request.is_stream and response.status_code == 200:
+            wire.ends = math.inf
+        return response.status_code, httpx.Headers(list(response.headers)), self._pieces(wire, http)
+
+    async def _pieces(self, wire: Wire, http: h11.Connection) -> Body:
+        while isinstance(event := await _next(wire, http), h11.Data):
+            yield bytes(event.data)
+        self._idle_since = time.monotonic()
+        if set(http.states.values()) != {h11.DONE} or http.trailing_data[0]:
+            self.close()
+
+    def _idle_wire(self) -> Wire | None:
+        """Returns the wire, unless it is old, or the node has closed it or sent something."""
+        if self._wire and time.monotonic() < self._idle_since + _IDLE_TIME and \
+                self._wire.is_quiet():
+            return self._wire
+        self.close()
+        return None
+
+    async def _new_wire(self, request: Outgoing) -> Wire:
+        ends = time.monotonic() + min(request.connect, request.total)
+        url = urllib.parse.urlsplit(request.url)
+        host, has_tls = url.hostname or "", url.scheme == "https"
+        port = (443 if has_tls else 80) if url.port is None else url.port
+        wire = await self._connect(await self._names.resolve(host, port, ends, self._kind), ends)
+        if has_tls:
+            wire.ends = ends
+            await wire.start_tls(self._tls, host)
+        return wire
+
+    async def _connect(self, addresses: list[Any], ends: float) -> Wire:
+        """Tries the addresses in turn. Each gets its share of the time."""
+        failure = OSError("the name has no address")
+        for at, (family, kind, protocol, _, address) in enumerate(addresses):
+            try:
+                share = time_left(ends) / (len(addresses) - at)
+                made = socket.socket(family, kind, protocol)
+                wire = self._wire = self._kind(made, time.monotonic() + share)
+                made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                await wire.connect(address)
+                return wire
+            except OSError as error:
+                self.close()
+                failure = error
+        raise failure

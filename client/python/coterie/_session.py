@@ -7,7 +7,6 @@ import email.utils
 import json
 import math
 import random
-import ssl
 import time
 import urllib.parse
 import warnings
@@ -17,8 +16,8 @@ from typing import Any
 
 import httpx
 
-from ._io import Body, Io, now
-from ._link import Outgoing
+from ._io import Io, now
+from ._link import Body, Outgoing
 from ._nodes import Nodes
 from .errors import (AccessDenied, CoterieWarning, Error, RateLimited, Unavailable, UnknownOutcome,
                      error_from, unavailable)
@@ -33,8 +32,7 @@ PAUSE_MOST = 1.0
 NEW_BUCKET_PATIENCE = 2.0
 
 # After a WriteError, a part of the request is missing, so no node executes it.
-_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.WriteError,
-             ssl.SSLCertVerificationError)
+_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.WriteError)
 
 
 @dataclass(frozen=True)
@@ -274,7 +272,7 @@ class Session:
         request = self._request(url, call, attempts)
         try:
             got = await self.io.send(request)
-        except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
+        except Exception as cause:  # after an unexpected error, a write is in doubt too
             # A node that accepts no connection says nothing about the time that the others need.
             is_unreachable = isinstance(cause, _NOT_SENT) and not self._nodes.has_failed(url)
             if isinstance(cause, httpx.TimeoutException) and not is_unreachable:

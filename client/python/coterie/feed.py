@@ -226,7 +226,7 @@ class _SlowPage(TimeoutError):
 
 
 async def _lines(answer: Answer, allowance: float) -> AsyncGenerator[bytes, None]:
-    """Yields whole lines. httpx would also end a line at other characters than the line feed."""
+    """Yields whole lines. Only a line feed ends a line."""
     if answer.stream is None:
         raise unavailable(f"{answer.url} has answered with status {answer.status}, not with a feed")
     begun: list[bytes] = []
@@ -241,6 +241,6 @@ async def _lines(answer: Answer, allowance: float) -> AsyncGenerator[bytes, None
                 begun.append(rest)
                 if now() > asked + allowance:
                     raise _SlowPage("a page of the feed has not come in time")
-        except Exception as cause:  # httpx lets some errors of ssl and anyio pass unchanged
+        except Exception as cause:
             raise unavailable(f"{answer.url}: {str(cause) or type(cause).__name__}") from cause
     raise unavailable(f"{answer.url} has ended the feed's stream")
