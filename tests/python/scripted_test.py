@@ -1,5 +1,6 @@
-"""The blocking Python client before a scripted server. These tests need no node."""
+"""The Python clients before a scripted server. These tests need no node."""
 
+import asyncio
 import errno
 import http.server
 import json
@@ -9,7 +10,7 @@ import unittest
 from unittest import mock
 
 import httpx
-from local_nodes import coterie
+from local_nodes import async_client, coterie, on_loop
 
 from coterie import Request
 
@@ -36,6 +37,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status, answer = self.server.script(self.command, body)
         self.send_response_only(status)
         self.send_header("Coterie-Context", "none")
+        self.send_header("Coterie-Siblings", "1")
         self.end_headers()
         for piece in answer if isinstance(answer, list) else [json.dumps(answer).encode()]:
             self.wfile.write(piece)
@@ -46,12 +48,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Scripted(unittest.TestCase):
     def bucket(self, script, timeout=10, host="127.0.0.1"):
+        return self.client(script, timeout, host).bucket()
+
+    def client(self, script, timeout=10, host="127.0.0.1", connect=coterie.Client):
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        server.socket.listen(128)
         server.script, server.handle_error = script, lambda *_: None
         threading.Thread(target=server.serve_forever, args=[0.02]).start()
         self.addCleanup(server.shutdown)
-        return self.enterContext(coterie.Client(f"{host}:{server.server_port}", discover=False,
-                                                timeout=timeout)).bucket()
+        return self.enterContext(connect(f"{host}:{server.server_port}", discover=False,
+                                         timeout=timeout))
 
     def batch(self, requests, results_for, timeout=10):
         """Returns the results, and the number of requests in each round."""
@@ -145,6 +151,29 @@ class Scripted(unittest.TestCase):
             pages = bucket.change_pages()
             self.addCleanup(pages.close)
             self.assertEqual([next(pages).cursor, next(pages).cursor], ["c", "c"])
+
+    def test_a_limited_bucket_does_not_hold_up_another_one(self):
+        bodies = []
+
+        def script(_, body):
+            bodies.append(body)
+            return (429, limited(30_000)) if body == b"limited" else (200, {})
+
+        async def put_behind_others():
+            others = [asyncio.create_task(client.bucket("limited").put("k", "limited"))
+                      for _ in range(52)]
+            try:
+                while len(bodies) < 32:
+                    await asyncio.sleep(0.01)
+                await client.bucket("quiet", timeout=3).put("k", "quiet")
+            finally:
+                for other in others:
+                    other.cancel()
+                await asyncio.wait(others)
+
+        client = self.client(script, timeout=60, connect=async_client).inner
+        on_loop(put_behind_others())
+        self.assertEqual(bodies, [b"limited"] * 32 + [b"quiet"])
 
 
 if __name__ == "__main__":

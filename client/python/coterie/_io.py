@@ -13,6 +13,7 @@ import os
 import ssl
 import threading
 import time
+import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from typing import Any, TypeVar
@@ -25,7 +26,8 @@ from .errors import unavailable
 
 T = TypeVar("T")
 
-#: An AsyncClient runs this many calls at once. Further calls wait for their turn.
+#: An AsyncClient runs this many calls at once. Further calls wait for their turn. A call that
+#: has met a rate limit counts only towards the calls of its bucket, which have the same limit.
 CALLS_AT_ONCE = 32
 #: The client keeps at most this many idle connections to one node.
 IDLE_MOST = 32
@@ -114,9 +116,10 @@ class _Connections:
 
 
 class Io(abc.ABC):
-    def turn(self, ends: Callable[[], float]) -> contextlib.AbstractAsyncContextManager[None]:
-        """Returns a context manager that limits the number of concurrent calls. It raises
-        Unavailable if the call still waits for its turn at the time ends()."""
+    def turn(self, queue: str,
+             ends: Callable[[], float]) -> contextlib.AbstractAsyncContextManager[None]:
+        """Returns a context manager that limits the number of concurrent calls in this queue. It
+        raises Unavailable if the call still waits for its turn at the time ends()."""
         return contextlib.nullcontext()
 
     async def send(self, request: Outgoing) -> Incoming:
@@ -175,7 +178,8 @@ class _LoopState:
 
     def __init__(self, tls: ssl.SSLContext) -> None:
         self.connections = _Connections(AsyncWire, tls)
-        self.turn = asyncio.Semaphore(CALLS_AT_ONCE)
+        #: The turns of each queue. An entry goes away with the last call that uses it.
+        self.turns = weakref.WeakValueDictionary[str, asyncio.Semaphore]()
 
 
 async def _wait_for_turn(turns: asyncio.Semaphore, ends: Callable[[], float]) -> None:
@@ -207,8 +211,8 @@ class AsyncIo(Io):
         return self._of_loop[loop]
 
     @contextlib.asynccontextmanager
-    async def turn(self, ends: Callable[[], float]) -> AsyncIterator[None]:
-        turns = self._state().turn
+    async def turn(self, queue: str, ends: Callable[[], float]) -> AsyncIterator[None]:
+        turns = self._state().turns.setdefault(queue, asyncio.Semaphore(CALLS_AT_ONCE))
         await (_wait_for_turn(turns, ends) if turns.locked() else turns.acquire())
         try:
             yield

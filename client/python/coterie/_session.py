@@ -31,6 +31,9 @@ PAUSE_MOST = 1.0
 #: The seconds that the nodes get to learn of a new bucket.
 NEW_BUCKET_PATIENCE = 2.0
 
+#: The name of the queue that the calls of all buckets share.
+_ALL_BUCKETS = ""
+
 # After a WriteError, a part of the request is missing, so no node executes it.
 _NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.WriteError)
 
@@ -167,18 +170,24 @@ class Session:
             does not count as long as earlier calls get answers."""
             return max(self._last_turn - queued, 0)
 
-        async with self.io.turn(lambda: deadline.began + deadline.timeout + excused()):
+        def ends() -> float:
+            return deadline.began + deadline.timeout + excused()
+
+        bucket = "/".join(call.path.split("/")[:4])  # /v1/buckets/NAME
+        async with self.io.turn(bucket, ends), contextlib.AsyncExitStack() as shared_turn:
+            await shared_turn.enter_async_context(self.io.turn(_ALL_BUCKETS, ends))
             deadline.postpone(excused())
             try:
-                answer = await self._repeat(call, deadline)
+                answer = await self._repeat(call, deadline, shared_turn)
             except Error as error:
                 if not isinstance(error, (Unavailable, UnknownOutcome)):
                     self._last_turn = now()
                 raise
             self._last_turn = now()
-            return answer
+        return answer
 
-    async def _repeat(self, call: Call, deadline: Deadline) -> Answer:
+    async def _repeat(self, call: Call, deadline: Deadline,
+                      shared_turn: contextlib.AsyncExitStack | None = None) -> Answer:
         attempts, url = Attempts(deadline, call.patience, call.waits, call.works), None
         while True:
             try:
@@ -193,6 +202,8 @@ class Session:
                     raise
                 if not isinstance(error, RateLimited):  # that limit holds at all nodes
                     url = None
+                elif shared_turn is not None:
+                    await shared_turn.aclose()  # other buckets must not wait for this limit
             await self.io.sleep(pause)
 
     async def _choose(self, call: Call, attempts: Attempts) -> str:
