@@ -175,6 +175,21 @@ class Scripted(unittest.TestCase):
         on_loop(put_behind_others())
         self.assertEqual(bodies, [b"limited"] * 32 + [b"quiet"])
 
+    def test_a_lock_is_given_back_if_no_thread_can_renew_it(self):
+        bodies = []
+
+        def script(_, body):
+            bodies.append(body)
+            return 200, {"applied": True, "records": [{"present": True, "revision": "1"}] * 4}
+
+        lock = self.bucket(script).lock("name")
+        with mock.patch("coterie._io.BlockingIo.start", side_effect=RuntimeError("no thread")):
+            self.assertRaises(RuntimeError, lock.acquire)
+        self.assertEqual((lock.is_held, [b"delete" in body for body in bodies]),
+                         (False, [False, True]))
+        with lock:
+            self.assertTrue(lock.is_held)
+
 
 if __name__ == "__main__":
     unittest.main()

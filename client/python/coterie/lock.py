@@ -125,10 +125,10 @@ class AsyncLock:
         self._is_in_use, self._process = True, os.getpid()
         try:
             await self._take_when_free()
+            await self._start_renewing()
         except BaseException:
             self._is_in_use = False
             raise
-        self._stop = self._session.io.start(self._keep)
 
     async def release(self) -> None:
         """Releases the lock. Raises LockLost if somebody else may have held it meanwhile. If the
@@ -199,6 +199,16 @@ class AsyncLock:
             return False
         self._token, self._renewed = taken.records[0].revision, sent
         return True
+
+    async def _start_renewing(self) -> None:
+        """Gives the lock back if the process cannot start another thread."""
+        try:
+            self._stop = self._session.io.start(self._keep)
+        except BaseException:
+            self._renewed = -math.inf
+            with contextlib.suppress(Error):  # the lock becomes free after its time to live
+                await self._remove()
+            raise
 
     async def _keep(self, pause: Pause) -> None:
         trouble: Error | None = None
