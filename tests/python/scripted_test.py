@@ -190,6 +190,17 @@ class Scripted(unittest.TestCase):
         with lock:
             self.assertTrue(lock.is_held)
 
+    def test_the_result_of_a_slow_resolver_is_written_back(self):
+        bodies = []
+
+        def script(_, body):
+            bodies.append(body)
+            return 200, {"key": "k", "sort_key": "", "context": "AA",
+                         "values": [{"type": "text", "value": value} for value in "ab"]}
+
+        self.bucket(script, timeout=1).get("k", resolver=lambda _: time.sleep(1) or "merged")
+        self.assertEqual(bodies, [b"", b"merged"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -54,7 +54,9 @@ class AsyncBucket:
         record, ends = await self._read(key, sort_key, deadline)
         if resolver is None or len(record.values) < 2:
             return record
+        called = now()
         merged, context = new_value(resolver(record.siblings)), record.context
+        deadline.postpone(now() - called)  # the timeout excludes the time in `resolver`
         with contextlib.suppress(Error):  # the next read merges the siblings again
             context = (await self._replace(record, merged, ends, deadline)).context
         values = () if merged is None else (Value(merged, 0, _last_expiry(record)),)
