@@ -201,6 +201,11 @@ class Scripted(unittest.TestCase):
         self.bucket(script, timeout=1).get("k", resolver=lambda _: time.sleep(1) or "merged")
         self.assertEqual(bodies, [b"", b"merged"])
 
+    def test_an_error_that_names_no_request_of_the_part_fails_the_part(self):
+        error = refusal("invalid_argument", message="requests[2] is wrong", retryable=False)
+        self.assertRaises(coterie.InvalidArgument, self.bucket(lambda *_: (400, error)).batch,
+                          puts(2))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -135,7 +135,9 @@ class Batch:
                 place = _PLACE.match(error.message)
                 if not place and (error.code != "too_large" or len(bodies) > 1):
                     raise
-                bad = list(bodies)[int(place[1]) if place else 0]
+                if (index := int(place[1]) if place else 0) >= len(bodies):
+                    raise
+                bad = list(bodies)[index]
                 del bodies[bad]
                 self._note(bad, error)
                 continue
