@@ -171,7 +171,8 @@ class Batch:
 def _fault_in(request: Request, body: bytes) -> InvalidArgument | None:
     if len(body) > _BYTES_MOST:
         return InvalidArgument("too_large", f"the request has {len(body)} bytes as JSON, but a "
-                               f"batch takes at most {_BYTES_MOST}; use a call of its own")
+                               f"batch takes at most {_BYTES_MOST}; send it with a separate "
+                               "call")
     try:
         if "context" in request.document:
             checked_context(request.document["context"])
