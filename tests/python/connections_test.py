@@ -15,7 +15,7 @@ import time
 import unittest
 from unittest import mock
 
-from local_nodes import async_client, coterie, on_loop
+from local_nodes import LOOP, async_client, coterie, on_loop
 
 WRITTEN = b"HTTP/1.1 200 OK\r\nCoterie-Context: AA\r\nCoterie-Siblings: 1\r\n"
 EXPIRED = json.dumps({"error": {"code": "expired", "message": "", "executed": "no",
@@ -162,6 +162,36 @@ class Asyncio(Blocking):
 
         self.server.answer, client = b"", self.client().inner
         self.assertRaises(coterie.UnknownOutcome, on_loop, put_and_close())
+
+    def put_and_close(self, has_begun):
+        """Closes the client as soon as has_begun() is true. The put must not reach the server."""
+        async def run():
+            put = asyncio.create_task(client.bucket().put("k", "v"))
+            while not has_begun() and not put.done():
+                await asyncio.sleep(0.01)
+            await client.close()
+            await put
+
+        client = self.client("localhost").inner
+        with self.assertRaises(coterie.Error) as caught:
+            on_loop(run())
+        self.assertEqual((caught.exception.code, self.server.writes.qsize()), ("closed", 0))
+
+    def test_a_client_that_is_closed_during_a_look_up_sends_nothing(self):
+        names = self.slow_resolver(0.3)
+        self.put_and_close(lambda: names)
+
+    def test_a_client_that_is_closed_while_it_connects_tries_no_other_address(self):
+        addresses = socket.getaddrinfo(*self.server.server_address, type=socket.SOCK_STREAM) * 2
+        connect, tried = LOOP.sock_connect, []
+
+        async def hang_once(*arguments):
+            tried.append(arguments)
+            await (connect(*arguments) if len(tried) > 1 else asyncio.Future())
+
+        self.enterContext(mock.patch("socket.getaddrinfo", return_value=addresses))
+        self.enterContext(mock.patch.object(LOOP, "sock_connect", hang_once))
+        self.put_and_close(lambda: tried)
 
 
 if __name__ == "__main__":

@@ -73,6 +73,7 @@ class _Connections:
         self._kind, self._tls, self._names = kind, tls, Names()
         self._idle: dict[str, list[Link]] = {}
         self._all: set[Link] = set()
+        self._closed = threading.Event()
 
     async def send(self, request: Outgoing) -> Incoming:
         link = self._take(request.url)
@@ -92,13 +93,14 @@ class _Connections:
         return Incoming(status, headers, body)
 
     def close(self) -> None:
+        self._closed.set()
         for link in list(self._all):
             link.close()
 
     def _take(self, url: str) -> Link:
         with contextlib.suppress(KeyError, IndexError):
             return self._idle[url].pop()
-        link = Link(self._kind, self._tls, self._names)
+        link = Link(self._kind, self._tls, self._names, self._closed)
         self._all.add(link)
         return link
 

@@ -129,10 +129,12 @@ async def _response(wire: Wire, http: h11.Connection) -> h11.Response:
 
 
 class Link:
-    """A connection to one node. It connects when it is used, and again after it was closed."""
+    """A connection to one node. It connects when it is used, and again after it was closed.
+    It does not connect once the event `client_closed` is set."""
 
-    def __init__(self, kind: type[Wire], tls: ssl.SSLContext, names: Names) -> None:
-        self._kind, self._tls, self._names = kind, tls, names
+    def __init__(self, kind: type[Wire], tls: ssl.SSLContext, names: Names,
+                 client_closed: threading.Event) -> None:
+        self._kind, self._tls, self._names, self._client_closed = kind, tls, names, client_closed
         self._wire: Wire | None = None
         self._idle_since = -math.inf
 
@@ -204,6 +206,9 @@ class Link:
                 share = time_left(ends) / (len(addresses) - at)
                 made = socket.socket(family, kind, protocol)
                 wire = self._wire = self._kind(made, time.monotonic() + share)
+                # Check after setting _wire, so a close() in another thread cannot miss the socket.
+                if self._client_closed.is_set():
+                    raise OSError("the client is closed")
                 made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 await wire.connect(address)
                 return wire
