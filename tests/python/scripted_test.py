@@ -175,6 +175,30 @@ class Scripted(unittest.TestCase):
         on_loop(put_behind_others())
         self.assertEqual(bodies, [b"limited"] * 32 + [b"quiet"])
 
+    def test_answers_for_another_bucket_do_not_extend_a_wait_behind_a_limit(self):
+        bodies = []
+
+        def script(_, body):
+            bodies.append(body)
+            return (429, limited(30_000)) if body == b"limited" else (200, {})
+
+        async def wait_beside_traffic():
+            others = [asyncio.create_task(client.bucket("limited").put("k", "limited"))
+                      for _ in range(32)]
+            while len(bodies) < 32:
+                await asyncio.sleep(0.01)
+            last = asyncio.create_task(client.bucket("limited", timeout=1).put("k", "last"))
+            gives_up = time.monotonic() + 5
+            while not last.done() and time.monotonic() < gives_up:
+                await client.bucket("quiet").put("k", "quiet")
+                await asyncio.sleep(0.05)
+            for call in [last, *others]:
+                call.cancel()
+            return (await asyncio.gather(last, *others, return_exceptions=True))[0]
+
+        client = self.client(script, timeout=60, connect=async_client).inner
+        self.assertIsInstance(on_loop(wait_beside_traffic()), coterie.Unavailable)
+
     def test_a_lock_is_given_back_if_no_thread_can_renew_it(self):
         bodies = []
 

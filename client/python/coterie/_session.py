@@ -10,7 +10,7 @@ import random
 import time
 import urllib.parse
 import warnings
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -148,6 +148,9 @@ class Session:
         self._headers = headers
         self._is_closed = False
         self._last_turn = -math.inf  # when a call from the queue last got an answer
+        # If a bucket is at its rate limit, answers for other buckets do not move its queue. So the
+        # bucket keeps an old value of _last_turn until one of its own calls gets an answer.
+        self._last_turn_before_limit: dict[str, float] = {}
         #: The names of the buckets that are known to be linearizable.
         self.linearizable: set[str] = set()
 
@@ -163,31 +166,45 @@ class Session:
         deadline = timeout if isinstance(timeout, Deadline) else Deadline(timeout)
         if call.is_urgent or call.waits:
             return await self._repeat(call, deadline)
+        bucket = "/".join(call.path.split("/")[:4])  # /v1/buckets/NAME
+        bucket_turn, shared_turn = contextlib.AsyncExitStack(), contextlib.AsyncExitStack()
+
+        async def on_limit() -> None:
+            self._last_turn_before_limit.setdefault(bucket, self._last_turn)
+            await shared_turn.aclose()  # other buckets must not wait for this limit
+
+        async with bucket_turn, shared_turn:
+            await self._take_turn(bucket, deadline, bucket_turn)
+            await self._take_turn(_ALL_BUCKETS, deadline, shared_turn)
+            try:
+                answer = await self._repeat(call, deadline, on_limit)
+            except Error as error:
+                if not isinstance(error, (Unavailable, UnknownOutcome)):
+                    self._on_answer(bucket)
+                raise
+            self._on_answer(bucket)
+        return answer
+
+    async def _take_turn(self, queue: str, deadline: Deadline,
+                         holder: contextlib.AsyncExitStack) -> None:
+        """Waits for a turn in the queue. The turn ends when `holder` is closed."""
         queued = now()
 
         def excused() -> float:
             """Returns the waiting time that does not count towards the timeout. A wait in the queue
             does not count as long as earlier calls get answers."""
-            return max(self._last_turn - queued, 0)
+            return max(self._last_turn_before_limit.get(queue, self._last_turn) - queued, 0)
 
-        def ends() -> float:
-            return deadline.began + deadline.timeout + excused()
+        await holder.enter_async_context(
+            self.io.turn(queue, lambda: deadline.began + deadline.timeout + excused()))
+        deadline.postpone(excused())
 
-        bucket = "/".join(call.path.split("/")[:4])  # /v1/buckets/NAME
-        async with self.io.turn(bucket, ends), contextlib.AsyncExitStack() as shared_turn:
-            await shared_turn.enter_async_context(self.io.turn(_ALL_BUCKETS, ends))
-            deadline.postpone(excused())
-            try:
-                answer = await self._repeat(call, deadline, shared_turn)
-            except Error as error:
-                if not isinstance(error, (Unavailable, UnknownOutcome)):
-                    self._last_turn = now()
-                raise
-            self._last_turn = now()
-        return answer
+    def _on_answer(self, bucket: str) -> None:
+        self._last_turn = now()
+        self._last_turn_before_limit.pop(bucket, None)
 
     async def _repeat(self, call: Call, deadline: Deadline,
-                      shared_turn: contextlib.AsyncExitStack | None = None) -> Answer:
+                      on_limit: Callable[[], Awaitable[None]] | None = None) -> Answer:
         attempts, url = Attempts(deadline, call.patience, call.waits, call.works), None
         while True:
             try:
@@ -202,8 +219,8 @@ class Session:
                     raise
                 if not isinstance(error, RateLimited):  # that limit holds at all nodes
                     url = None
-                elif shared_turn is not None:
-                    await shared_turn.aclose()  # other buckets must not wait for this limit
+                elif on_limit is not None:
+                    await on_limit()
             await self.io.sleep(pause)
 
     async def _choose(self, call: Call, attempts: Attempts) -> str:
