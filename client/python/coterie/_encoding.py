@@ -68,7 +68,7 @@ def to_ms(ttl: Seconds) -> int:
 
 
 def plausible_context(context: str) -> str:
-    """Checks only the characters, when a Request is created. batch() later does the full check."""
+    """Checks only the characters. Request calls this function; batch() does the full check."""
     if not re.fullmatch(r"[A-Za-z0-9+/_=-]+", context):
         raise invalid(_DAMAGED_CONTEXT)
     return context

@@ -1,4 +1,4 @@
-"""All that differs between the blocking client and the one for asyncio, apart from _wire.py.
+"""Connection pools, pauses and background jobs for both clients.
 
 The rest of the package is written once, as coroutines. The coroutines of BlockingIo block instead
 of suspending. So a coroutine that awaits only them ends in one step, and needs no event loop.
@@ -26,8 +26,8 @@ from .errors import unavailable
 
 T = TypeVar("T")
 
-#: An AsyncClient runs this many calls at once. Further calls wait for their turn. A call that
-#: has met a rate limit counts only towards the calls of its bucket, which have the same limit.
+#: An AsyncClient runs this many calls at once. Further calls wait for their turn. A rate-limited
+#: call frees its shared turn. Each bucket also runs at most this many calls.
 CALLS_AT_ONCE = 32
 #: The client keeps at most this many idle connections to one node.
 IDLE_MOST = 32

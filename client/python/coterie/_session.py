@@ -147,7 +147,7 @@ class Session:
         self._nodes = nodes
         self._headers = headers
         self._is_closed = False
-        self._last_turn = -math.inf  # when a call from the queue last got an answer
+        self._last_turn = -math.inf  # the time of the last answer to a queued call
         # If a bucket is at its rate limit, answers for other buckets do not move its queue. So the
         # bucket keeps an old value of _last_turn until one of its own calls gets an answer.
         self._last_turn_before_limit: dict[str, float] = {}

@@ -1,6 +1,6 @@
 """A socket with timeouts and TLS, in a blocking form and in one for asyncio.
 
-The streams of asyncio do not fit: when a write fails, they drop the answer that has already come.
+We avoid asyncio streams, because they discard a received answer when a write fails.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ def time_left(ends: float) -> float:
 
 
 class Wire(abc.ABC):
-    """No wait is longer than `silence` seconds, or goes beyond the time `ends`. Close the wire if
-    one of its methods fails."""
+    """A socket with timeouts. Each wait ends after `silence` seconds, or at the time `ends`. Close
+    the wire if one of its methods fails."""
 
     may_block: bool
 
