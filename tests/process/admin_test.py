@@ -125,7 +125,7 @@ class ClusterAdmin(unittest.TestCase):
         for setting, words in (("--time-to-live=1h", "without one stay"),
                                ("--time-to-live=0", "keep their expiry"),
                                ("--compression=lz4", "Existing records stay"),
-                               ("--feed=1h", "lacks the changes"), ("--feed=0", None),
+                               ("--feed=1h", "does not have changes"), ("--feed=0", None),
                                ("--w=3", "not add replicas"), ("--max-size=1GB", "deletes no"),
                                ("--evict=volatile", "only keys that expire"), ("--evict=lru", None),
                                ("--max-size=none", None)):
