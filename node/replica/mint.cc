@@ -172,7 +172,9 @@ Result<Minted> mint_over(PartitionCopy& copy, HybridClock& clock, BytesView key,
   // Under last write wins, an unseen value does not count if it loses against the one that was
   // read.
   const auto is_old = [&](const Sibling& sibling) {
-    return context->seen.covers(sibling.dot) ||
+    const bool is_tied_tombstone =
+        is_exact_lww && sibling.is_delete && sibling.timestamp == context->greatest;
+    return context->seen.covers(sibling.dot) || is_tied_tombstone ||
            (request.resolver == Resolver::lww && sibling.timestamp < context->greatest);
   };
   if (is_exact(asked) && !std::ranges::all_of(before.siblings, is_old)) {

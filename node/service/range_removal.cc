@@ -23,6 +23,7 @@ constexpr std::uint32_t removal_page_records = 128;
 wire::Quorum scan_quorum(const wire::RemoveRange& range, const Bucket& bucket) {
   if (range.r != wire::Quorum() || bucket.has_site_quorums()) return range.r;
   if (range.w.count == wire::Quorum::all) return range.w;
+  if (range.w.count == wire::Quorum::quorum && bucket.r <= bucket.w) return range.w;
   const std::uint32_t w = range.w == wire::Quorum() ? bucket.w : range.w.count;
   const bool is_higher = (range.w == wire::Quorum() || range.w.is_number()) && w > bucket.r;
   return is_higher ? wire::Quorum{static_cast<std::uint8_t>(w)} : range.r;

@@ -174,6 +174,19 @@ TEST_CASE("a repeated exact delete sends the tombstone of its first attempt agai
   CHECK(second->timestamp == first->timestamp);
 }
 
+TEST_CASE("an exact delete passes an unseen tombstone with the timestamp that it has read") {
+  Copy one;
+  const Bytes seen = one.put({.value = "old", .resolver = Resolver::lww, .now = now})->context;
+  Copy other(8);
+  other.bytes = one.bytes;
+  Bytes exact = Bytes(wire::exact_context_mark) + seen;
+  MintRequest request{.context = exact, .is_delete = true, .resolver = Resolver::lww, .now = now};
+  REQUIRE(other.put(request));
+  exact = Bytes(wire::exact_context_mark) + one.put(request)->context;
+  request.context = exact;
+  CHECK(other.put(request).has_value());
+}
+
 TEST_CASE("sequences rise over all keys of a copy and begin anew with another actor") {
   PartitionCopy copy = new_copy();
   HybridClock clock;
