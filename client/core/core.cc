@@ -662,7 +662,8 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   call.was_last_sent = was_sent;
   if (was_sent) call.last_sent_error = error;
   call.last_error = std::move(error);
-  // Until its window has closed, a removal in doubt could delete what the caller writes next.
+  // A node may still execute a range delete whose answer was lost. So the call waits until that is
+  // impossible. Otherwise the delete could remove records that the caller writes afterwards.
   if (call.removes_range() && call.is_in_doubt)
     return try_after(call, limits::request_deadline_most);
   if (next == NextTry::none) return finish(call, last_error_of(call));

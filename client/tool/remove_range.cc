@@ -15,13 +15,8 @@ namespace {
 /// Sends requests until the range is empty. `deleted` counts the records, also if a request fails.
 Result<void> remove_until_done(const Arguments& arguments, client::Client& client,
                                const Interruption& interruption, std::uint64_t& deleted) {
-  // If W is local, R is local by default, so that the delete does not wait for other sites.
-  const bool is_local =
-      arguments.w.count == client::Quorum::local && arguments.r == client::Quorum{};
-  const client::RemoveRangeOptions options{.r = is_local ? arguments.w : arguments.r,
-                                           .w = arguments.w,
-                                           .sloppy = arguments.sloppy,
-                                           .raw = arguments.is_raw};
+  const client::RemoveRangeOptions options{
+      .r = arguments.r, .w = arguments.w, .sloppy = arguments.sloppy, .raw = arguments.is_raw};
   for (client::Range range = range_of(arguments); interruption.signal() == 0;) {
     auto step = client.remove_range(range, options);
     if (!step && wait_out_rate_limit(step.error(), {interruption, true, 0})) continue;

@@ -53,7 +53,8 @@ void RangeRemovals::on_frame(ConnectionId connection, const wire::FrameHeader& h
   const auto half = std::chrono::milliseconds(header.deadline_ms / 2);
   const Duration time = header.deadline_ms == 0 ? removal_time : std::min(half, removal_time);
   ++running_;
-  service::remove_range(*requests_, clock_, **bucket, *range, clock_.now() + time,
+  service::remove_range(*requests_, clock_, {**bucket, epoch.replicas()}, *range,
+                        clock_.now() + time,
                         [this, answer](const Result<wire::RemoveRangeReply>& reply) {
                           --running_;
                           answer(reply);

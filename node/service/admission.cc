@@ -63,12 +63,11 @@ Result<void> Admission::reserve(std::size_t bytes, Arrival arrived, bool is_ligh
   look_at_queue(std::max(now - arrived.earliest, delay), now);
   // One connection, such as the link from another node, may carry the requests of many buckets.
   // Light buckets get twice its limits, so that the heavy ones cannot take all its places.
-  const unsigned doubling = is_light ? 1 : 0;
-  if (connection.requests >= limits_.requests_a_connection << doubling) {
+  const std::size_t factor = is_light ? 2 : 1;
+  if (connection.requests >= factor * limits_.requests_a_connection) {
     return refuse("this connection has too many unanswered requests", limits_.delay_target);
   }
-  if (connection.requests > 0 && connection.bytes + bytes > limits_.bytes_a_connection
-                                                                << doubling) {
+  if (connection.requests > 0 && connection.bytes + bytes > factor * limits_.bytes_a_connection) {
     return refuse("the unanswered requests of this connection are too large", limits_.delay_target);
   }
   if (requests_ >= limits_.requests_a_shard) {

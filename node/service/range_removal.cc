@@ -18,17 +18,6 @@ namespace {
 /// The number of keys in one page of a removal. The removal deletes them concurrently.
 constexpr std::uint32_t removal_page_records = 128;
 
-/// Returns the quorum of a removal's scans. By default they read at least W owners, so that they
-/// find each record that fewer than W owners have deleted.
-wire::Quorum scan_quorum(const wire::RemoveRange& range, const Bucket& bucket) {
-  if (range.r != wire::Quorum() || bucket.has_site_quorums()) return range.r;
-  if (range.w.count == wire::Quorum::all) return range.w;
-  if (range.w.count == wire::Quorum::quorum && bucket.r <= bucket.w) return range.w;
-  const std::uint32_t w = range.w == wire::Quorum() ? bucket.w : range.w.count;
-  const bool is_higher = (range.w == wire::Quorum() || range.w.is_number()) && w > bucket.r;
-  return is_higher ? wire::Quorum{static_cast<std::uint8_t>(w)} : range.r;
-}
-
 /// One removal in an eventual bucket. The callbacks of its requests keep it alive.
 class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
  public:
@@ -44,7 +33,6 @@ class RangeRemoval : public std::enable_shared_from_this<RangeRemoval> {
         is_exact_(bucket.resolver == Resolver::lww),
         until_(until),
         then_(std::move(then)) {
-    range_.r = scan_quorum(range, bucket);
     range_.partition_key = key_;
     range_.sort_key_from = bounds_.from;
     range_.sort_key_to = bounds_.to;
@@ -181,9 +169,23 @@ void remove_from_register(LocalClient& requests, const Clock& clock, const wire:
 
 }  // namespace
 
-void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucket,
-                  const wire::RemoveRange& range, Instant until,
+wire::Quorum removal_read_quorum(const wire::RemoveRange& range, const Bucket& bucket,
+                                 std::uint32_t copies) {
+  if (range.r != wire::Quorum()) return range.r;
+  if (range.w.count == wire::Quorum::local) return range.w;
+  if (bucket.has_site_quorums() || range.w.count == wire::Quorum::each) return {};
+  if (range.w.count == wire::Quorum::all) return range.w;
+  if (range.w.count == wire::Quorum::quorum) {
+    return copies / 2 + 1 > bucket.r ? range.w : wire::Quorum();
+  }
+  const std::uint32_t w = range.w == wire::Quorum() ? bucket.w : range.w.count;
+  return w > bucket.r ? wire::Quorum{static_cast<std::uint8_t>(w)} : wire::Quorum();
+}
+
+void remove_range(LocalClient& requests, const Clock& clock, const RemovedFrom& from,
+                  wire::RemoveRange range, Instant until,
                   LocalClient::Then<wire::RemoveRangeReply> then) {
+  const Bucket& bucket = from.bucket;
   if (bucket.is_linearizable()) {
     // One partition key may hold many Redis keys, and a range may cover only a part of one.
     if (bucket.has_database_settings() && !range.is_raw) {
@@ -193,6 +195,7 @@ void remove_range(LocalClient& requests, const Clock& clock, const Bucket& bucke
     }
     return remove_from_register(requests, clock, range, until, std::move(then));
   }
+  range.r = removal_read_quorum(range, bucket, from.copies);
   std::make_shared<RangeRemoval>(requests, clock, bucket, range, until, std::move(then))
       ->read_page();
 }

@@ -285,16 +285,14 @@ void delete_range(Exchange& exchange) {
   const auto sort_keys = range_to_delete(exchange.request(), asked);
   if (!exchange.accepts(sort_keys) || !exchange.may(accounts::Role::write, asked.key)) return;
   const Clock& clock = exchange.context().loop.clock;
-  const Records records{exchange.context().requests, exchange.bucket(), exchange.lifeline(),
-                        asked.quorums};
   const WallTime not_after = exchange.arrival() + stretched(limits::local_retry_time);
   service::remove_range(
-      records.client, clock, records.bucket,
-      {.bucket = records.bucket.id,
+      exchange.context().requests, clock, {exchange.bucket(), exchange.epoch().replicas()},
+      {.bucket = exchange.bucket().id,
        .partition_key = asked.key,
        .sort_key_from = sort_keys->from,
        .sort_key_to = sort_keys->to,
-       .r = records.quorum_before_write(),
+       .r = asked.quorums.r,
        .w = asked.quorums.w,
        .durability = asked.quorums.durability,
        .sloppy = asked.quorums.sloppy,

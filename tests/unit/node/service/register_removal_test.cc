@@ -22,7 +22,8 @@ struct MovingClock final : Clock {
 /// A removal in a linearizable bucket, whose calls the test answers.
 struct Removal final : LocalClient {
   explicit Removal(std::uint64_t not_after_ms = 60'000) {
-    remove_range(*this, clock, {.kind = BucketKind::linearizable},
+    const Bucket bucket{.kind = BucketKind::linearizable};
+    remove_range(*this, clock, {bucket, 3},
                  {.partition_key = Bytes("key"),
                   .sort_key_from = Bytes("a"),
                   .sort_key_to = Bytes("b"),
