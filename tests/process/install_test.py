@@ -22,7 +22,7 @@ COMMANDS = {
                       "join", "leave", "replace", "weight", "zone", "site",
                       "replicas", "remove", "balance", "plan", "commit", "unstage", "clear",
                       "abort", "pause", "resume", "autopilot",
-                      "drain", "bucket", "backup", "restore", "verify-backup",
+                      "drain", "bucket", "index", "backup", "restore", "verify-backup",
                       "force-lineage", "transfers", "config", "certificates", "keys", "user",
                       "local"],
     "coterie-bench": ["probe", "compare", "sweep", "plot"],
