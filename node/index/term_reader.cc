@@ -22,7 +22,7 @@ void add_element(const merging::Element& element, const Index& index, Terms& ter
   }
 }
 
-/// The terms of one JSON value may have this many bytes in all, as entries hold them.
+/// The terms of one JSON value may have this many bytes in all. Long fields count as cut.
 constexpr std::size_t term_bytes_most = 512U << 10;
 constexpr std::size_t longest_terms_most = term_bytes_most / limits::index_entry_term_bytes;
 
