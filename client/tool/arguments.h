@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "client/cli/access.h"
 #include "client/options.h"
-#include "client/query.h"
 #include "client/tool/coordination.h"
 #include "client/tool/feed_options.h"
 #include "client/tool/files/choice.h"
@@ -33,7 +32,6 @@ enum class Command : std::uint8_t {
   elect,
   import,
   export_,
-  find,
   compare
 };
 
@@ -78,8 +76,6 @@ struct Arguments {
   Coordination coordination;
   TypedChoice typed;
   FeedChoice feed;
-  // The index and the values of `find`. Its other options are those of `export`.
-  client::Query query;
   // The fields from here on belong to the commands `import`, `export` and `compare`.
 
   // The output format of `export`. For `import` and `compare`, the input format is in `file`.

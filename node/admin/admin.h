@@ -13,10 +13,9 @@ namespace coterie::admin {
 class Admin {
  public:
   /// Opens the door. Returns `io` if it cannot listen on doors.admin. The message says what to do.
-  /// Call this before the node runs. `records` makes the server behind the console's page Records.
+  /// Call this before the node runs.
   [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node,
-                                                           accounts::NodeAccounts& users,
-                                                           const Port& records);
+                                                           accounts::NodeAccounts& users);
 
  private:
   explicit Admin(Node& node) : asker_(node) {}

@@ -3,7 +3,6 @@
 import {Refusal, get, toBase64} from "./api.js";
 import {byId, el, fill, nodeName, pill, sentence, small, table} from "./dom.js";
 import {bytes, counted, timeOfDay} from "./format.js";
-import {addressOf} from "./record_parts.js";
 
 const form = byId("explain");
 const fields = form.elements;
@@ -26,15 +25,14 @@ function ownerRow(owner) {
     bytes(owner.record_bytes), el("code", {}, owner.digest)];
 }
 
-function explanation({text, placement, owners, equal, bucket, key_base64, sort_key_base64}) {
+function explanation({text, placement, owners, equal}) {
   const [verdict, ...details] = text.split("\n");
   const isWell = equal.record !== false && owners.every(owner => !owner.error);
   return [
     el("h3", {class: isWell ? "good" : "warning"}, sentence(verdict)),
     details.map(line => el("p", {}, sentence(line))),
     small(`At ${timeOfDay(Date.now())} · `,
-      `partition ${placement.partition} · R = ${placement.r} · W = ${placement.w} · `,
-      el("a", {href: addressOf({bucket, key_base64, sort_key_base64})}, "Open the record")),
+      `partition ${placement.partition} · R = ${placement.r} · W = ${placement.w}`),
     table({Owner: "", Zone: "", Record: "", Version: "words", Size: "", Digest: ""},
       owners.map(ownerRow)),
   ];
@@ -76,7 +74,7 @@ form.onsubmit = event => {
 };
 
 document.addEventListener("keydown", event => {
-  if (event.key !== "/" || event.target.matches("input:not([type=checkbox]), textarea")) return;
+  if (event.key !== "/" || event.target.matches("input:not([type=checkbox])")) return;
   event.preventDefault();
   fields.key.focus();
 });

@@ -37,9 +37,6 @@ int run(const SeedArguments& arguments);
 namespace links_scenario {
 int run(const SeedArguments& arguments);
 }
-namespace queries_scenario {
-int run(const SeedArguments& arguments);
-}
 namespace votes_scenario {
 int run(const SeedArguments& arguments);
 }
